@@ -251,8 +251,12 @@ class FileSystem:
             return is_known(path) and bool(self.provided.mount(path))
         if self.provided.host and parent == "/etc/systemd/system":
             return True
-        if self.provided.image.directory and not parent.startswith(
-            ("/etc", "/opt", "/usr", "/var")
+        # An operating system's image has nothing in /opt that a build does not put there.
+        own = self.provided.image.directory == "/" and posixpath.dirname(parent) == "/opt"
+        own = own and not any(below(name, parent) is not None for name in self.changes)
+        if own or (
+            self.provided.image.directory
+            and not parent.startswith(("/etc", "/opt", "/usr", "/var"))
         ):
             created |= any(layer.target == parent != "/" for layer in self.provided.layers)
         if self.provided.host:

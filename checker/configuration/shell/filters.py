@@ -11,6 +11,8 @@ from splitbrain.configuration.shell.awk import awk
 from splitbrain.configuration.shell.call import Call
 from splitbrain.configuration.shell.text import (
     MAX_WORDS,
+    UNKNOWN,
+    Line,
     Text,
     UndecidableError,
     flatten,
@@ -148,6 +150,7 @@ def _grep(call: Call) -> None:
     pattern = re.escape(text) if "F" in options else patterns.from_posix(text, extended)
     for flag, template in (("w", r"(?<!\w)(?:%s)(?!\w)"), ("x", "^(?:%s)$"), ("i", "(?i)%s")):
         pattern = template % pattern if flag in options else pattern
+    anchored = text.startswith("^") and "|" not in text and "F" not in options
     selected = []
     for line in lines:
         found = [match[0] for match in patterns.find_all(pattern, line.text.removesuffix("\n"))]
@@ -156,7 +159,7 @@ def _grep(call: Call) -> None:
         if bool(found) != ("v" in options):
             texts = filter(None, found) if "o" in options else [line.text.removesuffix("\n")]
             selected += [line._replace(text=text + "\n") for text in texts]
-        elif not found and not is_known(line.text):
+        elif not found and not (is_known(line.text) or (anchored and _differs(pattern, line))):
             selected.append(line._replace(conditions=(f"the pattern at {call.place}",)))
     certain = [line for line in selected if not line.conditions]
     call.state.status = 0 if certain else None if selected else 1
@@ -167,6 +170,12 @@ def _grep(call: Call) -> None:
         call.state.write(tuple(selected))
 
 
+def _differs(pattern: str, line: Line) -> bool:
+    """Whether the known start of a line rules out a pattern that is anchored there."""
+    start = UNKNOWN.split(line.text)[0]
+    return not any(match.start() == 0 for match in patterns.find_all(pattern, start, partial=True))
+
+
 def _cut(call: Call) -> None:
     options, paths = call.options("d:f:c:")
     delimiter = known(options.get("d", "\t")) if "f" in options else ""
@@ -174,6 +183,11 @@ def _cut(call: Call) -> None:
 
     def cut(text: str) -> str:
         text = text.removesuffix("\n")
+        # An unknown part may hold delimiters, so each bound must lie before it.
+        whole = UNKNOWN.split(text)[0].count(delimiter) if delimiter else 0
+        inside = all(int(s[-1]) <= whole if s[-1] else int(s[0]) <= whole + 1 for s in spans)
+        if not (is_known(text) or (whole and inside)):
+            raise UndecidableError(text + "\n")
         kept = [
             item
             for at, item in enumerate(text.split(delimiter) if delimiter else text, 1)
@@ -181,7 +195,7 @@ def _cut(call: Call) -> None:
         ]
         return (delimiter.join(kept) if delimiter in text else text) + "\n"
 
-    _map(call, call.exact_input(paths), cut)
+    _map(call, call.input(paths), cut)
 
 
 def _characters(text: str) -> str:

@@ -1,5 +1,6 @@
 """Control flow. Each construct maps a state to the states that may follow it."""
 
+import re
 from collections.abc import Callable, Iterable, Sequence
 
 from attrs import evolve
@@ -313,7 +314,9 @@ class Interpreter:
             fields = self._expander(state).fields([word])
             items += fields
             single = all(part.quoted for part in word.parts) and "@" not in word.raw
-            countable = countable and (single or is_known("".join(fields)))
+            # A run-time value is part of one line, so it adds no item to the lines of `env`.
+            lines = state.lookup("IFS") == "\n" and all(re.match(r"\w+=", f) for f in fields)
+            countable = countable and (single or lines or is_known("".join(fields)))
 
         def advance(head: State) -> States:
             head.assign(node.name, placeholder(node.name))

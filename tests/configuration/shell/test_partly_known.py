@@ -1,0 +1,31 @@
+"""Commands whose input has a run-time value that cannot change their result."""
+
+import pytest
+
+from tests.configuration.shell.harness import run, words
+
+
+@pytest.mark.parametrize(
+    ("command", "expected"),
+    [
+        ('echo "a=$IP" | cut -d= -f1', "a"),
+        ('echo "a=b=$IP" | cut -d= -f2-', "b=${IP}"),
+        ('echo "a=b$IP" | cut -d= -f2', None),
+        ('echo "a=$IP" | cut -d= -f3-', None),
+        ('echo "a=$IP" | grep -Eq "^#?b=" && echo yes || echo no', "no"),
+        ('echo "a=$IP" | grep -q "^a=1" && echo yes || echo no', None),
+        ('echo "a=$IP" | grep -q "^.*b" && echo yes || echo no', None),
+        ('echo "a=$IP" | grep -Eq "^b|c" && echo yes || echo no', None),
+    ],
+)
+def test_known_start_of_a_line(command, expected):
+    (process,) = run(f'server "$({command})"')
+    word = process.argv[1]
+    assert word.text == expected if expected else word.missing
+    assert expected or not word.text.startswith(("b", "no"))
+
+
+def test_loop_over_the_lines_of_env():
+    script = "export A=1\nIFS=$'\\n'\nfor v in $(env); do n=$n,$(echo \"$v\" | cut -d= -f1); done"
+    (process,) = run(f'n=\n{script}\nserver "$n"')
+    assert words(process) == ["server", ",IP,A"]
