@@ -145,6 +145,17 @@ def test_nodes_that_may_be_added_later(tmp_path, count, refused):
     assert ("more.sh:1: the roles of the 12 nodes" in problems_in(tmp_path, files)) == refused
 
 
+def test_a_quoted_command_that_lists_all_nodes_leaves_none_to_add(tmp_path):
+    files = compose(node={"command": "redis-server --cluster-enabled yes", "scale": 8})
+    members = " ".join(f"192.0.2.{n}:6379" for n in range(1, 9))
+    files["README.md"] = (
+        f"redis-cli --cluster create {members} --cluster-replicas 1\n"
+        "redis-cli --cluster add-node 192.0.2.9:6379 192.0.2.1:6379"
+    )
+    (check,) = checks_in(tmp_path, files)
+    assert_values(check, nodes=4, replicas=1)
+
+
 def test_state_files_from_before_the_creation(tmp_path):
     files = {}
     for n in range(6):

@@ -90,7 +90,9 @@ def shapes(nodes: Sequence[Node], servers: int) -> Iterator[tuple[Setting, int, 
 
 def require_all_members(nodes: Sequence[Node], servers: int, replicas: int) -> None:
     """Raise UnknownValueError unless all of the servers may be taken to form the cluster at once."""
-    if servers > 2 and servers != 3 * (replicas + 1):
+    commands = {words(line) for node in nodes for line in named(node, MENTION)}
+    listed = (str(replicas), str(servers)) in commands
+    if servers > 2 and servers != 3 * (replicas + 1) and not listed:
         for line in (line for node in nodes for line in named(node, LATER)):
             message = (
                 f"the roles of the {servers} nodes depend on this command, which is not followed"
