@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from splitbrain.configuration.shell import patterns
+from splitbrain.configuration.shell.archives import release_folder
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import (
     UNKNOWN,
@@ -106,6 +107,8 @@ class _Test:
             return None if _CREDENTIAL.search(operand) else False
         file = self.state.files.get(operand)
         files = self.state.files
+        if file is None and files.provided.host and release_folder(f"{operand.rstrip('/')}.tgz"):
+            return False  # The first run unpacks the release.
         if file is None and files.provided.host and files.provided.local(files.resolve(operand)):
             # An optional script of the project, or a folder that the first run creates.
             return (

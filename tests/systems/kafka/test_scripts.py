@@ -137,3 +137,13 @@ def test_a_program_that_configures_a_broker(tmp_path):
     files = {"main.go": 'var kafka = map[string]any{\n"broker.id":    0,\n}\n'}
     (problem,) = inventory(write(tmp_path, files)).found.problems
     assert "was not read" in problem.message
+
+
+def test_a_release_that_is_downloaded_unless_it_is_there(tmp_path):
+    script = (
+        "K=kafka_2.13-3.6.1\n[ -d $K ] || curl -s https://a/$K.tgz | tar xz\nfor i in 1 2 3; do\n"
+        'sed "s/broker.id=0/broker.id=$i/" $K/config/server.properties > $i.properties\n'
+        "$K/bin/kafka-server-start.sh -daemon $i.properties\ndone\n"
+    )
+    (prepared,) = audited(write(tmp_path, {"up.sh": script}))
+    assert replication(prepared) == [(1, 1)]
