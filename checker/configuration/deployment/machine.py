@@ -27,7 +27,8 @@ from splitbrain.configuration.shell.text import (
 from splitbrain.configuration.workspace import Workspace
 
 VAGRANT, TERRAFORM = "a Vagrantfile", "a Terraform configuration"
-_SCRIPT = "/dev/shm/provision"
+#: Vagrant uploads a script to /tmp, where it may find files that were uploaded before.
+_SCRIPT = "/tmp/provisioning-script"
 #: A new machine has no file by which a script records that it has run.
 _NEW = BaseImage(
     absent=r".*/[\w.-]*(?:provisioned|installed|bootstrapped|initiali[sz]ed|[._-]done)"

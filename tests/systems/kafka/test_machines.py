@@ -5,6 +5,7 @@ import yaml
 
 from splitbrain.configuration.deployment.ansible.filters import FILTERS
 from tests.support.systems import audited, write
+from tests.systems.kafka.deployments import replication
 
 ENSEMBLE = "dataDir=/d\ninitLimit=9\nsyncLimit=5\n" + "".join(
     f"server.{n}=z{n}:2888:3888\n" for n in (1, 2, 3)
@@ -59,3 +60,18 @@ def test_the_stock_files_of_an_unpacked_release(tmp_path):
 @pytest.mark.parametrize(("text", "value"), [("10.0.0.7", "10.0.0.7"), ("zk-1.example", False)])
 def test_the_address_filter(text, value):
     assert FILTERS["ipaddr"](text) == value
+
+
+def test_a_provisioner_finds_uploaded_files_beside_itself(tmp_path):
+    files = {
+        "Vagrantfile": 'Vagrant.configure("2") do |config|\n'
+        '  config.vm.provision "file", source: "lib.sh", destination: "/tmp/lib.sh"\n'
+        '  config.vm.provision "shell", path: "up.sh"\n'
+        '  (1..3).each { |n| config.vm.define "k#{n}" }\nend\n',
+        "lib.sh": "COPIES=3\n",
+        "up.sh": '. "$(dirname "$0")/lib.sh"\n'
+        "printf 'zookeeper.connect=z\\ndefault.replication.factor=%s\\n' $COPIES > /s.properties\n"
+        "kafka-server-start.sh /s.properties\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert replication(prepared) == [(3, 1)]
