@@ -17,7 +17,7 @@ from splitbrain.configuration.deployment.ansible.inventory import (
     require_static,
 )
 from splitbrain.configuration.deployment.ansible.platforms import platforms
-from splitbrain.configuration.deployment.ansible.playbook import Run
+from splitbrain.configuration.deployment.ansible.playbook import WRITES, Run
 from splitbrain.configuration.deployment.ansible.project import Project
 from splitbrain.configuration.deployment.ansible.scope import Host
 from splitbrain.configuration.deployment.ansible.values import Budget
@@ -48,6 +48,7 @@ def search(playbooks: Sequence[Source], discovery: Discovery) -> tuple[Found, se
     for index, run in enumerate(runs):
         failures += () if run.hosts else run.problems
         run, result = _on_platforms(run, budget, discovery)
+        result = _without_needless_guesses(run, result, budget, discovery)
         runs[index] = run
         found.problems += result.problems
         covered.update(_covered(run, result, discovery.systems) if result.nodes else ())
@@ -210,6 +211,27 @@ def _on_platforms(run: Run, budget: Budget, discovery: Discovery) -> tuple[Run, 
     supported[0].project.notes[Guess(note) if doubtful else note] = None
     supported[0].disabled.update(*(variant.disabled for variant in supported))
     return supported[0], _of_run(supported[0], discovery)
+
+
+def _without_needless_guesses(
+    run: Run, found: Found, budget: Budget, discovery: Discovery
+) -> Found:
+    """Drop the guesses that conditional tasks write their files, if the result needs none of them."""
+    guesses = [note for note in run.project.notes if note.endswith(WRITES)]
+    if not (guesses and (expected := _outcome(found))):
+        return found
+    project = evolve(run.project, budget=budget)
+    strict = Run(
+        project, run.inventory, run.programs, run.is_relevant, run.platform, guessing=False
+    )
+    try:
+        strict.playbook(Path(project.place.file))
+    except (InputError, LimitError, RecursionError):
+        return found
+    if _outcome(_of_run(strict, discovery)) != expected:
+        return found
+    run.project.notes = {note: None for note in run.project.notes if note not in guesses}
+    return _of_run(run, discovery)
 
 
 def _outcome(found: Found) -> list[object] | None:

@@ -302,6 +302,8 @@ class Dispatcher:
         state, words = call.state, tuple(map(render, call.words))
         if state.stdin and len(state.stdin) > 1:
             self._launch("input", call)
+        elif call.name == "kubeadm" and "--print-join-command" in words:
+            call.print(f"kubeadm join {flatten(call.unknown_output())}")
         else:
             state.write(call.unknown_output())
         managed = call.name in ("service", "systemctl") or words[0].startswith("/etc/init.d/")

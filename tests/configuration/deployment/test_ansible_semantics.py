@@ -19,6 +19,14 @@ from tests.support.systems import write
 
 LAYERS = "defaults inventory all parent child host hostfile play file role included fact parameter"
 TEMPLATES = {
+    "{{ 'id' in hostvars.x }} {{ 'only' not in hostvars.x }} {{ hostvars | list | sort }}": (
+        "True True ['n08', 'n09', 'n10', 'x']"
+    ),
+    "{% for n in 'ab' %}{{ loop.revindex0 ~ loop.nextitem | d(loop.previtem) }}{% endfor %}.": "1b0a.",
+    "{{ '{1}{0}{a}'.format(1, 2, a=3) }} {{ query('inventory_hostnames', 'child:!n09') }}": (
+        "213 ['n08', 'n10']"
+    ),
+    "{{ lookup('inventory_hostnames', 'child') }}": "n08,n09,n10",
     "{% macro m(a, b=2) %}{{ a + b }}{% endmacro %}{{ m(1) }} {{ m(1, b=3) }}": "3 4",
     "{% set j = joiner('-') %}{% for n in 'ab' %}{{ j() }}{{ n }}{% endfor %}.": "a-b.",
     "{{ lookup('env', 'NOT_SET') | d('x', true) }} {{ '{}:{}'.format('a', 1) }}": "x a:1",

@@ -15,6 +15,7 @@ from typing import Any
 import yaml
 
 from splitbrain.configuration.deployment.ansible.values import (
+    Lookup,
     Undefined,
     as_list,
     certain,
@@ -23,7 +24,7 @@ from splitbrain.configuration.deployment.ansible.values import (
     member,
     to_text,
 )
-from splitbrain.configuration.shell.text import MAX_WORDS, known, limit
+from splitbrain.configuration.shell.text import MAX_WORDS, UndecidableError, known, limit
 
 Function = Callable[..., Any]
 
@@ -41,6 +42,13 @@ def _is_defined(value: Any) -> bool:
     if isinstance(value, Undefined):
         return False
     return bool(certain(value)) if is_opaque(value) else True
+
+
+def _contains(value: Any, values: Any) -> bool:
+    """A mapping's keys may be known although its values are not."""
+    if isinstance(values, Lookup):
+        return _is_defined(member(values, value))
+    return certain(value) in certain([*values] if isinstance(values, dict) else values)
 
 
 def _default(value: Any, fallback: Any = "", boolean: bool = False) -> Any:
@@ -131,11 +139,23 @@ def _strip(function: Function, text: str, characters: str | None = None) -> str:
 
 def _format(text: str, *values: Any) -> str:
     limit(max(map(int, re.findall(r"%\D?(\d{1,9})", text)), default=0) + 100 * ("*" in text), 99)
-    return text % values
+    plain = set(re.findall("%(.)", known(text))) <= {"s", "%"}
+    return text % (tuple(map(to_text, values)) if plain else certain(values))
 
 
-def _positional(parts: list[str], values: tuple[Any, ...]) -> str:
-    return "".join(part + to_text(value) for part, value in zip(parts, (*values, ""), strict=True))
+def _fields(text: str, *values: Any, **named: Any) -> str:
+    """Apply `str.format`, if each field is only a position or a name."""
+    if re.search("[{}]", re.sub(r"\{\w*\}", "", known(text))):
+        raise UndecidableError
+    limit(text.count("{") * max(map(len, map(to_text, (*values, *named.values(), "")))))
+    return text.format(*map(to_text, values), **{k: to_text(v) for k, v in named.items()})
+
+
+def _comment(text: str, style: str = "plain", decoration: str = "# ") -> str:
+    """Only the lines of the text are produced, and not the blank comments around them."""
+    if style != "plain":
+        raise UndecidableError
+    return textwrap.indent(text, known(decoration))
 
 
 def _version(value: Any, other: Any, operator: str = "eq") -> bool:
@@ -178,7 +198,7 @@ def _add(first: Any, second: Any) -> Any:
 
 def _modulo(first: Any, second: Any) -> Any:
     values = second if isinstance(second, tuple) else (second,)
-    return _format(known(first), *certain(values)) if isinstance(first, str) else first % second
+    return _format(first, *values) if isinstance(first, str) else first % second
 
 
 def _ipv4(text: str) -> str | bool:
@@ -201,11 +221,11 @@ _COMPARISONS: dict[str, Function] = {
     "le lteq <=": operator.le,
     "gt >": operator.gt,
     "ge gteq >=": operator.ge,
-    "in": lambda value, values: value in values,
-    "notin": lambda value, values: value not in values,
 }
 TESTS: dict[str, Function] = {
     "defined": _is_defined,
+    "in": _contains,
+    "notin": lambda value, values: not _contains(value, values),
     "undefined": lambda value: not _is_defined(value),
     **_strict(
         **{name: test for names, test in _COMPARISONS.items() for name in names.split()},
@@ -244,7 +264,8 @@ FILTERS: dict[str, Function] = {
     "combine": lambda *mappings: reduce(operator.or_, mappings, {}),
     "ternary": lambda test, yes, no: yes if certain(test) else no,
     "string": to_text,
-    "comment": lambda text: textwrap.indent(text, "# "),
+    "comment": _comment,
+    "format": _format,
     "ipwrap": lambda address: f"[{address}]" if address.count(":") > 1 else address,
     "indent": lambda text, width=4: _replace(text, "\n", "\n" + " " * min(width, 99)),
     "lower": lambda value: to_text(value).lower(),
@@ -267,7 +288,6 @@ FILTERS: dict[str, Function] = {
         union=lambda first, second: _unique(first + second),
         difference=lambda first, second: [v for v in _unique(first) if v not in second],
         intersect=lambda first, second: [v for v in _unique(first) if v in second],
-        format=_format,
         split=str.split,
         quote=shlex.quote,
         basename=posixpath.basename,
@@ -282,7 +302,7 @@ FILTERS: dict[str, Function] = {
 METHODS: dict[str, Function] = {
     "get": lambda values, key, default=None: _default(member(values, key), default),
     **dict.fromkeys(("items", "iteritems"), lambda values: [*values.items()]),
-    "format": lambda text, *values: _positional(known(text).split("{}"), values),
+    "format": _fields,
     "keys": lambda values: [*values.keys()],
     "values": lambda values: [*values.values()],
     "join": lambda separator, values: _join(values, separator),

@@ -21,6 +21,7 @@ from splitbrain.configuration.sources import Source
 _NAME = re.compile(
     r"(?i).*(?:host|inventor).*|inv|targets|clusters|env\w*|prod\w*|stag\w*|dev\w*|.*\.(?:ini|inv)"
 )
+_EXAMPLES = re.compile(r"examples?|samples?|conf(?:igs?)?")
 _EXCLUDED = re.compile(
     r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|json|ORIG)"
 )
@@ -115,7 +116,10 @@ class Inventory:
 
 
 def inventories(project: Project) -> list[Inventory]:
-    """Return the inventory of ansible.cfg, and the others that are nearest to the playbook."""
+    """Return the inventory of ansible.cfg, and the others that are nearest to the playbook.
+
+    Those in a folder such as `examples` serve only if there is no other.
+    """
     configured = [*filter(None, map(project.find, project.option("inventory")))]
     default = list(_readable(configured, project))
     for folder in project.folders():
@@ -124,7 +128,15 @@ def inventories(project: Project) -> list[Inventory]:
         others = (file for file in files if not any(map(file.is_relative_to, configured)))
         if found := list(_readable(others, project)):
             return default + found
-    return default
+    examples = (
+        file
+        for folder in (() if default else project.folders())
+        for path in project.children(folder)
+        if _EXAMPLES.fullmatch(path.name)
+        for file in _files(path, project)
+        if _is_candidate(file, project)
+    )
+    return default or list(_readable(examples, project))
 
 
 def require_static(project: Project) -> None:

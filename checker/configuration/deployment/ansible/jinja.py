@@ -1,6 +1,7 @@
 """Evaluates Jinja's syntax tree over values that may be unknown. Jinja itself only parses."""
 
 import ast
+import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
@@ -37,6 +38,8 @@ from splitbrain.configuration.shell.text import (
 _PARSER = Environment(trim_blocks=True, keep_trailing_newline=True, extensions=["jinja2.ext.do"])
 _parse = lru_cache(maxsize=4096)(_PARSER.parse)
 _MUTATORS = ("append", "extend", "update", "pop", "remove", "insert", "setdefault", "clear", "sort")
+#: A line that gives a setting or flag one word, with the text before and after that word.
+_ONE_VALUE = re.compile(r"""([ \t"'-]*\w[\w.-]*(?:=|:? +)["']?)\w+([ \t"'\\]*\n?)""")
 
 
 @define
@@ -90,7 +93,13 @@ class Template:
 
     def _unknown(self, node: nodes.Node) -> str:
         name = node if isinstance(node, nodes.Name) else node.find(nodes.Name)
-        return placeholder(name.name if name else "expression")
+        label = name.name if name else "expression"
+        # What is computed for different items of a loop must stay distinct.
+        loop = self.local.get("loop")
+        varies = isinstance(loop, dict) and any(
+            n.name in self.local for n in node.find_all(nodes.Name)
+        )
+        return placeholder(f"{label}_{self.local['loop']['index']}" if varies else label)
 
     # -- statements --------------------------------------------------------------------------
 
@@ -151,8 +160,13 @@ class Template:
         if (taken := truth(self._value(node.test))) is not None:
             return self._block(node.body if taken else otherwise)
         first, second = map(self._undecided(node)._block, (node.body, otherwise))
-        if "".join(line.text for line in first + second).isalnum():  # It only chooses a word.
-            return (Line(self._unknown(node.test), self._place(node.lineno), self.conditions),)
+        texts = ["".join(line.text for line in branch) for branch in (first, second)]
+        word, place = self._unknown(node.test), self._place(node.lineno)
+        if "".join(texts).isalnum():  # It only chooses a word.
+            return (Line(word, place, self.conditions),)
+        one, other = map(_ONE_VALUE.fullmatch, texts)
+        if one and other and one.groups() == other.groups():
+            return (Line(one[1] + word + one[2], place, self.conditions),)
         return first + second
 
     def _for(self, node: nodes.For) -> Iterator[Line]:
@@ -175,6 +189,9 @@ class Template:
         for index, item in enumerate(items):
             loop = {"index0": index, "index": index + 1, "length": len(items)}
             loop |= {"first": index == 0, "last": index + 1 == len(items)}
+            loop |= {"revindex0": len(items) - index - 1, "revindex": len(items) - index}
+            loop |= {"previtem": items[index - 1]} if index else {}
+            loop |= {} if loop["last"] else {"nextitem": items[index + 1]}
             yield from scope(item, loop)._block(node.body)
         yield from self._block(() if items else node.else_)
 
@@ -286,6 +303,12 @@ class Template:
             case nodes.Name(name=name) if isinstance(self.local.get(name), nodes.Macro):
                 return self._apply(self._macro, node, self.local[name])
             case nodes.Name(name="lookup"):
+                value = self._apply(self._plugin, node)
+                listed = node.args[0] == nodes.Const("inventory_hostnames")
+                return ",".join(value) if listed else value
+            case nodes.Name(name="query" | "q") if node.args[0] == nodes.Const(
+                "inventory_hostnames"
+            ):
                 return self._apply(self._plugin, node)
             case nodes.Name(name="namespace" | "dict"):
                 return self._apply(dict, node)

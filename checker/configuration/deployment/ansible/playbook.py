@@ -15,7 +15,7 @@ from splitbrain.configuration.deployment.ansible.filters import to_bool
 from splitbrain.configuration.deployment.ansible.inventory import Inventory
 from splitbrain.configuration.deployment.ansible.platforms import Facts
 from splitbrain.configuration.deployment.ansible.project import Project, mapping
-from splitbrain.configuration.deployment.ansible.scope import OMIT, Host, Lookup, Scope
+from splitbrain.configuration.deployment.ansible.scope import HOSTS, OMIT, Host, Scope
 from splitbrain.configuration.deployment.ansible.task import (
     FREE,
     KEYWORD,
@@ -23,9 +23,17 @@ from splitbrain.configuration.deployment.ansible.task import (
     admitted,
     entered,
     parse,
-    result,
+    printed,
+    prints,
 )
-from splitbrain.configuration.deployment.ansible.values import FAILURES, as_list, native, to_text
+from splitbrain.configuration.deployment.ansible.values import (
+    FAILURES,
+    Lookup,
+    Result,
+    as_list,
+    native,
+    to_text,
+)
 from splitbrain.configuration.deployment.container import Programs
 from splitbrain.configuration.diagnostics import (
     Diagnostic,
@@ -40,7 +48,7 @@ from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.shell.merging import join
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.shell.state import State
-from splitbrain.configuration.shell.text import is_known, known, placeholder
+from splitbrain.configuration.shell.text import Text, is_known, known, placeholder
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 
@@ -52,6 +60,8 @@ _LOCAL = ("localhost", "127.0.0.1")
 _PLAY_HOSTS = ("play_hosts", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch")
 _INVENTORY = ("groups", "group_names", "hostvars", "ansible_hostname", "ansible_fqdn")
 _BY_HOST = re.compile(r"group|host")
+#: Ends the guess about a task whose condition tests only registered results.
+WRITES = "writes its file"
 Scopes = Sequence[Scope]
 
 
@@ -67,6 +77,8 @@ class Run:
     is_relevant: Callable[[str], bool] = lambda text: True
     #: The facts that all hosts are taken to have.
     platform: Facts = field(factory=dict)
+    #: Whether the first task to write a file has run, if its condition tests registered results.
+    guessing: bool = True
     hosts: dict[str, Host] = field(factory=dict)
     problems: dict[Diagnostic, str | None] = field(factory=dict)
     #: The files of tasks that a variable turns off on some host.
@@ -94,7 +106,7 @@ class Run:
 
     def role(self, folder: Path) -> None:
         """Run a role on one host of an unknown inventory. Raises InputError."""
-        magic = {name: placeholder(name) for name in (*_PLAY_HOSTS, *_INVENTORY)}
+        magic = {name: placeholder(name) for name in (*_PLAY_HOSTS, *_INVENTORY, HOSTS)}
         scope = evolve(self._scope(placeholder("host")).having(magic=magic), folders=(folder,))
         self._run_role(folder, "main", [scope])
         self._flush()
@@ -119,7 +131,8 @@ class Run:
             self.hosts[name] = Host(name, variables, State(files, place))
         magic = {
             "groups": {group: self.inventory.members(group) for group in self.inventory.groups},
-            "hostvars": Lookup(self._host_variables),
+            "hostvars": Lookup(self._host_variables, tuple(self.inventory.hosts)),
+            HOSTS: Lookup(self.inventory.select),
             "ansible_managed": "Ansible managed",
             "ansible_check_mode": False,
             "omit": OMIT,
@@ -238,6 +251,7 @@ class Run:
     def _task(self, task: Task, scopes: Scopes) -> None:
         tree = task.tree
         self.project.budget.spend(10 * len(scopes))
+        fields: dict[Host, dict[str, Any]] = {}
         with self._reporting(tree, general=task.module in _GENERAL):
             scopes = [
                 evolve(entered(scope, tree), undecided=self._ended.get(scope.host, scope.undecided))
@@ -252,12 +266,23 @@ class Run:
             elif task.module not in _SILENT:
                 once = to_bool(native(tree.get("run_once")))
                 for scope in scopes[:1] if once else scopes:
-                    for each in filter(
-                        None, (self._admit(task, s) for s in task.iterations(scope))
-                    ):
-                        self._invoke(task, each, scopes if once else [scope])
-        for scope in scopes if (name := tree.get("register").text) else ():
-            scope.host.facts[name] = result(name, scope)
+                    receivers = scopes if once else [scope]
+                    results = self._iterate(task, scope, receivers)
+                    fields |= {receiver.host: results for receiver in receivers}
+        for host in (s.host for s in scopes) if (name := tree.get("register").text) else ():
+            host.facts[name] = Result(f"{name}_of_{host.name}", fields.get(host, {}))
+
+    def _iterate(self, task: Task, scope: Scope, receivers: Scopes) -> dict[str, Any]:
+        """Run a task on one host, and return what is known of its result."""
+        results = []
+        for each in (self._admit(task, s) for s in task.iterations(scope)):
+            fields = self._invoke(task, each, receivers) if each else {}
+            results.append(fields if each and not each.undecided else {})
+        if not task.loop:
+            return results[0]
+        name = f"result_of_{scope.host.name}"
+        known_results = [Result(f"{name}_{n}", fields) for n, fields in enumerate(results)]
+        return {"results": known_results} if all(results) else {}
 
     def _admit(self, task: Task, scope: Scope) -> Scope | None:
         """Evaluate a task's conditions. A group that is empty here may have hosts elsewhere."""
@@ -292,41 +317,45 @@ class Run:
                     [evolve(s, undecided=s.undecided or doubt) for s in batch],
                 )
 
-    def _invoke(self, task: Task, scope: Scope, receivers: Scopes) -> None:
-        """Run one iteration. `receivers` get the variables that it sets."""
+    def _invoke(self, task: Task, scope: Scope, receivers: Scopes) -> dict[str, Any]:
+        """Run one iteration, and return the known fields of its result. `receivers` get its facts."""
         arguments = {k: v for k, v in scope.expand(task.arguments).items() if v != OMIT}
         if task.module in ("set_fact", "include_vars"):
             variables = _variables(task, arguments, scope)
             for host in (receiver.host for receiver in receivers):
                 (host.facts if task.module == "set_fact" else host.included).update(variables)
-        elif task.module in ("add_host", "group_by"):
+            return {"ansible_facts": variables}
+        if task.module in ("add_host", "group_by"):
             self.problems[unknown(task.tree.place, "this changes the inventory at run time")] = None
         elif task.module != "meta":
-            self._apply(task, arguments, scope)
+            return printed(self._apply(task, arguments, scope))
         elif arguments[FREE] == "flush_handlers":
             self._flush()
         elif arguments[FREE].startswith("end_"):
             self._ended[scope.host] = scope.undecided
+        return {}
 
-    def _apply(self, task: Task, arguments: dict[str, Any], scope: Scope) -> None:
+    def _apply(self, task: Task, arguments: dict[str, Any], scope: Scope) -> Text:
+        """Change a host, and return the output of the task's command."""
         tree, host = task.tree, scope.host
         if delegate := to_text(scope.expand(native(tree.get("delegate_to")))):
             if known(delegate) not in self.inventory.hosts:
-                return
+                return ()
             host = self._scope(delegate).host
         before = evolve(host.state, place=scope.undecided or tree.place, trail=())
-        state = evolve(before, place=tree.place, unknown=())
+        state = evolve(
+            before, place=tree.place, unknown=(), stdout=() if prints(arguments) else None
+        )
         after = modules.apply(
             modules.Call(task.module, arguments, tree.place, scope, state, self.programs)
         )
+        output, after.stdout = after.stdout or (), None
         if after.files.strays != before.files.strays and self._is_unrelated(arguments, scope):
             self.project.notes[f"the task at {tree.place} changes no settings file"] = None
-            return
+            return ()
         probed = scope.undecided and self._probes.get(scope.undecided)
-        if probed and _creates_file(task, before, after):
-            self.project.notes[Guess(f"the conditional task at {tree.place} writes its file")] = (
-                None
-            )
+        if probed and self.guessing and _creates_file(task, before, after):
+            self.project.notes[Guess(f"the conditional task at {tree.place} {WRITES}")] = None
             scope = evolve(scope, undecided=None)
         host.state = join([evolve(after, place=before.place), before]) if scope.undecided else after
         if scope.undecided and _starts_unless_running(tree, scope.undecided, before, after):
@@ -335,6 +364,7 @@ class Run:
         for name in as_list(native(tree.get("notify"))):
             if self._notified.get((host, name), True):
                 self._notified[host, name] = scope.undecided
+        return output
 
     def _is_unrelated(self, arguments: dict[str, Any], scope: Scope) -> bool:
         """Whether neither a call, nor its role, nor a path that the role wrote names a system."""

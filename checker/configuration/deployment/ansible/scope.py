@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
@@ -10,7 +10,7 @@ from attrs import define, evolve, field, frozen
 
 from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.project import Project
-from splitbrain.configuration.deployment.ansible.values import Undefined, bounded, truth
+from splitbrain.configuration.deployment.ansible.values import Lookup, Undefined, bounded, truth
 from splitbrain.configuration.deployment.container import Resource
 from splitbrain.configuration.diagnostics import Place, UnknownValueError
 from splitbrain.configuration.settings import Guess, Setting
@@ -26,17 +26,9 @@ _NOT_INSTALLED = re.compile(
 _SECRETS = re.compile(r"(?i)secret|vault|credential|password")
 #: Variables that hold a secret, or that Ansible itself provides.
 _SAFE = re.compile(r"(?i)(?:password|secret|token)$|^(?:ansible_|inventory_|lookup$)")
+#: The magic variable that selects hosts by a pattern. No template can name it.
+HOSTS = "inventory hostnames"
 OMIT = "__omit_place_holder__"
-
-
-@frozen
-class Lookup:
-    """A mapping whose values are computed on demand, and whose keys cannot be listed."""
-
-    function: Callable[[str], Any]
-
-    def __getitem__(self, key: Any) -> Any:
-        return self.function(str(key))
 
 
 @define(eq=False)
@@ -103,7 +95,11 @@ class Scope:
         if name in ("vars", "ansible_facts"):
             return Lookup(self.lookup if name == "vars" else self._fact)
         if name == "lookup":
-            return {"vars": Lookup(self.lookup), "env": Lookup(self._controller_variable)}
+            return {
+                "vars": Lookup(self.lookup),
+                "env": Lookup(self._controller_variable),
+                "inventory_hostnames": self.magic[HOSTS],
+            }
         if name == "inventory_hostname_short":
             return host.name.partition(".")[0]
         return self._fact(name[8:]) if name.startswith("ansible_") else Undefined(name)
@@ -168,7 +164,10 @@ class Scope:
 
     def load(self, name: str, place: Place) -> dict[str, Any]:
         """Read a file of variables. If its name is partly unknown, so are the values that differ."""
-        candidates = [*map(self.project.variables, self.search(name, "vars", place))]
+        paths = self.search(name, "vars", place)
+        # A role loads its vars/main.yml itself; the file for a platform is another one.
+        others = [path for path in paths if (path.parent.name, path.stem) != ("vars", "main")]
+        candidates = [*map(self.project.variables, others or paths)]
         if not candidates and _SECRETS.search(os.path.basename(name)):
             self.project.unread[f"the absent file of variables at {place}"] = None
         elif not candidates:

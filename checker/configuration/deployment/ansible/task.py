@@ -11,6 +11,7 @@ from splitbrain.configuration.deployment.ansible.project import mapping
 from splitbrain.configuration.deployment.ansible.scope import Scope
 from splitbrain.configuration.deployment.ansible.values import (
     FAILURES,
+    Result,
     as_list,
     certain,
     elements,
@@ -18,7 +19,14 @@ from splitbrain.configuration.deployment.ansible.values import (
 )
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.shell.text import Argument, UndecidableError, origin, placeholder
+from splitbrain.configuration.shell.text import (
+    Argument,
+    Text,
+    UndecidableError,
+    flatten,
+    origin,
+    placeholder,
+)
 
 KEYWORD = re.compile(
     r"name|when|vars|args|tags|register|notify|listen|loop(?:_control)?|with_\w+|(?:become|sudo)\w*"
@@ -32,6 +40,8 @@ _VALUE = r"""("(?:\\.|[^"\\])*"|'[^']*'|(?:\{\{.*?\}\}|\S)*)"""
 _QUOTED = r"'[^']*'|\"[^\"]*\"|(?:\||\bis(?: not)?\b) *\w+"
 _VARIABLE = re.compile(r"(?<![\w.])[A-Za-z_]\w*")
 _OPERATORS = {"and", "or", "not", "in", "true", "false", "True", "False"}
+#: One command whose output is interpreted. In a list, a command that fails would be overlooked.
+_PRINTS = re.compile(r"(?:sudo )?(?:\S*/)?(?:echo|printf|kubeadm) [^;&|\n]*\n?")
 _COMMAND_OPTIONS = "chdir|creates|removes|executable|warn"
 
 
@@ -43,10 +53,14 @@ class Task:
     module: str
     arguments: dict[str, Any]
 
+    @property
+    def loop(self) -> str:
+        """The keyword of its loop, or ""."""
+        return next((k for k in self.tree.entries if k == "loop" or k.startswith("with_")), "")
+
     def iterations(self, scope: Scope) -> Iterator[Scope]:
         """Yield a scope for each item of its loop. One stands for all if the list is unknown."""
-        key = next((k for k in self.tree.entries if k == "loop" or k.startswith("with_")), "")
-        if not key:
+        if not (key := self.loop):
             yield scope
             return
         control = {"loop_var": "item", "index_var": "", **self.tree.get("loop_control").texts}
@@ -67,6 +81,10 @@ class Task:
             return [str(path.absolute()) for path in paths]
         if key in ("with_nested", "with_together"):
             return elements(filters.FILTERS["product" if key == "with_nested" else "zip"](*value))
+        if key == "with_inventory_hostnames":
+            return elements(scope.lookup("lookup")["inventory_hostnames"][",".join(as_list(value))])
+        if key == "with_sequence":
+            return _sequence(certain(value))
         if key == "with_dict":
             return elements(filters.FILTERS["dict2items"](value))
         if key in ("with_items", "with_indexed_items") and isinstance(value, list):
@@ -75,6 +93,15 @@ class Task:
         if key in ("loop", "with_list") and isinstance(value, list):
             return value
         raise UndecidableError
+
+
+def _sequence(terms: str) -> list[str]:
+    options = dict(term.split("=") for term in terms.split())
+    start = int(options.pop("start", 1))
+    stop = int(options.pop("end")) + 1 if "end" in options else start + int(options.pop("count"))
+    if options:
+        raise UndecidableError
+    return [*map(str, filters.numbers(start, stop))]
 
 
 def parse(tree: Tree) -> Task:
@@ -106,9 +133,18 @@ def entered(scope: Scope, tree: Tree) -> Scope:
     return evolve(scope, conditions=(*scope.conditions, *never, *as_list(native(tree.get("when")))))
 
 
-def result(name: str, scope: Scope) -> str:
-    """Return the unknown value that a task registers on a host."""
-    return placeholder(re.sub(r"\W", "_", f"{name}_of_{scope.host.name}"))
+def prints(arguments: dict[str, Any]) -> bool:
+    """Whether a task runs a command whose output may be known."""
+    command = arguments.get("cmd") or arguments.get(FREE)
+    return isinstance(command, str) and bool(_PRINTS.fullmatch(command))
+
+
+def printed(output: Text) -> dict[str, Any]:
+    """Return the fields of a result for a command's output; none if it may have further lines."""
+    if not output or any(line.opaque or line.conditions for line in output):
+        return {}
+    text = flatten(output).rstrip("\r\n")
+    return {"stdout": text, "stdout_lines": text.splitlines()}
 
 
 def admitted(scope: Scope, tree: Tree, probes: dict[Place, bool]) -> Scope | None:
@@ -122,7 +158,7 @@ def admitted(scope: Scope, tree: Tree, probes: dict[Place, bool]) -> Scope | Non
             if not scope.undecided or probes.get(scope.undecided):
                 scope = evolve(scope, undecided=place)
             names = {*_VARIABLE.findall(re.sub(_QUOTED, "", str(condition)))} - _OPERATORS
-            registered = all(scope.host.facts.get(name) == result(name, scope) for name in names)
+            registered = all(isinstance(scope.host.facts.get(name), Result) for name in names)
             probes[place] = probes.get(place, True) and registered
         elif not holds:
             return None

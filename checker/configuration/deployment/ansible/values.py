@@ -1,9 +1,9 @@
 """Ansible's values as plain Python data. An unknown value is a placeholder of the shell layer."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import Any
+from typing import Any, Self
 
 import yaml
 from attrs import define, frozen
@@ -33,6 +33,28 @@ class Undefined:
     """The value of a variable or key that the files do not define."""
 
     name: str
+
+
+@frozen
+class Lookup:
+    """A mapping whose values are computed on demand. names: its keys, if they can be listed."""
+
+    function: Callable[[str], Any]
+    names: tuple[str, ...] = ()
+
+    def __getitem__(self, key: Any) -> Any:
+        return self.function(str(key))
+
+
+class Result(str):
+    """What a task registers: an unknown value, of which these fields are known."""
+
+    fields: dict[str, Any]
+
+    def __new__(cls, name: str, fields: dict[str, Any]) -> Self:
+        result = super().__new__(cls, placeholder(re.sub(r"\W", "_", name)))
+        result.fields = fields
+        return result
 
 
 @define
@@ -95,6 +117,8 @@ def certain(value: Any) -> Any:
 
 def elements(value: Any) -> list[Any]:
     """Return what a loop visits. Raises UndecidableError if the number of elements is unknown."""
+    if isinstance(value, Lookup) and value.names:
+        return [*value.names]
     return list(value if isinstance(value, dict | list | tuple) else certain(value))
 
 
@@ -123,6 +147,8 @@ def _quoted(value: Any) -> str:
 
 def member(value: Any, key: Any) -> Any:
     """Return `value[key]` or `value.key`. Attributes of Python objects are never looked up."""
+    if isinstance(value, Result):
+        return value.fields.get(key, str(value))
     if is_opaque(value):
         return value
     certain((key, value) if isinstance(value, str) else key)

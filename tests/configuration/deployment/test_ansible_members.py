@@ -1,0 +1,98 @@
+"""Ways in which a playbook computes its list of members, and steps that leave the list alone."""
+
+import pytest
+
+from splitbrain.configuration.settings import Guess
+from tests.support.systems import audited, inventory, write
+
+ADDRESS = "hostvars[h].ansible_eth0.ipv4.address"
+TEMPLATE = "- template: src=env.j2 dest=/etc/default/etcd\n"
+APPEND = (
+    "- set_fact:\n    l: \"{{ l | d([]) + ['n' ~ item[-1] ~ '=http://n' ~ item ~ ':2380'] }}\"\n"
+)
+STAT = "- stat: path=/data\n  register: r\n"
+
+
+def each(entry, hosts="groups.db"):
+    return f"{{% for h in {hosts} %}}{{{{ {entry} }}}}{{{{ ',' if loop.revindex0 }}}}{{% endfor %}}"
+
+
+LISTED = each("h ~ '=http://' ~ h ~ ':2380'")
+
+
+def project(before="", listed=LISTED, after="", lines=""):
+    return {
+        "hosts": "[db]\nn[1:3] member=true\n",
+        "site.yml": "- hosts: db\n  roles: [r]\n",
+        "roles/r/tasks/main.yml": before + TEMPLATE + after,
+        "roles/r/templates/env.j2": "ETCD_NAME={{ inventory_hostname }}\n"
+        f"ETCD_INITIAL_CLUSTER={listed}\n\n{lines}",
+    }
+
+
+def branches(first, second):
+    return project(
+        STAT, lines=f"{{% if r.stat.exists %}}\n{first}\n{{% else %}}\n{second}\n{{% endif %}}"
+    )
+
+
+READ = {
+    "percent": project(listed=each(f"'%s=http://%s:2380' % (h, {ADDRESS})")),
+    "fields": project(listed=each(f"'{{0}}=http://{{1}}:2380'.format(h, {ADDRESS})")),
+    "unknown lookup": project(listed=each("h ~ '=http://' ~ lookup('dig', h) ~ ':2380'")),
+    "has a variable": project(
+        listed=LISTED.replace("groups.db", "hostvars if 'member' in hostvars[h]")
+    ),
+    "sequence": project(APPEND + "  with_sequence: start=1 end=3\n", "{{ l | join(',') }}"),
+    "pattern": project(APPEND + "  with_inventory_hostnames: db\n", "{{ l | join(',') }}"),
+    "output": project(f"- shell: echo {LISTED}\n  register: r\n", "{{ r.stdout }}"),
+    "results": project(
+        "- set_fact: m={{ item }}=http://{{ item }}:2380\n  loop: '{{ groups.db }}'\n  register: r\n",
+        "{{ r.results | map(attribute='ansible_facts.m') | join(',') }}",
+    ),
+    "either state": branches(*(f"ETCD_INITIAL_CLUSTER_STATE={s}" for s in ("existing", "new"))),
+    "join": project(
+        after="- command: kubeadm token create --print-join-command\n  register: j\n"
+        "- shell: '{{ j.stdout }}'\n"
+    ),
+    "tools": project(after="- shell: /usr/local/bin/cfssl version; python3 -m pip install a\n"),
+    "platform": project("- include_vars: '{{ ansible_lsb.id }}.yml'\n", "{{ listed }}")
+    | {"roles/r/vars/main.yml": f'listed: "{LISTED}"', "roles/r/vars/Ubuntu.yml": "a: 1"},
+    "example inventory": project() | {"hosts": "", "examples/hosts.ha": "[db]\nn[1:3]"},
+    "unused example": project() | {"examples/hosts.ha": "[db]\nn[1:5]"},
+    "conditional binary": project(STAT + "- copy: content=a dest=/bin/a\n  when: r.stat.exists\n"),
+}
+UNDECIDED = {
+    "either value": branches("ETCD_FORCE_NEW_CLUSTER=true", "ETCD_FORCE_NEW_CLUSTER=false"),
+    "either setting": branches("ETCD_DEBUG=true", "ETCD_FORCE_NEW_CLUSTER=true"),
+    "output of a list": project(
+        f"- shell: test -f /a && echo {LISTED}\n  register: r\n", "{{ r.stdout }}"
+    ),
+    "conditional output": project(
+        f"- shell: echo {LISTED}\n  register: r\n  when: ansible_x\n", "{{ r.stdout }}"
+    ),
+    "tool names the file": project(after="- shell: /opt/openssl rand -out /etc/default/etcd 9\n"),
+}
+
+
+def guesses(prepared):
+    return [note for note in prepared.target.cluster.notes if isinstance(note, Guess)]
+
+
+@pytest.mark.parametrize("name", READ)
+def test_three_members(tmp_path, name):
+    (prepared,) = audited(write(tmp_path, READ[name]))
+    assert not (prepared.problems or inventory(tmp_path).found.problems or guesses(prepared))
+    assert prepared.checks[0].values["nodes"] == 3
+
+
+@pytest.mark.parametrize("name", UNDECIDED)
+def test_no_verdict(tmp_path, name):
+    clusters = audited(write(tmp_path, UNDECIDED[name]))
+    assert not any(cluster.checks for cluster in clusters)
+    assert clusters or inventory(tmp_path).found.problems
+
+
+def test_conditional_settings_stay_a_guess(tmp_path):
+    (prepared,) = audited(write(tmp_path, project(STAT, after="  when: r.stat.exists\n")))
+    assert guesses(prepared)
