@@ -200,6 +200,14 @@ def _outer_rules(root: Path) -> _GitRules:
     return evolve(rules, ignores=()) if _is_ignored(f"{absolute}/", rules.ignores) else rules
 
 
+def is_git_ignored(folder: Path, root: Path) -> bool:
+    """Whether the `.gitignore` files in `root` and below may keep a folder's settings out of Git."""
+    absolute, rules = Path(os.path.abspath(folder)), _GitRules()
+    for parent in (p for p in reversed(absolute.parents) if p.is_relative_to(root.resolve())):
+        rules = rules.enter(str(parent))
+    return any(_is_ignored(f"{absolute}/{name}", rules.ignores) for name in ("", "a.json", "a.hcl"))
+
+
 def _is_ignored(path: str, ignores: _Ignores) -> bool:
     for base, patterns in reversed(ignores):
         if path.startswith(f"{base}/"):

@@ -25,6 +25,7 @@ class Mount:
     absent: content that is not in the files, as in "the ConfigMap zk".
     volume, sub_path: identify a volume that the container shares with its init containers.
     host_path: a bind mount's source as it is written, if it may be on another machine.
+    created: Docker creates its source, empty, if it does not exist, and no other container writes it.
     """
 
     place: Place
@@ -36,6 +37,7 @@ class Mount:
     sub_path: str = ""
     storage: Storage | None = None
     host_path: str = ""
+    created: bool = False
 
 
 @frozen

@@ -37,6 +37,7 @@ _NEW = BaseImage(
 _INERT = re.compile(
     r"(?:sudo +)?(?:echo|printf|sleep|true|date|uname|hostname|whoami|id|nproc|sysctl|which|pwd|ls"
     r"|cat|grep|cut|head|tail|tr|wc|chmod|mkdir|ssh-(?:keygen|keyscan|add)|vagrant plugin"
+    r"|VBoxManage list|ip (?:-\w+ )?route|netstat|getconf|wmic|terraform output|kubectl (?:get|wait)"
     r"|aws (?:eks update-kubeconfig|ec2 wait)|(?:az aks|gcloud container clusters) get-credentials"
     r")(?:\s.*)?|rm(?: -\w+| \S+\.(?:pem|pub))+|"
 )

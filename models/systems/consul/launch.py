@@ -17,6 +17,7 @@ from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.models.systems.consul import bitnami, hashi_up, optional_flags
+from splitbrain.models.systems.consul.empty_mounts import emptied
 from splitbrain.models.systems.consul.files import (
     EXTENSIONS,
     directory,
@@ -26,7 +27,7 @@ from splitbrain.models.systems.consul.files import (
     merged,
     read,
 )
-from splitbrain.models.systems.consul.settings import switch
+from splitbrain.models.systems.consul.settings import EXPECT, JOINS, switch
 
 #: The entry point takes `agent` for `consul agent`.
 _START = r"(?:.*/)?docker-entrypoint\.sh|agent"
@@ -88,6 +89,8 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         words = tuple(optional_flags.expanded(process.argv, workspace))
         flags, built_in = _command(evolve(process, argv=words), image)
         problems = problems if built_in else ()
+        if _states_role(flags):
+            process = emptied(process, [f.text for f in flags if f.name == "config_dir"], workspace)
         if absent := [*_absent(process, flags, built_in)]:
             flags, problems = [f for f in flags if f.name not in _PATHS], (*absent[:1], *problems)
         settings = _settings(process, flags, built_in)
@@ -95,6 +98,11 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     workload = versioned(process, workspace, "consul")
     node = Node(workload, document, files=process.files, process=process, unknown=problems)
     return [node] if is_server(document) or problems or process.unknown else []
+
+
+def _states_role(flags: Sequence[Setting]) -> bool:
+    """Whether a command needs no file to bootstrap or to join."""
+    return any(flag.name in ("-dev", "bootstrap", EXPECT, *JOINS) for flag in flags)
 
 
 def _run_consul(process: Process) -> list[Node]:

@@ -20,6 +20,10 @@ _CLOSES = re.compile(r"\W+end(?:if|for)?\b")
 _SILENT = re.compile(r"\{#|<%#|\W+(?:set\b.*=|raw\b|endraw\b)")
 _ROLE = re.compile(r'\bserver"?\s*[:=]\s*true\b')
 _ROLE_TEST = re.compile(r"(?i)\W+if [^=<>!]*(?:server|master)(?:(?! and | or |not).)*")
+#: A list of addresses to join, on one line or several, that tags help to write.
+_JOINS = re.compile(
+    r"""(_join(?:_wan)?"?\s*[:=]\s*)\[((?:\{\{[^{}]*\}\}|\{%[^%]*%\}|<%[^%]*%>|[^\]{<])*)\]"""
+)
 #: Marks the lines that may be absent.
 _CONDITIONAL = "\0"
 
@@ -28,7 +32,7 @@ def for_server(source: Source) -> Source:
     """Resolve the tags of a template. Raises UnknownValueError if one may do anything."""
     if not (_STATEMENT.search(source.text) or source.basename.endswith((".j2", ".erb"))):
         return source
-    text, closing = _branch(iter(_STATEMENT.split(source.text)), source)
+    text, closing = _branch(iter(_STATEMENT.split(_JOINS.sub(_joins, source.text))), source)
     if closing:
         raise UnknownValueError(source.place(), "the template closes a block that is not open")
     lines, missing = [], dict(source.missing)
@@ -44,6 +48,14 @@ def for_server(source: Source) -> Source:
             missing[number] = (*missing.get(number, ()), *names.values(), *conditions)
         lines.append(line.replace(_CONDITIONAL, ""))
     return evolve(source, text="\n".join(lines), missing=missing)
+
+
+def _joins(match: re.Match[str]) -> str:
+    """Make a list unknown if its own blocks are complete, whatever quotes and commas they print."""
+    tags = _STATEMENT.findall(match[2])
+    if not tags or sum(bool(_OPENS.match(t)) - bool(_CLOSES.match(t)) for t in tags):
+        return match[0]
+    return f'{match[1]}["{{{{ template }}}}"{_blank(match[2])}]'
 
 
 def _blank(text: str) -> str:

@@ -51,6 +51,7 @@ q = 1; [2].each { |q| q }; for i in 1..3 do end; [q, i]
 [1, 2].map { |x| next 5 if x == 1; x }
 x = true and false; [x, (not x), !nil, nil || 2, 0 && 1]
 unless 1 > 2 then "a" else "b" end
+a = {b: 1, c: 2}; [{c: 3, **a}[:c], {**a, c: 3}[:c], {**a}[:b]]
 a = [1]; b = a; b << 2; c = a + [3]; [a, c]
 ENV["SIZE_OF_X"] = "2"; [ENV["SIZE_OF_X"], ENV["SIZE_OF_Y"], ENV.fetch("SIZE_OF_Y", 3), Integer("4")]
 s = ""; for i in 1..3 do s << ",n" << i.to_s end; [s, s[1..-1], s[0...2], s[9..-1], s[10..-1]]

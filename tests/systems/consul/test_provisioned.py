@@ -43,6 +43,8 @@ READ = {
     "unless configured": vagrant(f"touch /tmp/consul\ntest -d /etc/consul.d || {INSTALL}"),
     "rescue": vagrant(INSTALL, before="begin\nrequire 'yaml'\nrescue LoadError\nputs 1\nend"),
     "module": vagrant(INSTALL, before="module OS\ndef OS.mac?\ntrue\nend\nend\nputs OS.mac?"),
+    "splat": vagrant(INSTALL, before="a = {b: 1}\nexit if {c: 2, **a}[:b] != 1\nputs(**a)"),
+    "interfaces": vagrant(INSTALL, before="a = `VBoxManage list bridgedifs`\nputs a =~ /#{a}/"),
     "mirror": {
         "up.sh": "for n in 1 2 3; do docker run --name c$n arm64v8/"
         + f"{AGENT} -bootstrap-expect 3; done"

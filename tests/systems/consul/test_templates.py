@@ -36,6 +36,11 @@ MANIFEST = """{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"nam
     "files",
     [
         {"consul.json.j2": ROLE},
+        {
+            "consul.json.tmpl": ROLE.replace('"{{ h["ip"] }}"', "{{ '\"' }}{{ h }}").replace(
+                "}],", '}"b"],'
+            )
+        },
         {"r/templates/c.json.j2": ROLE} | SCAFFOLD,
         {"consul.hcl.erb": SERVER + "<% if @ui %>\nui = true\n<% end %>\n"},
         {"consul.hcl.tpl": "%{ if is_server }\n" + SERVER + "%{ endif }\n"},

@@ -78,7 +78,9 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
     definition = project.definitions.get("volumes", name)
     options = definition.get("driver_opts")
     if kind == "bind":
-        return _bind(mount, entry.get("source"))
+        mount = _bind(mount, entry.get("source"))
+        folder = mount.path is not None and not mount.path.suffix
+        return evolve(mount, created=folder and not _has_other_writer(name, service, project))
     keys.VOLUME.require(definition)
     if kind == "tmpfs" or resolved(options.get("type")) in ("tmpfs", "ramfs"):
         return _tmpfs(mount)
@@ -90,20 +92,23 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
         or options
         or entry.get("source").missing
         or definition.get("external").data not in (None, "false")
-        or (name and (holds_settings(mount.target) or _has_other_writer(name, service, project)))
+        or (name and _has_other_writer(name, service, project))
     )
     return evolve(
         mount,
-        absent=description if prefilled else "",
+        absent=description if prefilled or (name and holds_settings(mount.target)) else "",
+        created=not prefilled,
         volume=name,
         sub_path=entry.get("volume", "subpath").text,
         storage=Storage("persistent", description, mount.place),
     )
 
 
-def _has_other_writer(volume: str, service: Service, project: Project) -> bool:
+def _has_other_writer(source: str, service: Service, project: Project) -> bool:
+    """Whether another service may write to a volume or folder, or to a folder above it."""
+    sources = {source, *(map(str, Path(source).parents) if "/" in source else ())}
     return any(
-        entry.get("source").text == volume and entry.get("read_only").text != "true"
+        entry.get("source").text in sources and entry.get("read_only").text != "true"
         for other in project.services.values()
         if other is not service
         for entry in other.tree.get("volumes").entries.values()

@@ -19,7 +19,8 @@ _PROJECT = "/project"
 _UNDERSTOOD = re.compile(
     r"name|image|hostname|env|command|entrypoint|volumes|networks_advanced|network_mode|ports|count"
     r"|for_each|depends_on|lifecycle|restart|must_run|capabilities|privileged|labels|healthcheck|user"
-    r"|memory\w*|cpu\w*|ulimit|log\w+|dns\w*|wait\w*|rm|tty|stdin_open|domainname"
+    r"|memory\w*|cpu\w*|ulimit|log\w+|dns\w*|wait\w*|rm|tty|stdin_open|domainname|publish_all_ports|links"
+    r"|destroy_grace_seconds|stop_\w+|remove_volumes|max_retry_count|security_opts|init"
 )
 
 

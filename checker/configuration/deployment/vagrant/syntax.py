@@ -89,6 +89,12 @@ class _Ruby(Reader):
             case "regex" if not any(child.type == "interpolation" for child in children):
                 simple = _PATTERN.fullmatch(text)
                 return "value", re.compile(simple[1], re.M) if simple else placeholder("pattern")
+            case "regex":
+                return (
+                    "body",
+                    self._string(syntax),
+                    self._node(syntax, "value", placeholder("pattern")),
+                )
             case "bare_string" if not re.search(r"[\\#]", text):
                 return "value", text
             case "string":
@@ -102,7 +108,7 @@ class _Ruby(Reader):
             case "heredoc_beginning":
                 return "text", *self._heredoc(text, self._bodies[syntax])
             case "hash":
-                return "hash", *map(self._pair, children)
+                return "body", self._hash(syntax, children)
             case kind if kind in _LISTS:
                 return "list", *self._arguments(children)
         return ()
@@ -239,9 +245,22 @@ class _Ruby(Reader):
 
     def _arguments(self, given: list[Syntax]) -> list[Expression]:
         """Translate a list, whose trailing pairs become one hash."""
-        values = [self.expression(x) for x in given if x.type != "pair"]
-        pairs = [self._pair(x) for x in given if x.type == "pair"]
-        return [*values, self._node(given[-1], "hash", *pairs)] if pairs else values
+        keywords = [x for x in given if x.type in ("pair", "hash_splat_argument")]
+        values = [self.expression(x) for x in given if x not in keywords]
+        return [*values, self._hash(given[-1], keywords)] if keywords else values
+
+    def _hash(self, syntax: Syntax, entries: list[Syntax]) -> Expression:
+        """Translate pairs. `**other` merges a hash."""
+        if all(entry.type != "hash_splat_argument" for entry in entries):
+            return self._node(syntax, "hash", *map(self._pair, entries))
+        result = self._node(syntax, "hash")
+        for entry in entries:
+            inner = _children(entry) if entry.type == "hash_splat_argument" else None
+            more = (
+                self.expression(*inner) if inner else self._node(entry, "hash", self._pair(entry))
+            )
+            result = self._node(syntax, "call", result, "merge", [more], None)
+        return result
 
     def _pair(self, syntax: Syntax) -> list[Expression]:
         if not syntax.child_by_field_name("value") or syntax.type != "pair":

@@ -1,0 +1,45 @@
+"""Directories of settings that Docker creates."""
+
+import pytest
+
+from tests.support.systems import audited, write
+
+COMMAND = "agent -server -bootstrap-expect=3 -retry-join=c1"
+
+
+def project(source, command=COMMAND, more="", volume=""):
+    services = "".join(
+        f"  c{n}:\n    image: consul\n    command: {command}\n"
+        f"    volumes: ['{source}{n}:/consul/config']\n"
+        for n in (1, 2, 3)
+    )
+    volumes = "".join(f"  v{n}: {{{volume}}}\n" for n in (1, 2, 3))
+    return {"compose.yaml": f"services:\n{services}{more}volumes:\n{volumes}"}
+
+
+@pytest.mark.parametrize("source", ["./nodes/conf", "v"])
+def test_a_new_directory_is_empty(tmp_path, source):
+    files = project(source) | {"up.sh": "mkdir -p nodes/conf1\n", ".gitignore": "data/\n"}
+    (cluster,) = audited(write(tmp_path, files))
+    assert cluster.checks[0].values.items() >= {"nodes": 3, "bootstrap_expect": "3"}.items()
+    assert "added by hand" in " ".join(cluster.target.cluster.servers[0].workload.notes)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        project("/srv/conf"),
+        project("./conf", command="agent -server"),
+        project("./nodes/conf") | {".gitignore": "nodes/\n"},
+        project("./conf") | {".gitignore": "*.hcl\n"},
+        project("./conf") | {"README.md": "Put Consul's settings into `conf1/`."},
+        project("./conf") | {"up.sh": "for n in 1 2 3; do render-consul -o conf$n; done"},
+        project("./nodes/conf", more="  init: {image: alpine, volumes: ['./nodes:/out']}\n"),
+        project("v", more="  init: {image: alpine, volumes: ['v1:/out']}\n"),
+        project("v", volume="external: true"),
+        project("v") | {"up.sh": "docker cp a.hcl c1:/consul/config"},
+    ],
+)
+def test_a_directory_that_something_may_fill_is_unknown(tmp_path, files):
+    (cluster,) = audited(write(tmp_path, files))
+    assert cluster.problems and not cluster.checks
