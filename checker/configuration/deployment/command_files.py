@@ -36,11 +36,19 @@ def as_scripts(source: Source) -> list[Source]:
         script = re.sub(r"(?m)^[\w-]+:(.*?)(?: #.*)?$", r"( \1 )", text)
     elif source.basename.endswith(BATCH):
         script = _batch(text)
-    elif "." not in source.basename and not re.search(r"(?m)^\[\w", text):
+    elif _is_bare(source.basename, text):
         script = "" if scripts.is_script(source) else text
     else:
         script = _supervisord(text)
     return [evolve(source, text=script)] if script else []
+
+
+def _is_bare(name: str, text: str) -> bool:
+    """Whether a file may hold only commands. Some are named like settings, but have no key."""
+    misnamed = name.endswith((".yml", ".yaml", ".conf")) and not re.search(
+        r"(?m)^[ -]*[\w.-]+:\s", text
+    )
+    return ("." not in name or misnamed) and not re.search(r"(?m)^\[\w", text)
 
 
 def _batch(text: str) -> str:

@@ -227,11 +227,12 @@ def _run(state: State, service: _Service, programs: Programs) -> State:
             state.give_up(
                 unknown(setting.place, f"{name} may replace any file, and is not applied")
             )
+    template = not any("Environment" in name for name in service)
     for name in ("ExecStartPre", "ExecStart", "ExecStartPost"):
         for setting in service.get(name, ()):
             _environment(service, state)
             state.place = setting.place
-            if words := _command(str(setting.value), state):
+            if words := _command(str(setting.value), state, template):
                 state = interpreter.command(words, state)
     return state
 
@@ -276,8 +277,11 @@ def _environment_file(setting: Setting, state: State) -> None:
         state.assign(match[1], value, export=True)
 
 
-def _command(text: str, state: State) -> list[str]:
-    """Split a command line. `$NAME` as a whole word is split again; `${NAME}` never is."""
+def _command(text: str, state: State, template: bool) -> list[str]:
+    """Split a command line. `$NAME` as a whole word is split again; `${NAME}` never is.
+
+    template: the unit has no variables, so those in its flags are left for another program.
+    """
 
     def value(name: str) -> str:
         return state.value(name) if name in state.variables or state.unknown_environment else ""
@@ -287,6 +291,8 @@ def _command(text: str, state: State) -> list[str]:
     for word in _split(line):
         if ":" in prefixes:
             words.append(word)
+        elif template and "-" in (word[:1], "".join(words[-1:])[:1]) and "${" in word:
+            words.append(re.sub(r"\$\{(\w+)\}", lambda m: placeholder(m[1]), word))
         elif re.fullmatch(r"\$\w+", word):
             words += _split(value(word[1:]))
         else:

@@ -128,6 +128,13 @@ def may_write(call: Call) -> bool:
         return False
     if {"scp", "rsync"} & {call.name, *call.words[:3]} and ":" in call.words[-1]:
         return False
+    # These act on a virtual machine, to which they only copy a script, or on which they run it.
+    if re.match(
+        r"gcloud compute|multipass|lxc|incus|vagrant", " ".join((call.name, *call.words[1:2]))
+    ):
+        named = re.findall(r"\S*(?:/|\.[a-z]+\b)\S*", " ".join(call.arguments))
+        edits = re.search(r">|\b(?:sed|tee|cp|mv|pull|perl|awk)\b", " ".join(call.arguments))
+        return bool(edits) or not all(re.search(r"\.sh\b", path) for path in named)
     writing = {
         "sed": r"^-[a-zA-Z]*i|^--in-place|[/;\sg]w\s",
         "awk": r"inplace|>|system",

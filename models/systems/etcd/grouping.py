@@ -113,15 +113,22 @@ def _member(node: Node) -> object:
 def _by_role(groups: Sequence[list[Node]]) -> Iterator[list[Node]]:
     """Join the files of a role, and the machines of one definition, whose members are unknown."""
     roles: dict[object, list[Node]] = defaultdict(list)
-    for group in groups:
+    for group in sorted(groups, key=lambda group: all(map(_is_bare_template, group))):
         first = group[0]
         role, listed = ROLE.match(first.place.file), first.document.settings.get("initial-cluster")
         shared = listed and first.workload.scope and (first.workload.scope, listed.place)
-        if (role or shared) and all(map(_is_open, group)):
+        belongs = role and role[1] in roles and all(map(_is_bare_template, group))
+        if belongs or ((role or shared) and all(map(_is_open, group))):
             roles[role[1] if role else shared] += group
         else:
             yield group
     yield from roles.values()
+
+
+def _is_bare_template(node: Node) -> bool:
+    """Whether it is an unrendered template without a list, which another file of its role may add."""
+    unlisted = not (node.workload.scope or "initial-cluster" in node.document.settings)
+    return unlisted and node.place.file.endswith(".j2")
 
 
 def _is_open(node: Node) -> bool:

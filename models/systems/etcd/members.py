@@ -20,8 +20,10 @@ MAX_MEMBERS = 99
 _ADVERTISE, _LISTEN = "initial-advertise-peer-urls", "listen-peer-urls"
 Peers = Mapping[str, frozenset[str]]
 _PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
-#: What a person is meant to replace.
-_UNFILLED = re.compile(r"<[\w .-]+>")
+#: What a person or `sed` is meant to replace.
+_UNFILLED = re.compile(
+    r"<[\w .-]+>|(__|##|@|%)\w+\1|\{\w+\}|\b[A-Z]+(?:_[A-Z]+)*_(?:NAME|IP|HOST)\b"
+)
 _URL = re.compile(rf"(?:https?|unixs?|{_PLACEHOLDER})://[^/]+:(?:\d+|{_PLACEHOLDER})")
 
 

@@ -23,7 +23,7 @@ _RESTORE = re.compile(
 )
 _VARIABLES = re.compile(r"(?:^|/)(?:group_vars|host_vars|defaults|vars|molecule)/(?:[^/]+/)?[^/]+$")
 #: A file of a role, with the role's folder as a group.
-ROLE = re.compile(r"(.*/|)(?:templates?|files|defaults|vars|tasks)/[^/]+$")
+ROLE = re.compile(r"(.*/|)(?:templates?|files|defaults|vars|tasks)/(?:[^/]+/)?[^/]+$")
 #: What the transpiler of Container Linux replaces on each machine.
 _DYNAMIC = re.compile(r"\{(HOSTNAME|(?:PRIVATE|PUBLIC)_IPV[46])\}")
 _FIX = "Check the resulting unit or configuration file, or `etcdctl member list`."

@@ -25,6 +25,7 @@ STARTED = {
     .replace("etcd ", "etcd.exe ^\r\n ")
     .replace("2380", "%PORT%"),
     "commands": each("{command} &\n"),
+    "install.yaml": "TOKEN=a\n" + each("{command} &\n"),
     "variable.sh": each("{command} &\n").replace("etcd ", "$ETCD_BIN "),
     "ssh.sh": each('ssh -i key root@e{n} "nohup {command} &"\n'),
     "input.sh": each(f"ssh e{{n}} <<END\ndocker run --name etcd {IMAGE} {{command}}\nEND\n"),
@@ -159,3 +160,32 @@ def test_machines_with_a_member_on_loopback_are_separate(tmp_path):
     }
     found = audited(write(tmp_path, files))
     assert [bool(prepared.checks[0].spec.single) for prepared in found] == [True, True]
+
+
+@pytest.mark.parametrize("name", ["__NAME__", "##NAME##", "{name}", "NODE_NAME", "${NAME}"])
+def test_a_unit_whose_name_is_left_to_fill_in(tmp_path, name):
+    line = command(1).replace("--name e1", f"--name {name}")
+    (prepared,) = audited(write(tmp_path, {"etcd.service": f"[Service]\nExecStart=/bin/{line}\n"}))
+    assert unusual(prepared) == {}
+
+
+def test_a_flag_that_is_left_to_fill_in_is_unknown(tmp_path):
+    unit = f"[Service]\nExecStart=/bin/{command(1)} --force-new-cluster=${{FORCE}}\n"
+    (prepared,) = audited(write(tmp_path, {"etcd.service": unit}))
+    assert "FORCE" in prepared.problems[0].message
+
+
+@pytest.mark.parametrize(("remote", "reported"), [("bash b.sh", False), ("sed -i 1d b.sh", True)])
+def test_a_script_that_is_run_on_virtual_machines(tmp_path, remote, reported):
+    files = {"a.sh": f"gcloud compute ssh e1 --command '{remote}'\n", "b.sh": command(1)}
+    assert bool(inventory(write(tmp_path, files)).found.problems) == reported
+
+
+def test_a_template_without_a_list_belongs_to_its_unrendered_role(tmp_path):
+    listed = "initial-cluster: {% for h in groups.a %}{{ h }}{% endfor %}\n"
+    files = {
+        "roles/a/templates/old/etcd.conf.j2": "ETCD_LISTEN_PEER_URLS=http://{{ ip }}:2380\n",
+        "roles/a/templates/new/etcd.yml.j2": listed + "{% include 'more' %}\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.problems
