@@ -216,21 +216,30 @@ def _on_platforms(run: Run, budget: Budget, discovery: Discovery) -> tuple[Run, 
 def _without_needless_guesses(
     run: Run, found: Found, budget: Budget, discovery: Discovery
 ) -> Found:
-    """Drop the guesses that conditional tasks write their files, if the result needs none of them."""
-    guesses = [note for note in run.project.notes if note.endswith(WRITES)]
-    if not (guesses and (expected := _outcome(found))):
+    """Drop the guesses that conditional tasks write their files, if the result needs none of them.
+
+    It may need a condition without which no server is deployed: that of its only unit.
+    """
+    if not (run.guessed and (expected := _outcome(found))):
         return found
+    starts = {
+        n.process.argv[0].place if n.process and n.process.argv else None for _, n in found.nodes
+    }
+    files = (item for host in run.hosts.values() for item in host.state.files.changes.items())
+    packaged = any(file and file.is_stock and path.endswith(".service") for path, file in files)
+    trusted = [place for place, own in run.guessed.items() if starts <= own and not packaged][:1]
     project = evolve(run.project, budget=budget)
-    strict = Run(
-        project, run.inventory, run.programs, run.is_relevant, run.platform, guessing=False
-    )
+    strict = Run(project, run.inventory, run.programs, run.is_relevant, run.platform, trusted)
     try:
         strict.playbook(Path(project.place.file))
     except (InputError, LimitError, RecursionError):
         return found
     if _outcome(_of_run(strict, discovery)) != expected:
         return found
-    run.project.notes = {note: None for note in run.project.notes if note not in guesses}
+    run.project.notes = {note: None for note in run.project.notes if not note.endswith(WRITES)}
+    run.project.notes |= {
+        f"the servers are installed under the condition at {p}": None for p in trusted
+    }
     return _of_run(run, discovery)
 
 

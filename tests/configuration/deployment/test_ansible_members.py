@@ -26,7 +26,7 @@ def project(before="", listed=LISTED, after="", lines=""):
         "site.yml": "- hosts: db\n  roles: [r]\n",
         "roles/r/tasks/main.yml": before + TEMPLATE + after,
         "roles/r/templates/env.j2": "ETCD_NAME={{ inventory_hostname }}\n"
-        f"ETCD_INITIAL_CLUSTER={listed}\n\n{lines}",
+        f"ETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380\nETCD_INITIAL_CLUSTER={listed}\n\n{lines}",
     }
 
 
@@ -96,3 +96,16 @@ def test_no_verdict(tmp_path, name):
 def test_conditional_settings_stay_a_guess(tmp_path):
     (prepared,) = audited(write(tmp_path, project(STAT, after="  when: r.stat.exists\n")))
     assert guesses(prepared)
+
+
+UNIT = "[Service]\\nEnvironmentFile=/etc/default/etcd\\nExecStart=/bin/etcd"
+
+
+@pytest.mark.parametrize(("before", "guessed"), [("", False), ("- apt: name=etcd\n", True)])
+def test_a_server_that_is_installed_only_under_a_condition(tmp_path, before, guessed):
+    files = project(after=f'- copy: {{content: "{UNIT}", dest: /etc/systemd/system/etcd.service}}')
+    tasks = "roles/r/tasks/"
+    files[tasks + "install.yml"] = files[tasks + "main.yml"]
+    files[tasks + "main.yml"] = before + STAT + "- {import_tasks: install.yml, when: r.stat.exists}"
+    (prepared,) = audited(write(tmp_path, files))
+    assert not prepared.problems and bool(guesses(prepared)) == guessed

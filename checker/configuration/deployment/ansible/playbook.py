@@ -3,7 +3,7 @@
 import json
 import re
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -44,7 +44,7 @@ from splitbrain.configuration.diagnostics import (
 )
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.settings import Guess
-from splitbrain.configuration.shell.filesystem import FileSystem
+from splitbrain.configuration.shell.filesystem import File, FileSystem
 from splitbrain.configuration.shell.merging import join
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.shell.state import State
@@ -77,8 +77,10 @@ class Run:
     is_relevant: Callable[[str], bool] = lambda text: True
     #: The facts that all hosts are taken to have.
     platform: Facts = field(factory=dict)
-    #: Whether the first task to write a file has run, if its condition tests registered results.
-    guessing: bool = True
+    #: The conditions on registered results under which a file's first task runs; None for all.
+    trusted: Container[Place] | None = None
+    #: Those that were trusted, each with the lines that were written under it.
+    guessed: dict[Place, set[Place]] = field(factory=dict)
     hosts: dict[str, Host] = field(factory=dict)
     problems: dict[Diagnostic, str | None] = field(factory=dict)
     #: The files of tasks that a variable turns off on some host.
@@ -353,8 +355,10 @@ class Run:
         if after.files.strays != before.files.strays and self._is_unrelated(arguments, scope):
             self.project.notes[f"the task at {tree.place} changes no settings file"] = None
             return ()
-        probed = scope.undecided and self._probes.get(scope.undecided)
-        if probed and self.guessing and _creates_file(task, before, after):
+        probe = scope.undecided if scope.undecided and self._probes.get(scope.undecided) else None
+        trusted = self.trusted is None or probe in self.trusted
+        if probe and trusted and (files := _created(task, before, after)):
+            self.guessed.setdefault(probe, set()).update(x.place for f in files for x in f.lines)
             self.project.notes[Guess(f"the conditional task at {tree.place} {WRITES}")] = None
             scope = evolve(scope, undecided=None)
         host.state = join([evolve(after, place=before.place), before]) if scope.undecided else after
@@ -386,13 +390,13 @@ class Run:
         self._notified.clear()
 
 
-def _creates_file(task: Task, before: State, after: State) -> bool:
-    """Whether a task is the first to write its files, none of which is a drop-in."""
-    changes = after.files.changes
-    paths = [path for path in changes if changes[path] != before.files.changes.get(path)]
-    files = ((path, before.files.get(path)) for path in paths)
-    return task.module in ("copy", "template") and all(
-        ".d/" not in path and (not old or old.is_stock) for path, old in files
+def _created(task: Task, before: State, after: State) -> list[File]:
+    """Return a task's files, if it is the first to write them and none is a drop-in."""
+    changes = {p: f for p, f in after.files.changes.items() if f != before.files.changes.get(p)}
+    files = ((path, before.files.get(path)) for path in changes)
+    first = all(".d/" not in path and (not old or old.is_stock) for path, old in files)
+    return (
+        [*filter(None, changes.values())] if first and task.module in ("copy", "template") else []
     )
 
 
