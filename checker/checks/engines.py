@@ -128,9 +128,8 @@ def _companion(task: Task, monitor: Monitor, side_job: Walks | None = None) -> C
         or all(prop.kind == "recoverable" for prop in task.properties)
     ):
         return None
-    if side_job:
-        return Companion(side_job, monitor, request, side_job.announce)
-    return Companion(_walks(task), monitor, request)
+    announce = side_job.announce if side_job else None
+    return Companion(side_job or _walks(task), monitor, request, task.watchdog, announce)
 
 
 def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:

@@ -6,12 +6,14 @@ A violation that they find does not end it at once: the search goes on for a whi
 a shortest one. Everything is counted in states and steps, never in time, so the same is found on every
 machine and with any number of workers.
 
-Because of that delay, a search with several workers need not wait for the walks. They proceed while it
-goes on, and their result is collected before it can matter.
+Because of that delay, the walks can wait until their result matters. A search that completes before
+then never takes them, and one with several workers takes them while it goes on.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from itertools import pairwise
 from time import monotonic
+from typing import NamedTuple
 
 import attrs
 
@@ -21,16 +23,49 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Watchdog
 
 #: How many states a search has met before the first walks, and how many times more before the next.
 FIRST, GROWTH = 1 << 16, 16
 #: For how many states met by the search there is one step of a walk.
 STATES_PER_STEP = 16
-#: A search goes on until it has met so many times more states than when walks had found a violation.
+#: A search goes on until it has met so many times more states than when walks had found a violation,
+#: and then for as long as it is projected to complete within so many times its size.
 PATIENCE = 4
+#: Walks wait only while the time and memory limits are so many times what the search has used.
+HEADROOM = 8
 
 #: Takes random walks, within limits and from a seed, for the properties that are not decided yet.
 Walk = Callable[[Limits, int, frozenset[str]], Exploration]
+
+
+class Level(NamedTuple):
+    """The end of a level: the states met and the properties decided by then, and see `ends_soon`."""
+
+    distinct: int
+    decided: frozenset[str]
+    ends_soon: bool
+
+
+def ends_soon(totals: Sequence[int]) -> bool:
+    """Whether a search is projected to complete within PATIENCE times its present size.
+
+    totals: the number of states after each level. The projection lets the ratio between the sizes of
+    consecutive levels keep falling at its latest rate.
+    """
+    sizes = [after - before for before, after in pairwise(totals[-4:])]
+    if len(sizes) < 3 or not all(sizes):
+        return False
+    ratio = sizes[2] / sizes[1]
+    decay = min(ratio * sizes[0] / sizes[1], 1.0)
+    size, room = float(sizes[2]), float((PATIENCE - 1) * totals[-1])
+    for _ in range(WALK_DEPTH):
+        ratio *= decay
+        size *= ratio
+        room -= size
+        if size < 1 or room < 0:
+            return room >= 0
+    return False
 
 
 class Companion:
@@ -44,16 +79,18 @@ class Companion:
         walk: Walk,
         monitor: Monitor,
         request: SearchRequest,
+        watchdog: Watchdog,
         announce: Callable[[Limits, int, frozenset[str]], object] | None = None,
     ) -> None:
-        """monitor, request: of the search. A walk goes no deeper than that may. announce: receives the
-        arguments of the next call of `walk`, which is then made as late as possible."""
+        """monitor, request, watchdog: of the search. A walk goes no deeper than that may. announce:
+        receives the arguments of the next call of `walk` while that call waits."""
         self.runs: dict[str, Run] = {}
         self.failure: Failure | None = None
         self._walk, self._announce = walk, announce
-        #: For each level that is not handled yet: the states met, and the properties decided by then.
-        self._levels: list[tuple[int, frozenset[str]]] = []
-        self._monitor = monitor
+        #: The levels that are not handled yet, and the number of states after every level.
+        self._levels: list[Level] = []
+        self._totals: list[int] = []
+        self._monitor, self._watchdog = monitor, watchdog
         self._until = request.until
         self._depth = min(WALK_DEPTH, request.limits.depth or WALK_DEPTH)
         self._next = FIRST
@@ -61,23 +98,31 @@ class Companion:
 
     def find_end(self, distinct: int) -> StopReason | None:
         """Return why the search, which has met so many states and completed a level, need not go on."""
-        self._levels.append((distinct, decided := frozenset(self._monitor.decided)))
-        first, _ = self._levels[0]
-        if self._announce and not self._enough and self._next <= first > distinct / PATIENCE:
-            if len(self._levels) == 1:
-                self._announce(_limits(distinct, self._depth), distinct, self._open(decided))
-            return None
-        return self._catch_up()
+        self._totals.append(distinct)
+        level = Level(distinct, frozenset(self._monitor.decided), ends_soon(self._totals))
+        self._levels.append(level)
+        if not self._may_wait(self._levels[0], level):
+            return self._catch_up()
+        if self._announce and len(self._levels) == 1 and not level.ends_soon:
+            self._announce(_limits(distinct, self._depth), distinct, self._open(level.decided))
+        return None
+
+    def _may_wait(self, first: Level, last: Level) -> bool:
+        """Whether walks are due after the first level, and cannot end the search after the last."""
+        is_due = not self._enough and first.distinct >= self._next
+        is_early = last.ends_soon or last.distinct < PATIENCE * first.distinct
+        return is_due and is_early and self._watchdog.allows(HEADROOM)
 
     def _catch_up(self) -> StopReason | None:
         levels, self._levels, end = self._levels, [], None
         for level in levels:
-            end = self._after_level(*level)
+            end = self._after_level(level)
         return end
 
-    def _after_level(self, distinct: int, decided: frozenset[str]) -> StopReason | None:
+    def _after_level(self, level: Level) -> StopReason | None:
+        distinct, decided = level.distinct, level.decided
         if self._enough:
-            if distinct >= self._enough:
+            if distinct >= self._enough and not level.ends_soon:
                 return StopReason("violated" if self._open(decided) else "decided")
             self._look_for_shorter(distinct, decided)
         elif distinct >= self._next:

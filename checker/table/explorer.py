@@ -152,9 +152,7 @@ class TableExplorer:
                 self._file.finish(search.workspace)
             return stopped
 
-        found = (
-            run_search(search, finish) if self._begun else run_search(search, finish, self._prepare)
-        )
+        found = run_search(search, finish, (lambda _: None) if self._begun else self._prepare)
         exploration = attrs.evolve(found, livelock=livelock)
         if sharded and sharded.is_detached:
             exploration = sharded.conclude(exploration)
