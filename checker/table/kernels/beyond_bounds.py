@@ -6,18 +6,8 @@ from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.evaluate import state_word
 from splitbrain.table.kernels.fields import field, unpack
 from splitbrain.table.kernels.random_walks import begin_walk, randbelow
-from splitbrain.table.kernels.records import Keys, Scratch
-from splitbrain.table.kernels.recovery import (
-    ASIDE,
-    DOUBTFUL,
-    GOOD,
-    SETTLED,
-    SPENT,
-    Met,
-    expand_met,
-    find_state,
-    unaided_parent,
-)
+from splitbrain.table.kernels.records import Scratch
+from splitbrain.table.kernels.recovery import ASIDE, DOUBTFUL, GOOD, LAST, SPENT, Met
 from splitbrain.table.kernels.unaided import expand_deliveries, expand_unaided
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import unsigned
@@ -77,47 +67,14 @@ def mark_held(tables: Tables, scratch: Scratch, met: Met, begin: int, end: int) 
 
 
 @kernel
-def list_last_doubtful(
-    tables: Tables,
-    scratch: Scratch,
-    met: Met,
-    keys: Keys,
-    begin: int,
-    end: int,
-    states: Int32_1D,
-    size: int,
-) -> int:
-    """List those doubtful states in [begin, end), the last first, that lead to no doubtful state that
-    was met later: if the goal can be reached from all of these, it can from all. The parents of
-    doubtful states are marked SETTLED and skipped.
-
-    size: how many are listed. Returns how many are then. found[0] is as in `link_back`.
-    """
-    marks, status = met.marks, scratch.status
-    for at in range(end - 1, begin - 1, -1):
-        scratch.found[0] = at + 1
-        if marks[at] & DOUBTFUL == 0:
-            continue
-        parent = unaided_parent(tables, met, at)
-        if parent >= 0:
-            marks[parent] |= SETTLED
-        if marks[at] & SETTLED:
-            continue
-        many = expand_met(tables, scratch, met, at, keys)
-        if status[MISSES] or status[FULL]:
-            return size
-        last = 1
-        for k in range(many):
-            after = find_state(scratch, met, keys, k)
-            if after < 0:
-                return size
-            if after > at and marks[after] & DOUBTFUL:
-                last = 0
-                break
-        if last:
+def list_last_doubtful(marks: Int8_1D, states: Int32_1D) -> int:
+    """List the doubtful states that lead to no later one, the last first: if the goal can be reached
+    from all of these, it can from all. Returns their count. There must be no trap."""
+    size = 0
+    for at in range(marks.shape[0] - 1, -1, -1):
+        if marks[at] & (DOUBTFUL | LAST) == DOUBTFUL | LAST:
             states[size] = at
             size += 1
-    scratch.found[0] = begin
     return size
 
 

@@ -41,6 +41,8 @@ from splitbrain.table.native.record import Int64_1D, Int64_2D
 # What is still open, as bits of a word: at NOW in every state, at RESTING at rest, of which at HEALED
 # only in undisturbed states; at STEPS on every transition.
 NOW, RESTING, HEALED, STEPS = range(4)
+#: To scan so many states costs about as much as another round trip to Python.
+GAP = 2048
 
 
 @inlined
@@ -268,12 +270,12 @@ def count_outside(tables: Tables, scratch: Scratch, rows: Int64_2D, begin: int, 
 @kernel
 def list_unasked(tables: Tables, rows: Int64_2D, begin: int, end: int, found: Int64_1D) -> int:
     """List the states of [begin, end) on which it is not known what properties say that see only views
-    and histories, as many as there is room for. Returns how many these are."""
-    count = 0
+    and histories, as many as there is room for, up to a gap of GAP states. Returns how many these are."""
+    count, last = 0, begin
     for at in range(begin, end):
-        if count == found.shape[0]:
+        if count == found.shape[0] or at - last > GAP:
             return count
         if plain_word(tables, rows, at) < 0:
-            found[count] = at
+            found[count], last = at, at
             count += 1
     return count

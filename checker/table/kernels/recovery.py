@@ -36,6 +36,8 @@ GOOD, DOUBTFUL, ASIDE, SPENT = 1, 2, 4, 8
 LOST = 2
 #: While a mark spreads: no run from here leads to it, so later sweeps skip the state.
 SETTLED = 64
+#: Of a state that is not good: no step leads from it to a later state of which something is asked.
+LAST = 32
 #: Columns of `Sweep.waiting`.
 STATE, SUCCESSORS, FOUND = range(3)
 
@@ -59,7 +61,7 @@ class Sweep(Record):
 
     mark: int
     #: (block, 3): the states of a block that lack the mark, how many successors each has, and SETTLED
-    #: if all of these have that
+    #: and LAST as far as these allow
     waiting: Int64_2D
     tally: Int64_1D  #: (2,): how many states were looked at, and how many of these got the mark
 
@@ -152,9 +154,12 @@ def prefetch_states(met: Met, keys: Keys, count: int) -> None:
 
 
 @inlined
-def successor_marks(scratch: Scratch, met: Met, keys: Keys, begin: int, end: int, mark: int) -> int:
-    """`mark` if one of the successors [begin, end) has it, SETTLED if all have that, else 0."""
-    settled = SETTLED
+def successor_marks(
+    scratch: Scratch, met: Met, keys: Keys, at: int, begin: int, end: int, mark: int
+) -> int:
+    """`mark` if one of the successors [begin, end) of a state has it. Otherwise SETTLED if all have
+    that, and LAST if none contradicts it."""
+    settled, onward = SETTLED, 0
     for k in range(begin, end):
         after = find_state(scratch, met, keys, k)
         if after < 0:
@@ -162,7 +167,8 @@ def successor_marks(scratch: Scratch, met: Met, keys: Keys, begin: int, end: int
         if met.marks[after] & mark:
             return mark
         settled &= met.marks[after]
-    return settled
+        onward |= (after > at) & (met.marks[after] & ASIDE == 0)
+    return settled if onward else settled | LAST
 
 
 @device
@@ -195,9 +201,8 @@ def mark_ahead(
         k = 0
         for y in range(first, x):
             at, many = waiting[y, STATE], waiting[y, SUCCESSORS]
-            found = successor_marks(scratch, met, keys, k, k + many, mark) & (
-                mark | waiting[y, FOUND]
-            )
+            found = successor_marks(scratch, met, keys, at, k, k + many, mark)
+            found &= mark | waiting[y, FOUND]
             k += many
             if found == mark or others:
                 met.marks[at] |= found
@@ -276,7 +281,7 @@ def sweep_back(
         last, first = end - 1 - begin, end - min(begin + waiting.shape[0], count)
         left = 0
         for at in range(last, first - 1, -1):
-            waiting[left, STATE], waiting[left, FOUND] = at, SETTLED
+            waiting[left, STATE], waiting[left, FOUND] = at, SETTLED | LAST
             left += marks[at] & (mark | GOOD | ASIDE | SETTLED) == 0
         # Deliveries are enough for most states.
         for others in range(2):

@@ -59,6 +59,10 @@ def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
     judge(workspace.monitor, stopped, find, bounded)
 
 
+def _without(marks: Block, bit: int) -> bytes:
+    return bytes(marks.flat).translate(bytes(x & ~bit for x in range(256)))
+
+
 class RecoverySearch:
     """Finds out, for one property after the other, whether its goal stays within reach."""
 
@@ -84,7 +88,7 @@ class RecoverySearch:
         self._spread(r.GOOD)
         self._mark_held()
         self._spread(r.DOUBTFUL)
-        marks = bytes(self._met.marks.flat)
+        marks = _without(self._met.marks, r.LAST)
         known = Recovery(is_met, marks.count(r.ASIDE) < self._size)
         if 0 in marks:
             lasso = close(
@@ -267,8 +271,7 @@ class RecoverySearch:
             if total > PASSES * self._expanded and marked * SHARE < looked:
                 self._link(mark)
                 break
-        marks = self._met.marks.flat.cast("B")
-        marks[:] = bytes(marks).translate(bytes(x & ~r.SETTLED for x in range(256)))
+        self._met.marks.flat.cast("B")[:] = _without(self._met.marks, r.SETTLED)
 
     def _sweep(self, mark: int) -> tuple[int, int]:
         """Mark states from which one step leads to a marked one. Returns how many were looked at, and
@@ -324,7 +327,8 @@ class RecoverySearch:
 
     def _decide_doubtful(self, goal: Goal, known: Recovery) -> Recovery:
         """Look beyond the bounds from where they alone may keep the goal out of reach."""
-        workspace, states = self._workspace, self._last_doubtful()
+        workspace, states = self._workspace, Block("int32", self._size)
+        states = states.part(0, b.list_last_doubtful(self._met.marks, states))
         begin, many = 0, FIRST
         while begin < len(states):
             end = min(begin + many, len(states))
@@ -385,20 +389,3 @@ class RecoverySearch:
             if outcomes.flat[x] == open_:
                 state = workspace.tables.decode(workspace.store.rows.row(at))
                 outcomes.flat[x] = ends[beyond.reaches(state)]
-
-    def _last_doubtful(self) -> Block:
-        """The doubtful states from which walks have to begin."""
-        worker, size, end = self._workspace.workers[0], 0, self._size
-        marks = bytes(self._met.marks.flat)
-        doubtful = sum(marks.count(mark) for mark in (r.DOUBTFUL, r.DOUBTFUL | r.SPENT))
-        states = Block("int32", doubtful)
-        while end and doubtful:
-            begin = max(end - SPAN, 0)
-            size = b.list_last_doubtful(
-                self._tables, worker.scratch, self._met, self._keys(worker), begin, end,
-                states, size,
-            )  # fmt: skip
-            end = worker.found.flat[0]
-            self._look()
-            self._is_missing()
-        return states.part(0, size)
