@@ -1,5 +1,8 @@
 """Random walks beside a breadth-first search, and runs that are shortened before they are shown."""
 
+from itertools import accumulate
+from time import monotonic
+
 import attrs
 import pytest
 
@@ -7,10 +10,13 @@ from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.registry import find
 from splitbrain.checks.shortening import shorten
+from splitbrain.checks.walks import Walks
 from splitbrain.search import portfolio
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
+from splitbrain.semantics.memory import resident
 from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import invariant
 from splitbrain.table.explorer import TableExplorer
 
@@ -115,6 +121,64 @@ def test_walks_change_nothing_where_everything_is_searched(monkeypatch: pytest.M
     monkeypatch.setattr(portfolio, "FIRST", 10)
     monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.5)
     assert found(check(plan)) == plain
+
+
+@pytest.mark.parametrize(
+    ("sizes", "expected"),
+    [
+        ([100, 150], False),
+        ([100, 200, 400], False),
+        ([100, 100, 100], False),
+        ([1000, 1010, 1020], False),
+        ([100, 400, 1400], False),
+        ([100, 160, 200], True),
+        ([400, 200, 100], True),
+    ],
+)
+def test_a_search_ends_soon_if_its_levels_are_about_to_shrink(sizes, expected):
+    assert portfolio.ends_soon(list(accumulate(sizes, initial=1))) is expected
+
+
+@pytest.mark.parametrize(("has_room", "calls"), [(True, 0), (False, 1)])
+def test_a_search_that_completes_takes_no_walks_unless_a_limit_is_near(
+    monkeypatch, has_room, calls
+):
+    protocol = find("elasticsearch").build({"nodes": 2, "minimum_master_nodes": 2})
+    plan = attrs.evolve(unsafe(engine="table", workers=1), protocol=protocol)
+    monkeypatch.setattr(portfolio, "FIRST", check(plan).exploration.counts.distinct // 2)
+    monkeypatch.setattr(Watchdog, "allows", lambda *_: has_room)
+    walk, taken = Walks.__call__, []
+    monkeypatch.setattr(Walks, "__call__", lambda *args: taken.append(args) or walk(*args))
+    assert check(plan).exploration.complete
+    assert len(taken) == calls
+
+
+def test_a_search_that_ends_soon_goes_on_to_the_shortest_run(monkeypatch):
+    monkeypatch.setattr(portfolio, "FIRST", 150)
+    monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.07)
+    assert check(unsafe(engine="table")).exploration.walked
+    monkeypatch.setattr(portfolio, "ends_soon", lambda totals: True)
+    report = check(unsafe(engine="table"))
+    assert not report.exploration.walked
+    assert len(report.results[0].run) - 1 == DEPTH
+
+
+@pytest.mark.parametrize("states", [None, 400])
+def test_waiting_changes_no_result(monkeypatch, states):
+    monkeypatch.setattr(portfolio, "FIRST", 150)
+    monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.07)
+    plan = unsafe(engine="table", workers=1, limits=Limits(states))
+    late = check(plan)
+    monkeypatch.setattr(Watchdog, "allows", lambda *_: False)
+    assert late.exploration.walked
+    assert found(check(plan)) == found(late)
+
+
+def test_the_watchdog_tells_whether_the_limits_leave_room():
+    assert Watchdog().allows(8)
+    assert Watchdog(100, 9 * resident(), begun=monotonic() - 10).allows(8)
+    assert not Watchdog(100, begun=monotonic() - 20).allows(8)
+    assert not Watchdog(memory=4 * resident()).allows(8)
 
 
 @pytest.mark.parametrize("search", ["random", "dfs"])

@@ -262,7 +262,7 @@ import sys
 from splitbrain.cli.main import run
 from splitbrain.search import portfolio
 from splitbrain.table.native import cache as compiling
-portfolio.FIRST = 1
+portfolio.FIRST, portfolio.Companion._may_wait = 1, lambda *_: False
 run(sys.argv[1:])
 print(*compiling._loaded, file=sys.stderr)
 """

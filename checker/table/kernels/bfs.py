@@ -20,7 +20,7 @@ from splitbrain.table.native.record import Int8_2D, Int32_1D, Int64_1D, Int64_2D
 
 
 class Chunk(Record):
-    """States that workers expand side by side: each takes the next `block` until there are no more."""
+    """States that workers expand side by side: each takes the next block until there are no more."""
 
     states: Expansions
     block: int
@@ -61,8 +61,10 @@ def expand_block(
     """
     states, recent, status = chunk.states, scratch.recent, scratch.status
     for _ in range(blocks):
-        begin = take(chunk.taken, chunk.block)
-        for x in range(begin, min(begin + chunk.block, states.count)):
+        # The last blocks are smaller, so that the workers finish together.
+        block = max(min(chunk.block, (states.count - chunk.taken[0]) >> 2), 1 + (chunk.block >> 4))
+        begin = take(chunk.taken, block)
+        for x in range(begin, min(begin + block, states.count)):
             if states.ends[x] >= 0:
                 continue
             missing = status[MISSES]
@@ -90,7 +92,7 @@ def expand_block(
             top = end
             for step in range(scratch.slept[0]):
                 chunk.slept[scratch.slept[1 + step]] += 1
-        if begin + chunk.block >= states.count:
+        if begin + block >= states.count:
             break
     return top
 

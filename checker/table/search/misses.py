@@ -92,7 +92,7 @@ class MissResolver:
 
     def resolve_deferred(self, workers: Sequence[WorkerBuffers], resolved: set[Miss]) -> None:
         """Resolve what workers have found missing since the last call, while they read the tables: only
-        what can wait for `flush`. Ask for the views of what that leads to.
+        what can wait for `flush`. Then prepare what that leads to.
 
         resolved: misses that need not be resolved again; these are added.
         """
@@ -104,4 +104,4 @@ class MissResolver:
                 with suppress(ModelError):
                     self._tables.resolve(miss)
                     resolved.add(miss)
-        self._tables.views.prefetch()
+        self._tables.prefetch()

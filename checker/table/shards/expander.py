@@ -111,7 +111,7 @@ class Expander:
         )  # fmt: skip
         worker.top = bfs.expand_block(
             snapshot.tables, worker.scratch, self._rows, chunk, buffers.successors, buffers.keys,
-            worker.top, 1,
+            worker.top, len(self._rows),
         )  # fmt: skip
 
     def collect(self, snapshot: Snapshot) -> tuple[Expanded, bfs.States, Block]:

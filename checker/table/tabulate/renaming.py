@@ -28,7 +28,10 @@ TABLES = {
 
 
 class RenameTables:
-    """The images of numbers under renaming; without symmetry there are none."""
+    """The images of numbers under renaming; without symmetry there are none.
+
+    Entries are deferred: kernels may be reading the tables, so only `flush` writes them.
+    """
 
     def __init__(
         self,
@@ -39,6 +42,10 @@ class RenameTables:
     ) -> None:
         self._interners, self._channels, self._storage = interners, channels, storage
         self._symmetry = symmetry
+        #: Entries to be written, by kind and element.
+        self._deferred: dict[tuple[int, Element], int] = {}
+        #: For each kind and place, how many numbers `unlisted` has gone through.
+        self._listed: dict[Element, int] = {}
         if symmetry is None:
             return
         arena, members = storage.arena, symmetry.orbits.members
@@ -62,9 +69,36 @@ class RenameTables:
         for channel in range(interners.n**2):
             arena.put("content_images", empty, channel, 0)
 
+    @property
+    def pending(self) -> bool:
+        """Whether entries wait for `flush`."""
+        return bool(self._deferred)
+
+    def flush(self) -> None:
+        """Write deferred entries. The axes must be long enough."""
+        for (kind, element), begin in self._deferred.items():
+            self._storage.arena.put(TABLES[kind], begin, *element[not _has_place(kind) :])
+        self._deferred.clear()
+
     def is_known(self, kind: int, x: int, y: int) -> bool:
         """Whether the images were filled in together with those of another number."""
-        return self._storage.arena.get(TABLES[kind], *((x, y) if _has_place(kind) else (x,))) >= 0
+        arena, name = self._storage.arena, TABLES[kind]
+        element = (x, y) if _has_place(kind) else (0, x)
+        if (kind, element) in self._deferred:
+            return True
+        fits = element[1] < arena.sizes[a.TABLES[name][-1]]
+        return fits and arena.get(name, *element[not _has_place(kind) :]) >= 0
+
+    def unlisted(self) -> Iterator[tuple[int, int, int]]:
+        """The kind, place and number of the local states and channel contents that are new since the
+        last call."""
+        interners = self._interners
+        kinds = {a.LOCAL_IMAGE: interners.locals, a.CONTENT_IMAGE: interners.contents}
+        for kind, places in kinds.items() if self._symmetry else ():
+            for place, numbers in enumerate(places):
+                begin, end = self._listed.get((kind, place), 0), len(numbers.items)
+                self._listed[kind, place] = end
+                yield from ((kind, place, number) for number in range(begin, end))
 
     def fill(self, kind: int, x: int, y: int) -> None:
         """Rename a number, and all that it can become."""
@@ -85,11 +119,9 @@ class RenameTables:
             self._symmetry.groups, self._symmetry.generators, strict=True
         ):
             swaps += _exchanges(len(group), edges[swap], edges[rotation])
-        arena, lists = self._storage.arena, self._storage.lists
-        arena.make_room(self._interners.axes())
         for at, element in enumerate(orbit):
-            begin = lists.append(signatures[at] + [orbit[images[at]][1] for images in swaps])
-            arena.put(TABLES[kind], begin, *(element if _has_place(kind) else element[1:]))
+            numbers = signatures[at] + [orbit[images[at]][1] for images in swaps]
+            self._deferred[kind, element] = self._storage.lists.append(numbers)
 
     def _value(self, kind: int, place: int, number: int) -> Any:
         interners = self._interners

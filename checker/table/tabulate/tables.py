@@ -165,6 +165,12 @@ class SystemTables:
             if self._tally.count != numbered:
                 self.numbering.extend(miss)
 
+    def prefetch(self) -> None:
+        """Prepare what kernels will ask about new local states and contents, while they run."""
+        self.views.prefetch()
+        for miss in self.renames.unlisted() if self.unnumbered is None else ():
+            self.resolve((*miss, 0, 0))
+
     def number_all(self) -> None:
         """Let all numbers in the tables have their objects."""
         if self.unnumbered is not None:
@@ -188,7 +194,7 @@ class SystemTables:
     @property
     def pending(self) -> bool:
         """Whether entries wait for `flush`."""
-        return self.channels.pending or self.handlers.pending
+        return self.channels.pending or self.handlers.pending or self.renames.pending
 
     def flush(self) -> bool:
         """Write deferred entries, growing the tables first. Returns whether a field has outgrown its
@@ -196,6 +202,7 @@ class SystemTables:
         repack = self._fit()
         self.channels.flush()
         self.handlers.flush()
+        self.renames.flush()
         return repack
 
     def _fit(self) -> bool:
