@@ -270,7 +270,7 @@ def count_outside(tables: Tables, scratch: Scratch, rows: Int64_2D, begin: int, 
 @kernel
 def list_unasked(tables: Tables, rows: Int64_2D, begin: int, end: int, found: Int64_1D) -> int:
     """List the states of [begin, end) on which it is not known what properties say that see only views
-    and histories, as many as there is room for, up to a gap of GAP states. Returns how many these are."""
+    and histories, as many as there is room for, up to a gap of GAP states. Returns their count."""
     count, last = 0, begin
     for at in range(begin, end):
         if count == found.shape[0] or at - last > GAP:
