@@ -240,6 +240,10 @@ def _run(state: State, service: _Service, programs: Programs) -> State:
 def _environment(service: _Service, state: State) -> None:
     """Set the variables anew, because an earlier command may have written an EnvironmentFile."""
     state.variables, state.unknown_environment = {}, ()
+    for setting in service.get("ExecStartPre", ()):
+        state.place = setting.place
+        for name in re.findall(r"\b(\w+)=", setting.text.partition(" set-environment ")[2]):
+            state.assign(name, placeholder(name), export=True)
     for directive in ("PassEnvironment", "Environment"):
         for setting in service.get(directive, ()):
             state.place = setting.place

@@ -189,3 +189,19 @@ def test_a_template_without_a_list_belongs_to_its_unrendered_role(tmp_path):
     }
     (prepared,) = audited(write(tmp_path, files))
     assert prepared.problems
+
+
+@pytest.mark.parametrize("host", ["x.x.x.x", "10.0.XX.XX", "<ip>"])
+def test_a_repeated_placeholder_stands_for_other_hosts(tmp_path, host):
+    listed = ",".join(f"e{n}=http://{host}:2380" for n in "123")
+    text = f"ETCD_NAME=e2\nETCD_INITIAL_CLUSTER={listed}\n"
+    (prepared,) = audited(write(tmp_path, {"etcd.conf": text}))
+    assert unusual(prepared) == {}
+
+
+def test_a_variable_that_the_unit_gives_to_systemd(tmp_path):
+    unit = (
+        "[Service]\nExecStartPre=/bin/sh -c 'systemctl set-environment ETCD_PRE_VOTE=$(cat /a)'\n"
+    )
+    (prepared,) = audited(write(tmp_path, {"etcd.service": f"{unit}ExecStart=/bin/{command(1)}"}))
+    assert "ETCD_PRE_VOTE" in prepared.problems[0].message
