@@ -37,14 +37,23 @@ IMAGES = (
     RELEASED,
     _KUBERNETES,
     ImageSpec(
-        r"(?:.*[/_-])?etcd(?:v?[23])?(?:[-_](?:cluster|server|node|docker|alpine|a\w\w64))?",
+        r"(?:.*[/_-])?etcd(?:v?[23])?(?:[-_](?:cluster|server|node|member|docker|alpine|a\w\w64"
+        r"|goreman|ha|k8s|aws|srv|static|tls|ssl|rpi))?",
         # The tag of a private image may count its own revisions.
         version=lambda tag: tag_version(tag) if re.match(r"v?[23]\.\d+\.", tag) else "",
     ),
 )
 _EXECUTABLE = r"etcd3?(?:\.exe)?|\$\{?\w*(?:ETCD|etcd)\w*\}?"
+_NO_FOLDER = "".join(
+    f"(?<!{parent}/)" for parent in ("/etc", "/lib", "/log", "/pki", "/ssl", r"\.com")
+)
+_PRINTS = r" +--?(?:version|help)\b"
+TOOLS = rf"etcd[cu]tl|etcd{_PRINTS}"
 #: A variable stands for the server if a member's flag follows it.
-PROGRAMS = rf"etcd3?(?:\.exe)?|(?:{_EXECUTABLE})(?= +--?(?:name|listen-|initial-))"
+PROGRAMS = (
+    rf"{_NO_FOLDER}etcd3?(?:\.exe)?(?!{_PRINTS})"
+    rf"|(?:{_EXECUTABLE})(?= +--?(?:name|listen-|initial-))"
+)
 #: Debian's environment file has only comments. Each unit is at the path that its distribution uses.
 _PACKAGE = {
     "/etc/default/etcd": ABRIDGED,

@@ -205,3 +205,15 @@ def test_a_variable_that_the_unit_gives_to_systemd(tmp_path):
     )
     (prepared,) = audited(write(tmp_path, {"etcd.service": f"{unit}ExecStart=/bin/{command(1)}"}))
     assert "ETCD_PRE_VOTE" in prepared.problems[0].message
+
+
+def test_a_script_that_only_installs_etcd_needs_no_row(tmp_path):
+    script = "curl a.example | sh\nrm -rf /etc/etcd && mkdir /etc/etcd\n/tmp/etcd --version\n"
+    files = {"install.sh": script, "etcd.service": f"[Service]\nExecStart=/bin/{command(1)}"}
+    assert not inventory(write(tmp_path, files)).found.problems
+
+
+def test_a_third_party_image_is_reported(tmp_path):
+    files = {"compose.yaml": "services:\n  etcd:\n    image: someone/etcd-goreman\n"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.problems
