@@ -8,7 +8,7 @@ from fnmatch import translate
 from pathlib import Path
 
 from attrs import define, evolve, field, frozen
-from pathspec import GitIgnoreSpec
+from pathspec import GitIgnoreSpec, PathSpec
 
 from splitbrain.configuration import provisioning
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
@@ -211,7 +211,9 @@ def is_git_ignored(folder: Path, root: Path) -> bool:
 def _is_ignored(path: str, ignores: _Ignores) -> bool:
     for base, patterns in reversed(ignores):
         if path.startswith(f"{base}/"):
-            decision = patterns.check_file(path[len(base) + 1 :]).include
+            # Git takes the last pattern that matches a folder, even after one such as `*`.
+            rules = PathSpec(patterns.patterns) if path.endswith("/") else patterns
+            decision = rules.check_file(path[len(base) + 1 :]).include
             if decision is not None:
                 return decision
     return False
