@@ -21,7 +21,7 @@ SILENT = re.compile(
 #: Commands that leave the content of files alone, with an unknown result.
 QUERIES = re.compile(
     r"nc|ncat|netcat|ping|nslookup|dig|host|ip|ifconfig|netstat|ss|lsof|telnet|date|whoami|uname"
-    r"|stat|df|du|ps|pgrep|pidof|kill|pkill|killall|which|type|hash|command|nproc|free"
+    r"|id|getent|stat|df|du|ps|pgrep|pidof|kill|pkill|killall|which|type|hash|command|nproc|free"
     r"|diff|cmp|jq|base64|md5sum|sha\d+sum|uuidgen|tput|bc|more|less|file|systemctl|service"
     r"|(?:\w+\.)?kubectl|microk8s|k3s|oc|helm|docker|docker-compose|podman|nerdctl|cub|[\w-]+(?:-cli|Cli\.sh|-stop\.sh)"
     r"|journalctl|kind|kubeadm|minikube|docker-machine|update-alternatives|mvn|gradle|wait-?for[\w.-]*"
@@ -35,7 +35,7 @@ _LAUNCHERS = re.compile(
 _TOOLS = re.compile(
     r"cfssl[\w.-]*|openssl|keytool|pip[\d.]*|(?:patroni|calico|cri|istio)ctl|cilium|ctr|psql|initdb"
     r"|pg_(?:ctl|ctlcluster|isready|basebackup|dropcluster|createcluster)|create(?:db|user)"
-    r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh"
+    r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
 )
 _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
 

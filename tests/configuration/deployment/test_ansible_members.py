@@ -59,6 +59,15 @@ READ = {
     "platform": project("- include_vars: '{{ ansible_lsb.id }}.yml'\n", "{{ listed }}")
     | {"roles/r/vars/main.yml": f'listed: "{LISTED}"', "roles/r/vars/Ubuntu.yml": "a: 1"},
     "example inventory": project() | {"hosts": "", "examples/hosts.ha": "[db]\nn[1:3]"},
+    "placeholder addresses": project(
+        listed=each("h ~ '=http://' ~ hostvars[h].ansible_host ~ ':2380'")
+    )
+    | {
+        "hosts": "db:\n  hosts:\n"
+        + "".join(f"    n{n}: {{ansible_host: your-ip}}\n" for n in "123")
+    },
+    "folder of tasks": project("- include_tasks: 'os/{{ ansible_lsb.id }}'\n")
+    | {"roles/r/tasks/os/a.yml": "- ping:", "roles/r/tasks/os/old/b.yml": "- ping:"},
     "unused example": project() | {"examples/hosts.ha": "[db]\nn[1:5]"},
     "conditional binary": project(STAT + "- copy: content=a dest=/bin/a\n  when: r.stat.exists\n"),
 }

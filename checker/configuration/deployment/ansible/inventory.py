@@ -27,7 +27,7 @@ _EXCLUDED = re.compile(
 )
 _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|children|vars):)")
 #: What a person is meant to replace with a host's name or address.
-_UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*)|<.*>")
+_UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*|[a-z_-]*[_-]ip)|<.*>")
 _BRACKETED = re.compile(r"(?:^|(?<==))<[\w .-]+>")
 _SECTION = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]\s*(?:#.*)?")
 
@@ -62,6 +62,9 @@ class Inventory:
             raise UnknownValueError(
                 place, "this inventory entry is not a host name or numeric range"
             )
+        for key in ("ansible_host", "ansible_ssh_host"):
+            if _UNFILLED.fullmatch(str(variables.get(key, ""))):
+                variables = {**variables, key: f"address-of-{host[1]}"}
         self.hosts.setdefault(host[1], {}).update(variables)
         self.groups.setdefault(group, Group()).hosts.append(host[1])
         limit(len(self.hosts), MAX_REPLICAS)
@@ -222,8 +225,6 @@ def _ini(inventory: Inventory, source: Source) -> None:
                 variables = dict(map(_assignment, words))
                 bracketed, host = host[:1] == "<", _filled(host, inventory.groups[name].hosts)
                 inventory.placeholders += [host] * bracketed
-                if _UNFILLED.fullmatch(str(variables.get("ansible_host", ""))):
-                    variables["ansible_host"] = f"address-of-{host}"
                 inventory.add(host, name, variables, source.place(number))
         except ValueError:
             raise InputError(source.place(number), "expected NAME=value in the inventory") from None

@@ -308,7 +308,9 @@ class Run:
                 self._role(name, start, tree.place, batch)
                 continue
             paths = [
-                p for p in batch[0].search(name, "tasks", tree.place) if str(p) != tree.place.file
+                p
+                for p in batch[0].search(name, "tasks", tree.place)
+                if str(p) != tree.place.file and p.is_file()
             ]
             if not paths:
                 raise UnknownValueError(tree.place, "these tasks are not among the checked files")
