@@ -195,6 +195,8 @@ def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> I
     files, name = process.files, process.workload.name or "the agent"
     # All that is written to a new machine or container is known, so an empty directory stays so.
     new = isinstance(files, FileSystem) and (files.provided.guest or not files.provided.host)
+    # Elsewhere, so does one that is created beside the agent's own settings file.
+    new = new or any(flag.name == "config_file" and files.read(flag.text) for flag in flags)
     for path in (flag for flag in flags if flag.name in _PATHS):
         created = new and isinstance(files, FileSystem) and files.get(path.text)
         if path.missing or not (

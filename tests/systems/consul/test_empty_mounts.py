@@ -43,3 +43,19 @@ def test_a_new_directory_is_empty(tmp_path, source):
 def test_a_directory_that_something_may_fill_is_unknown(tmp_path, files):
     (cluster,) = audited(write(tmp_path, files))
     assert cluster.problems and not cluster.checks
+
+
+@pytest.mark.parametrize("created", [True, False])
+def test_a_directory_that_a_playbook_creates_beside_the_main_file_is_empty(tmp_path, created):
+    unit = "[Service]\\nExecStart=/bin/consul agent -config-file /a.hcl -config-dir /more"
+    tasks = [
+        f'copy: {{content: "{unit}", dest: /etc/systemd/system/consul.service}}',
+        "copy: {src: a.hcl, dest: /a.hcl}",
+        *["file: {path: /more, state: directory}"] * created,
+    ]
+    files = {
+        "site.yml": "- hosts: all\n  tasks:\n" + "".join(f"  - {task}\n" for task in tasks),
+        "hosts": "[consul]\na\nb\nc\n",
+        "a.hcl": 'server = true\nbootstrap_expect = 3\nretry_join = ["a"]',
+    }
+    assert any(cluster.problems for cluster in audited(write(tmp_path, files))) != created
