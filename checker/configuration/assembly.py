@@ -120,6 +120,9 @@ class Assembler:
             named = system.is_name(label) and re.match(
                 f"(?:my)?(?:{system.keywords})", label, re.IGNORECASE
             )
+            # A workload such as kafka, of an image such as kafka-kraft-mode.
+            server = re.fullmatch(rf"(?i){re.escape(system.title)}[-_]?\d*", name)
+            named = named or (server and system.title.lower() in label and not process.argv)
             client = re.search("connect|client|mirror|consumer|producer", name)
             has_file = process.unknown and not client and process.files.find(system.files[0])
             if image and (wrapper := _wrapper_of(system, process)):

@@ -33,8 +33,8 @@ class Parser(Scanner):
         super().__init__(text, places)
         self._pending: list[Redirect] = []
 
-    def block(self) -> Block:
-        """Parse commands up to a closing token."""
+    def block(self, top: bool = False) -> Block:
+        """Parse commands up to a closing token. At the `top`, a shell reads nothing after `exec`."""
         nodes = []
         self._lines()
         while not self.peek(_CLOSING):
@@ -44,6 +44,9 @@ class Parser(Scanner):
             nodes.append(node)
             self.take(";(?!;)")
             self._lines()
+            match node:
+                case syntax.Command(words=[first, program, *_]) if top and first.raw == "exec":
+                    self.take(".*" if re.match(r"[\w./]", program.raw) else "")
         return nodes
 
     def document(self) -> list[Word]:

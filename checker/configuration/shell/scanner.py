@@ -30,12 +30,12 @@ class Scanner(ABC):
         self._breaks = [match.start() for match in re.finditer("\n", text)]
 
     @abstractmethod
-    def block(self) -> Block:
+    def block(self, top: bool = False) -> Block:
         """Parse commands up to a closing token."""
 
     def script(self) -> Block:
         """Parse the whole text."""
-        body = self.block()
+        body = self.block(top=True)
         if self.position < len(self.text):
             self.fail()
         return body

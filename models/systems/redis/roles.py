@@ -124,9 +124,12 @@ def is_service_name(host: str) -> bool:
 
 def _announces_other_port(node: Node, address: Address) -> bool:
     """Whether a node shares the host of an address, but is published on another port."""
+    own = {*ports(node), *(outer for outer, _ in node.workload.published or ())}
+    # Behind a mapping that the files do not show, any port may lead to a master.
+    default = address[1] if address[1] in own or not named(node, "replicaof", "slaveof") else ""
     return any(
         text_of(node, f"{role}-announce-ip") == address[0]
-        and text_of(node, f"{role}-announce-port", address[1]) != address[1]
+        and text_of(node, f"{role}-announce-port", default) != address[1]
         for role in ("replica", "slave")
     )
 

@@ -23,7 +23,7 @@ CONF_OUTPUT, SERVER_LIST = "conf output", "server list"
 PROGRAMS = (
     r"zkServer(?:\.sh)?(?: --config \S+)? (?:start|start-foreground|restart)\b"
     r"|zookeeper-server-start(?:\.sh)?\b"
-    r"|zookeeper\.properties\S*|start-zookeeper"
+    r"|zookeeper\.properties\S*|start-zookeeper|pulsar zookeeper"
     r"|java .*org\.apache\.zookeeper\.server\.(?:quorum\.QuorumPeerMain|ZooKeeperServerMain)"
 )
 TOOLS = (

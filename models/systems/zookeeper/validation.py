@@ -121,7 +121,8 @@ def _check_sasl(server: Server) -> None:
 
 def _check_list(server: Server) -> None:
     entries, voters = server.listed.entries, server.listed.voters
-    distributed = server.text("standaloneEnabled").lower() == "false"
+    # Older releases ignore the setting.
+    distributed = server.text("standaloneEnabled").lower() == "false" and server.release >= (3, 5)
     observers = [entry for entry in entries.values() if not entry.votes]
     if observers and len(voters) < (1 if distributed else 2):
         raise refused(

@@ -29,3 +29,9 @@ def test_loop_over_the_lines_of_env():
     script = "export A=1\nIFS=$'\\n'\nfor v in $(env); do n=$n,$(echo \"$v\" | cut -d= -f1); done"
     (process,) = run(f'n=\n{script}\nserver "$n"')
     assert words(process) == ["server", ",IP,A"]
+
+
+@pytest.mark.parametrize(("last", "read"), [("exec server", False), ('server; exec "$@"', True)])
+def test_a_syntax_error_after_exec(last, read):
+    (process,) = run(f"{last}\nfor x in; done\n")
+    assert bool(process.unknown) == read

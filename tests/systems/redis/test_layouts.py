@@ -201,3 +201,11 @@ def test_localhost_is_the_loopback_address(tmp_path):
     }
     (check,) = checks_in(tmp_path, files)
     assert_values(check, nodes=4)
+
+
+def test_a_replica_that_announces_the_host_of_its_master(tmp_path):
+    replica = "redis-server --port 6380 --replicaof 192.0.2.1 6379 --replica-announce-ip 192.0.2.1"
+    sentinel = {"command": COPY, "volumes": ["./s.conf:/etc/s.conf"], "scale": 3}
+    files = compose(master={}, replica={"command": replica}, sentinel=sentinel)
+    (check,) = checks_in(tmp_path, files | {"s.conf": "sentinel monitor m 192.0.2.1 6379 2"})
+    assert_values(check, replicas=1)

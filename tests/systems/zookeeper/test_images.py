@@ -1,0 +1,30 @@
+"""Servers in images that are not ZooKeeper's own, or are old."""
+
+import pytest
+import yaml
+
+from tests.support.systems import audited, write
+
+
+def rows(folder, services, **files):
+    return audited(write(folder, {"compose.yml": yaml.dump({"services": services}), **files}))
+
+
+@pytest.mark.parametrize(
+    "service",
+    [
+        {"image": "apachepulsar/pulsar", "command": "bin/pulsar zookeeper"},
+        {"image": "registry.example/zookeeper-with-tls-3.8"},
+    ],
+)
+def test_a_server_with_unknown_settings_is_reported(tmp_path, service):
+    (row,) = rows(tmp_path, {f"zookeeper{n}": dict(service) for n in "123"})
+    assert row.problems
+    assert len(row.target.cluster.servers) == 3
+
+
+@pytest.mark.parametrize(("version", "starts"), [("3.4.14", True), ("3.5.9", False)])
+def test_standalone_enabled_is_new_in_3_5(tmp_path, version, starts):
+    service = {"image": f"zookeeper:{version}", "volumes": ["./z:/conf/zoo.cfg"]}
+    (row,) = rows(tmp_path, {"z": service}, z="dataDir=/d\nclientPort=1\nstandaloneEnabled=false")
+    assert bool(row.problems) != starts
