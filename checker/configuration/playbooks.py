@@ -155,6 +155,8 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
         project = Project(discovery.workspace, source.place(), budget)
         try:
             for inventory in inventories(project):
+                if _is_run_by_vagrant(Path(source.file), inventory.path, project):
+                    continue
                 run = Run(
                     evolve(project),
                     inventory,
@@ -169,6 +171,17 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
         except (LimitError, RecursionError):
             message = "the playbook exceeds the limits on hosts, steps, size or depth"
             yield _failed(project, programs, unknown(source.place(), message))
+
+
+def _is_run_by_vagrant(playbook: Path, inventory: Path, project: Project) -> bool:
+    """Whether a Vagrantfile gives a playbook this inventory and further variables."""
+    for path in project.workspace.by_name.get("Vagrantfile", ()):
+        code = re.sub(r"(?m)^\s*#.*", "", project.read(path).text)
+        names = re.findall(r"""\.(?:playbook|inventory_path) *= *["']([^"']+)""", code)
+        given = {os.path.normpath(path.parent / name) for name in names}
+        if "extra_vars" in code and given >= {*map(os.path.normpath, (playbook, inventory))}:
+            return True
+    return False
 
 
 def _is_scaffold(path: Path) -> bool:
@@ -196,14 +209,13 @@ def _on_platforms(run: Run, budget: Budget, discovery: Discovery) -> tuple[Run, 
         except (InputError, LimitError, RecursionError):
             return general
         result = _outcome(_of_run(variant, discovery))
-        if result or (named and result is None):
+        # Without its own file of variables or tasks, the playbook fails on that platform.
+        fails = any("not among the checked files" in p.message for p in variant.problems)
+        if result or (named and result is None and not fails):
             supported.append(variant)
             outcomes.append(result)
         elif result is None:
-            # Without its own file of variables or tasks, the playbook fails on that platform.
-            doubtful |= not any(
-                "not among the checked files" in p.message for p in variant.problems
-            )
+            doubtful |= named or not fails
     if not (outcomes and outcomes[0]) or any(other != outcomes[0] for other in outcomes):
         return general
     names = " or ".join(variant.platform["distribution"] for variant in supported)

@@ -18,6 +18,7 @@ from splitbrain.configuration.quorum import parse_address
 from splitbrain.configuration.settings import Document, Setting, Workload, items
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
+from splitbrain.models.systems.consul.role_values import with_role_values
 from splitbrain.models.systems.consul.settings import ADDRESSES, EXPECT, JOINS, SCHEMA
 from splitbrain.models.systems.consul.templates import for_server
 
@@ -122,6 +123,7 @@ def _mostly_known(settings: Sequence[Setting]) -> bool:
 
 def plain_nodes(source: Source, files: Files) -> list[Node]:
     """Return the servers of a file that no command names, with the rest of its directory."""
+    source, notes = with_role_values(source, files)
     own = merged(source.file, read(source))
     if not isinstance(files, Siblings) and os.path.dirname(source.name).endswith(".d"):
         loaded = directory(files, os.path.dirname(source.name)).values()  # on a provisioned host
@@ -136,7 +138,7 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
         main = next((part for part in parts if "server" in part.settings), own)
         document = merged(main.file, (s for part in parts for s in part.settings.values()))
         if is_server(document):
-            workload = Workload(source.place(), hostname=_host_folder(document, files))
+            workload = Workload(source.place(), hostname=_host_folder(document, files), notes=notes)
             nodes.append(Node(workload, document, files=files))
             for name in {*names} - {source.basename} if main is own else ():
                 files.read(name)  # Marks it as used, so that it is not checked on its own.

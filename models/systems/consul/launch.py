@@ -194,9 +194,9 @@ def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> I
     """Report the named files and directories that the deployment does not provide."""
     files, name = process.files, process.workload.name or "the agent"
     # All that is written to a new machine or container is known, so an empty directory stays so.
-    new = isinstance(files, FileSystem) and (files.provided.guest or not files.provided.host)
-    # Elsewhere, so does one that is created beside the agent's own settings file.
-    new = new or any(flag.name == "config_file" and files.read(flag.text) for flag in flags)
+    # A playbook's host has no workspace, because it starts without files.
+    given = files.provided if isinstance(files, FileSystem) else None
+    new = given and (given.guest or not given.host or given.workspace.root is None)
     for path in (flag for flag in flags if flag.name in _PATHS):
         created = new and isinstance(files, FileSystem) and files.get(path.text)
         if path.missing or not (

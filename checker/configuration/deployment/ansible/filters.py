@@ -247,6 +247,7 @@ FILTERS: dict[str, Function] = {
     **dict.fromkeys(("mandatory", "safe"), lambda value: value),
     **dict.fromkeys(("to_json", "tojson"), _json),
     "to_nice_json": partial(_json, indent=4),
+    "from_yaml": lambda data: dict.copy(data),  # A lookup has parsed it already.
     "list": elements,
     "first": lambda values: member(elements(values), 0),
     "last": lambda values: member(elements(values), -1),

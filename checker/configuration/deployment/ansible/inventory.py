@@ -29,7 +29,7 @@ _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|chi
 #: What a person is meant to replace with a host's name or address.
 _UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*|[a-z_-]*[_-]ip)|<.*>")
 _BRACKETED = re.compile(r"(?:^|(?<==))<[\w .-]+>")
-_SECTION = re.compile(r"\[([\w.-]+)(?::(vars|children))?\]\s*(?:#.*)?")
+_SECTION = re.compile(r"\[([\w.=-]+)(?::(vars|children))?\]\s*(?:#.*)?")
 
 
 @define
@@ -165,7 +165,7 @@ def _is_candidate(path: Path, project: Project) -> bool:
 def _readable(paths: Iterable[Path], project: Project) -> Iterator[Inventory]:
     for path in paths:
         try:
-            inventory = _read(path, project)
+            inventory = read(path, project)
         except InputError:
             # Other files have such names too, as /etc/hosts does.
             if path.is_dir() or re.search(r"(?m)^all:|\bansible_host\b", project.read(path).text):
@@ -181,7 +181,8 @@ def _files(path: Path, project: Project) -> Iterator[Path]:
             yield file
 
 
-def _read(path: Path, project: Project) -> Inventory:
+def read(path: Path, project: Project) -> Inventory:
+    """Read an inventory's file or folder. Raises InputError."""
     inventory = Inventory(path)
     for file in _files(path, project):
         source = project.read(file)

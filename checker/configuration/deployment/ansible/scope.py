@@ -1,5 +1,6 @@
 """The variables that a task sees on one host, in Ansible's order of precedence."""
 
+import json
 import os
 import re
 from collections.abc import Mapping
@@ -12,10 +13,17 @@ from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.project import Project
 from splitbrain.configuration.deployment.ansible.values import Lookup, Undefined, bounded, truth
 from splitbrain.configuration.deployment.container import Resource
-from splitbrain.configuration.diagnostics import Place, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.shell.state import State
-from splitbrain.configuration.shell.text import origin, placeholder
+from splitbrain.configuration.shell.text import (
+    Argument,
+    UndecidableError,
+    flatten,
+    from_source,
+    origin,
+    placeholder,
+)
 
 Variables = Mapping[str, Any]
 _IP = re.compile(r"[\d.]+")
@@ -97,12 +105,29 @@ class Scope:
         if name == "lookup":
             return {
                 "vars": Lookup(self.lookup),
+                "template": Lookup(self._template),
                 "env": Lookup(self._controller_variable),
                 "inventory_hostnames": self.magic[HOSTS],
             }
         if name == "inventory_hostname_short":
             return host.name.partition(".")[0]
         return self._fact(name[8:]) if name.startswith("ansible_") else Undefined(name)
+
+    def _template(self, name: str) -> Any:
+        """Render a template. As in Ansible, an object becomes data, despite trailing commas."""
+        try:
+            source = self.project.read(self.search(name, "templates", self.project.place)[0])
+            places = [line.place for line in from_source(source)]
+            lines = Template(self.lookup, places, self.project.budget).render(source.text)
+        except InputError:
+            raise UndecidableError from None
+        if any(line.conditions for line in lines):
+            raise UndecidableError
+        self.host.state.files.provided.workspace.used.add(source.file)
+        text = Argument(flatten(lines), [line.place for line in lines] or places)
+        if not text.lstrip().startswith("{"):
+            return text
+        return json.loads(re.sub(r'("(?:\\.|[^"\\])*")|,(?=\s*[\]}])', r"\1", text), strict=False)
 
     def _controller_variable(self, name: str) -> Undefined:
         self.project.notes["no environment variable overrides a default of the playbook"] = None

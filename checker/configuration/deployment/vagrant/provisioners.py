@@ -3,13 +3,13 @@
 import os
 import posixpath
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from attrs import define, evolve
 
-from splitbrain.configuration.deployment.ansible.inventory import Group, Inventory
+from splitbrain.configuration.deployment.ansible.inventory import Group, Inventory, read
 from splitbrain.configuration.deployment.ansible.playbook import Run
 from splitbrain.configuration.deployment.ansible.project import Project
 from splitbrain.configuration.deployment.ansible.scope import Host
@@ -47,7 +47,7 @@ _COMMON = "name|type|run|preserve_order|communicator_required"
 _ANSIBLE = (
     r"playbook|groups|host_vars|extra_vars|limit|become\w*|sudo\w*|verbose|compatibility_mode"
     r"|install\w*|version|pip_\w+|galaxy_\w+|ask_\w+|host_key_checking|raw_ssh_args"
-    r"|force_remote_user|vault_password_file|tmp_path"
+    r"|force_remote_user|vault_password_file|tmp_path|inventory_path"
 )
 _OPTIONS = {
     "shell": r"inline|path|args|env|privileged|keep_color|binary|upload_path|sensitive|reboot|reset"
@@ -242,30 +242,57 @@ def _groups(groups: dict[str, Any], step: Provisioner, inventory: Inventory) -> 
             yield from group.hosts
 
 
+def _inventory(
+    steps: dict[Machine, Provisioner], names: Collection[str], project: Project
+) -> _Generated:
+    """Return the inventory that `inventory_path` names, or else the one that Vagrant writes."""
+    step = next(iter(steps.values()))
+    (given,) = {certain(own.options.get("inventory_path")) for own in steps.values()}
+    if given:
+        path = project.find(
+            _local(Path(step.ruby.source.file).parent, given.removeprefix("/vagrant/"))
+        )
+        if path is None:
+            raise KeyError(given)
+        static = read(path, project)
+        project.workspace.used.add(str(path))
+        return _Generated(path, static.hosts, static.groups)
+    inventory = _Generated(Path(step.place.file))
+    for name in names:
+        inventory.add(name, "all", {}, step.place)
+    for own in steps.values():
+        if not {*_groups(own.options.get("groups", {}), own, inventory)} <= {*names}:
+            raise UnknownValueError(own.place, "a group has a host that is not a machine")
+        for name, variables in own.options.get("host_vars", {}).items():
+            inventory.hosts[name] |= variables
+    return inventory
+
+
+def _machine_of(host: str, inventory: Inventory, everyone: Sequence[Machine]) -> Machine:
+    """Return the machine with a host's name or address. Raises ValueError unless there is one."""
+    addresses = map(inventory.hosts[host].get, ("ansible_host", "ansible_ssh_host"))
+    names = {str(name).lower() for name in (host, *addresses) if name}
+    named = [machine for machine in everyone if machine.workload.name == host]
+    (machine,) = named or (machine for machine in everyone if names & machine.workload.aliases)
+    return machine
+
+
 def _play(
     steps: dict[Machine, Provisioner], everyone: Sequence[Machine], path: Path, workspace: Workspace
 ) -> None:
     first, step = next(iter(steps.items()))
     by_name = {machine.workload.name: machine for machine in everyone}
-    inventory = _Generated(Path(step.place.file))
-    for name in by_name:
-        inventory.add(name, "all", {}, step.place)
     try:
-        for own in steps.values():
-            if not {*_groups(own.options.get("groups", {}), own, inventory)} <= by_name.keys():
-                raise UnknownValueError(own.place, "a group has a host that is not a machine")
-            for name, variables in own.options.get("host_vars", {}).items():
-                inventory.hosts[name] |= variables
+        if not workspace.find(path, step.place):
+            raise KeyError(path)
+        project = Project(workspace, workspace.read(path).place(), Budget())
+        inventory = _inventory(steps, by_name, project)
+        by_name = {name: _machine_of(name, inventory, everyone) for name in inventory.hosts}
+        if len({*by_name.values()}) < len(by_name):
+            raise KeyError(inventory.path)
         inventory.limit = list(by_name)
         limits = (certain(s.options.get("limit")) or m.workload.name for m, s in steps.items())
         inventory.limit = inventory.select(",".join(limits))
-        project = (
-            Project(workspace, workspace.read(path).place(), Budget())
-            if workspace.find(path, step.place)
-            else None
-        )
-        if project is None:
-            raise KeyError(path)
         run = Run(project, inventory, first.programs)
         for name, machine in by_name.items():
             extra = dict(steps.get(machine, step).options.get("extra_vars", {}))

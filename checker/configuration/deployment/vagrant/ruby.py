@@ -287,6 +287,8 @@ class Ruby:
             subject[:] = map(block, range(len(subject)))
             return subject
         if not (name in METHODS or PURE.fullmatch(name)):
+            if block and name in ("merge!", "update"):
+                raise UnknownValueError(place, f"{name} is not evaluated")
             return self._mutate(subject, name, arguments, place)
         if block:
             return self._iterate(subject, name, arguments, block, place)
@@ -308,6 +310,12 @@ class Ruby:
             subject[arguments[0]] = placeholder("value") if self.undecided else arguments[1]
             if subject is self._library.environment:
                 return subject
+        elif (
+            name in ("merge!", "update")
+            and [type(x) for x in (subject, *arguments)] == [dict, dict]
+            and isinstance(hashed([*subject.items(), *arguments[0].items()], place), dict)
+        ):
+            subject.update(*arguments)
         elif name in ("<<", "push", "append") and type(subject) is list:
             subject += arguments
             limit(len(subject), MAX_STEPS)
