@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import nullcontext, suppress
 from operator import attrgetter
 from tempfile import TemporaryDirectory
+from time import sleep
 from typing import Any, NamedTuple
 
 import click
@@ -25,6 +26,9 @@ WORKLOADS = {
 #: The state limit of a measured search, and of one that ends just after it has moved to Ray.
 _MAX_STATES, _START_UP = 20_000_000, 600_000
 _ROUNDS = 3
+#: Seconds before each run. Memory that a process has just freed is cheaper to use again, and a search
+#: on Ray cannot profit from that, because Ray starts first.
+_PAUSE = 4
 
 
 class Cost(NamedTuple):
@@ -34,6 +38,10 @@ class Cost(NamedTuple):
     peak: int
     wire: int
     report: dict[str, Any]
+
+
+#: Runs a workload up to a number of states.
+Measure = Callable[[str, int], Cost]
 
 
 def _cpu_times() -> dict[int, float]:
@@ -86,23 +94,38 @@ def _print_row(workload: str, mode: str, cost: Cost, memory: Cost, start_up: flo
     click.echo(f"| {' | '.join(cells)} |")
 
 
-def _cheapest(measure: Callable[..., Cost], *arguments: Any) -> Cost:
-    """The round with the least CPU time. The cost of fresh memory varies between rounds."""
-    return min((measure(*arguments) for _ in range(_ROUNDS)), key=attrgetter("cpu"))
+def _in_memory(workload: str, states: int) -> Cost:
+    return _measure(workload, states, "--workers", "1")
+
+
+def _on_disk(workload: str, limit: int) -> Cost:
+    with TemporaryDirectory() as directory:
+        options = "--workers", "1", "--spill", directory, "--max-memory", str(limit)
+        return _measure(workload, _MAX_STATES, *options)
+
+
+def _round(workload: str, clusters: dict[str, Measure]) -> dict[tuple[str, int], Cost]:
+    """Run each mode once. The costs are keyed by mode and state limit."""
+    costs = {}
+    for mode, measure in {"memory": _in_memory, **clusters}.items():
+        for states in (_START_UP, _MAX_STATES) if clusters else (_MAX_STATES,):
+            sleep(_PAUSE)
+            costs[mode, states] = measure(workload, states)
+    sleep(_PAUSE)
+    costs["disk", _MAX_STATES] = _on_disk(workload, costs["memory", _MAX_STATES].peak // 4)
+    return costs
 
 
 def _compare(workload: str, with_ray: bool) -> None:
-    memory = _cheapest(_measure, workload, _MAX_STATES, "--workers", "1")
-    _print_row(workload, "memory", memory, memory)
-    with TemporaryDirectory() as directory:
-        options = "--workers", "1", "--spill", directory, "--max-memory", str(memory.peak // 4)
-        _print_row(workload, "disk", _cheapest(_measure, workload, _MAX_STATES, *options), memory)
-    if not with_ray:
-        return
-    prefix = _cheapest(_measure, workload, _START_UP, "--workers", "1")
-    for mode, measure in (("Ray, embedded", _on_embedded), ("Ray, 2 nodes", _on_two_nodes)):
-        start_up = _cheapest(measure, workload, _START_UP).cpu - prefix.cpu
-        _print_row(workload, mode, _cheapest(measure, workload, _MAX_STATES), memory, start_up)
+    clusters: dict[str, Measure] = {}
+    if with_ray:
+        clusters = {"Ray, embedded": _on_embedded, "Ray, 2 nodes": _on_two_nodes}
+    rounds = [_round(workload, clusters) for _ in range(_ROUNDS)]
+    least = {key: min((costs[key] for costs in rounds), key=attrgetter("cpu")) for key in rounds[0]}
+    for mode in ("memory", "disk", *clusters):
+        is_ray = mode in clusters
+        start_up = least[mode, _START_UP].cpu - least["memory", _START_UP].cpu if is_ray else 0
+        _print_row(workload, mode, least[mode, _MAX_STATES], least["memory", _MAX_STATES], start_up)
 
 
 @click.command()

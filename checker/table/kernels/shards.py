@@ -6,7 +6,7 @@ from splitbrain.table.kernels.records import Expansions, Keys
 from splitbrain.table.kernels.visited_set import AHEAD, find_or_put, hash_of, home_slot
 from splitbrain.table.native.instructions import prefetch
 from splitbrain.table.native.kernel import inlined, kernel
-from splitbrain.table.native.record import Int8_1D, Int32_1D, Int64_1D, Int64_2D
+from splitbrain.table.native.record import Int8_1D, Int32_1D, Int32_2D, Int64_1D, Int64_2D
 
 #: The bits of a place among the successors of a task.
 PLACE = 2**32 - 1
@@ -54,7 +54,7 @@ def insert_new_keys(slots: Int64_2D, keys: Int64_2D, is_new: Int8_1D) -> int:
 
 
 @inlined
-def route_of(routes: Int64_2D, first: int, half: int) -> int:
+def route_of(routes: Int32_2D, first: int, half: int) -> int:
     """The hash of four bytes of a key, whose tables begin at routes[first]."""
     return (
         routes[first, half & 255]
@@ -66,7 +66,7 @@ def route_of(routes: Int64_2D, first: int, half: int) -> int:
 
 @kernel
 def sort_by_shard(
-    keys: Int64_2D, routes: Int64_2D, out: Int64_2D, places: Int32_1D, ends: Int64_1D
+    keys: Int64_2D, routes: Int32_2D, out: Int64_2D, places: Int32_1D, ends: Int64_1D
 ) -> None:
     """Copy the keys to `out`, stably sorted by shard.
 

@@ -11,7 +11,15 @@ from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.checkpoint import PAGES, Checkpoint
 from splitbrain.table.search.checkpoint_files import Part
 from splitbrain.table.shards.pages import Page, write_pages
-from splitbrain.table.shards.storage import DamagedError, Extent, File, Rows, layout_of, spans
+from splitbrain.table.shards.storage import (
+    DamagedError,
+    Extent,
+    File,
+    Rows,
+    layout_of,
+    separately,
+    spans,
+)
 from splitbrain.table.shards.window import WindowedSearch
 
 #: The states per page when a checkpoint of the in-memory search is converted.
@@ -79,7 +87,7 @@ class PagedCheckpoint(Checkpoint):
             pages.extend(page for part in parts for page in _pages(part))
             self._listed = pages.size
             return
-        store = File.create(self.directory).append
+        store = separately(File.create(self.directory).append)
         for part in parts:
             for span in spans(part.length("rows"), PAGE_SIZE):
                 rows, parents = part.numbers("rows", span), part.numbers("parents", span)

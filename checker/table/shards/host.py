@@ -20,7 +20,7 @@ from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.shards.expander import Blocked, Expanded, Expander, Snapshot, Task
 from splitbrain.table.shards.pages import Page, write_pages
-from splitbrain.table.shards.shard import DiskShard, MemoryShard, Shard, insert_batches, route
+from splitbrain.table.shards.shard import DiskShard, MemoryShard, Shard, route
 from splitbrain.table.shards.storage import (
     Bits,
     File,
@@ -31,7 +31,9 @@ from splitbrain.table.shards.storage import (
     Store,
     joined,
     layout_of,
+    separately,
     spans,
+    together,
 )
 
 T = TypeVar("T")
@@ -203,7 +205,7 @@ class Host:
         sent = self._receive(inbox)
         batches = dict(sorted(item for own in sent for item in own.items()))
         by_shard = self._map(
-            lambda shard, keys: insert_batches(shard, keys, self._bits),
+            lambda shard, keys: shard.insert(keys, self._bits),
             self._shards,
             zip(*batches.values(), strict=True),
         )
@@ -234,7 +236,7 @@ class Host:
         )
         is_new = joined([flags for parcel in self._flags for flags in parcel[first]])
         rows = states.rows.part(0, keep_new_states(states, held.places.read(), is_new))
-        store = self._file.append if self._file else self._share
+        store = separately(self._file.append) if self._file else together(self._share)
         pages = write_pages(store, rows, states.parents, bits, size, first)
         pages = [attrs.evolve(page, host=self._index) for page in pages]
         if self._settings.sleep_sets:

@@ -7,7 +7,7 @@ from operator import attrgetter
 import attrs
 
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.shards.storage import Bits, Handle, Rows, Store, joined, spans
+from splitbrain.table.shards.storage import Bits, Handle, Rows, StoreAll, joined, spans
 
 
 @attrs.frozen
@@ -41,13 +41,14 @@ class Page:
 
 
 def write_pages(
-    store: Store, rows: Block, parents: Block, bits: Bits, size: int, base: int = 0
+    store: StoreAll, rows: Block, parents: Block, bits: Bits, size: int, base: int = 0
 ) -> list[Page]:
     """Store states in pages of at most `size`."""
-    return [
-        Page(end - at, base, Rows(bits, store(rows.part(at, end))), store(parents.part(at, end)))
-        for at, end in spans(len(rows), size)
-    ]
+    pages = []
+    for at, end in spans(len(rows), size):
+        stored_rows, stored_parents = store((rows.part(at, end), parents.part(at, end)))
+        pages.append(Page(end - at, base, Rows(bits, stored_rows), stored_parents))
+    return pages
 
 
 def read_rows(pages: Sequence[Page], bits: Bits) -> Block:

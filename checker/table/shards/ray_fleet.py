@@ -28,9 +28,9 @@ from splitbrain.table.shards.transfer import Replica, pickled_size, reduce_block
 MEMORY_SHARE = 0.6
 #: The maximum number of hosts of an embedded Ray.
 EMBEDDED_HOSTS = 2
-#: Values of up to one byte per so many successors of a task (32 KiB by default) are sent within calls.
+#: Values of up to one byte per so many successors of a task (64 KiB by default) are sent within calls.
 #: A stored object costs several messages, whatever its size.
-INLINE_RATIO = 32
+INLINE_RATIO = 16
 
 copyreg.pickle(Block, reduce_block)
 

@@ -28,7 +28,7 @@ from splitbrain.table.shards.coordinator import Coordinator, Place
 from splitbrain.table.shards.fleet import Fleet, HostLostError, LocalFleet
 from splitbrain.table.shards.host import Settings
 from splitbrain.table.shards.pages import write_pages
-from splitbrain.table.shards.storage import DamagedError, File, layout_of
+from splitbrain.table.shards.storage import DamagedError, File, layout_of, separately, together
 from splitbrain.table.shards.window import WindowedSearch
 
 #: The number of states at which a search moves to a cluster. Most table entries are known by then.
@@ -148,7 +148,8 @@ class ShardedSearch(WindowedSearch):
         print(f"continuing {where} after {self.pages.size or store.size:,} states", file=sys.stderr)
         fleet = stack.enter_context(closing(self._open_fleet(stack, settings)))
         if not resume:
-            write = File.create(settings.durable).append if settings.durable else fleet.share
+            durable = settings.durable
+            write = separately(File.create(durable).append) if durable else together(fleet.share)
             rows = store.rows.part(0, store.size)
             self.pages.extend(
                 write_pages(write, rows, store.parents, self.bits, settings.page_size)

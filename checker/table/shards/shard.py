@@ -41,8 +41,8 @@ def _routes(bits: Bits) -> Block:
     for field, width in enumerate(bits):
         first = 64 * layout.places.word.flat[field] + layout.places.shift.flat[field]
         for bit in range(width):
-            codes[first + bit] = pow(0x1E3779B97F4A7C15, 1 + 64 * field + bit, 2**61 - 1)
-    routes = Block("int64", 8 * layout.words, 256)
+            codes[first + bit] = pow(0x1E3779B97F4A7C15, 1 + 64 * field + bit, 2**31 - 1)
+    routes = Block("int32", 8 * layout.words, 256)
     for byte in range(len(routes)):
         row = [0]
         for code in codes[8 * byte : 8 * byte + 8]:
@@ -79,20 +79,11 @@ class Shard(Protocol):
     def used(self) -> int:
         """The bytes that the keys occupy."""
 
-    def insert(self, keys: Block, bits: Bits) -> Block:
+    def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
         """Insert keys in order. Returns a flag for each: whether it was new."""
 
     def restore(self, keys: Block, bits: Bits) -> object:
         """Insert keys that are known to be new."""
-
-
-def insert_batches(shard: Shard, batches: Sequence[Rows], bits: Bits) -> list[Block]:
-    """Insert batches of keys in one pass. Returns the flags of each batch."""
-    blocks = [batch.read(bits) for batch in batches]
-    keys, bounds = joined(blocks), [0, *accumulate(map(len, blocks))]
-    del blocks
-    is_new = shard.insert(keys, bits) if len(keys) else Block("int8", 0)
-    return [is_new.part(begin, end) for begin, end in pairwise(bounds)]
 
 
 class MemoryShard:
@@ -106,14 +97,16 @@ class MemoryShard:
         """The size of the table in bytes."""
         return self._keys.store.used
 
-    def insert(self, keys: Block, bits: Bits) -> Block:
+    def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
         """Insert keys in order. Returns a flag for each: whether it was new."""
+        return [self.restore(batch.read(bits), bits) for batch in batches]
+
+    def restore(self, keys: Block, bits: Bits) -> Block:
+        """Insert keys. Returns a flag for each: whether it was new."""
         store = self._keys.store
         if tuple(store.layout.bits) != bits:
             store.repack(store.layout, layout_of(bits))
         return self._keys.add(keys)
-
-    restore = insert
 
 
 class DiskShard:
@@ -133,8 +126,15 @@ class DiskShard:
         """The size of the file in bytes."""
         return self._file.size
 
-    def insert(self, keys: Block, bits: Bits) -> Block:
-        """Insert keys in order. Returns a flag for each: whether it was new."""
+    def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
+        """Insert keys in order, in one pass. Returns a flag for each: whether it was new."""
+        blocks = [batch.read(bits) for batch in batches]
+        keys, bounds = joined(blocks), [0, *accumulate(map(len, blocks))]
+        del blocks
+        is_new = self._insert(keys, bits) if len(keys) else Block("int8", 0)
+        return [is_new.part(begin, end) for begin, end in pairwise(bounds)]
+
+    def _insert(self, keys: Block, bits: Bits) -> Block:
         self._repack(bits)
         known, bloom = KeySet(bits, len(keys)), Block("int64", len(keys) // 2 + 1024)
         k.add_to_filter(bloom, keys)

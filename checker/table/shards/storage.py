@@ -46,6 +46,36 @@ class Held(NamedTuple):
         return self.value
 
 
+class Item(NamedTuple):
+    """One of several arrays that are stored as one value."""
+
+    whole: Handle
+    at: int
+
+    def read(self) -> Any:
+        """Return the array."""
+        return self.whole.read()[self.at]
+
+
+#: Stores several arrays, and returns a handle for each.
+StoreAll = Callable[[Sequence[Block]], list[Handle]]
+
+
+def separately(store: Store) -> StoreAll:
+    """Store each array on its own."""
+    return lambda blocks: list(map(store, blocks))
+
+
+def together(share: Callable[[Any], Handle]) -> StoreAll:
+    """Share all arrays as one value, because each value has a fixed cost on a cluster."""
+
+    def store(blocks: Sequence[Block]) -> list[Handle]:
+        whole = share(blocks)
+        return [Item(whole, at) for at in range(len(blocks))]
+
+    return store
+
+
 class Rows(NamedTuple):
     """Stored rows or keys, with the layout in which they were written."""
 

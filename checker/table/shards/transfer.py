@@ -12,8 +12,19 @@ from splitbrain.table.shards.expander import Snapshot
 
 
 def reduce_block(block: Block) -> tuple[Any, ...]:
-    """Pickle an array, out of band with protocol 5. The unpickled one must not be written to."""
+    """Pickle an array, out of band with protocol 5. The unpickled one must not be written to.
+
+    Arrays of bytes hold flags, which are sent as bits.
+    """
+    if block.kind == "int8":
+        return _rebuild_flags, (block.shape, np.packbits(block.flat).tobytes())
     return _rebuild_block, (block.kind, block.shape, PickleBuffer(block.flat))
+
+
+def _rebuild_flags(shape: tuple[int, ...], bits: bytes) -> Block:
+    block = Block("int8", *shape)
+    np.asarray(block.flat)[:] = np.unpackbits(np.frombuffer(bits, np.uint8), count=len(block.flat))
+    return block
 
 
 def _rebuild_block(kind: str, shape: tuple[int, ...], data: Any) -> Block:

@@ -24,11 +24,13 @@ from splitbrain.checks.registry import find, installed
 from splitbrain.search.api import Limits
 from splitbrain.table.encoding.capacities import NORMAL, TINY
 from splitbrain.table.encoding.packing import RowLayout
+from splitbrain.table.native.buffer import Block
 from splitbrain.table.shards import shard
 from splitbrain.table.shards.budget import Budget
 from splitbrain.table.shards.coordinator import Coordinator
 from splitbrain.table.shards.host import Host
-from tests.support.sharded import MODES, SHARDS, in_memory, on_disk
+from splitbrain.table.shards.transfer import reduce_block
+from tests.support.sharded import MODES, SHARDS, copied, in_memory, on_disk
 from tests.support.strategies import PROPERTIES, UNTIL, drawn, drawn_from, environments
 from tests.support.table_samples import Drawn, Question
 
@@ -234,3 +236,10 @@ def test_some_catalogue_rows():
 @pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
 def test_catalogue_rows(model):
     compare_rows(model, 2_000)
+
+
+@pytest.mark.parametrize("count", [0, 1, 9, 4096])
+def test_flags_travel_as_bits(count):
+    flags = Block.from_values("int8", [at % 3 == 0 for at in range(count)])
+    assert copied(flags).flat.tolist() == flags.flat.tolist()
+    assert len(reduce_block(flags)[1][1]) == -(-count // 8)
