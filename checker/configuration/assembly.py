@@ -29,6 +29,7 @@ _IDLE = re.compile(
 )
 #: Base images of applications, which may be given a copy of a server's variables.
 _RUNTIMES = ("python", "node", "php", "ruby", "golang")
+_ROLE = r"(?:[-_]?(?:master|replica|slave|sentinel|node|broker|server|cluster))?[-_]?\d*"
 _CLIENT = re.compile(r"(?:.*[-_])?(?:client|cli|tools|producer|consumer|benchmark)")
 
 
@@ -121,7 +122,7 @@ class Assembler:
                 f"(?:my)?(?:{system.keywords})", label, re.IGNORECASE
             )
             # A workload such as kafka, of an image such as kafka-kraft-mode.
-            server = re.fullmatch(rf"(?i){re.escape(system.title)}[-_]?\d*", name)
+            server = re.fullmatch(rf"(?i){re.escape(system.title)}{_ROLE}", name)
             named = named or (server and system.title.lower() in label and not process.argv)
             client = re.search("connect|client|mirror|consumer|producer", name)
             has_file = process.unknown and not client and process.files.find(system.files[0])

@@ -242,7 +242,7 @@ def _with_hook_edits(process: Process, edited: dict[str, Place]) -> Process:
 
 def _needs_interpretation(words: list[str], interpreter: Interpreter, state: State) -> bool:
     return not (words[0].startswith("-") or words[0].endswith(".conf")) and bool(
-        posixpath.basename(words[0]) in external.SHELLS
+        posixpath.basename(words[0]) in (*external.SHELLS, "supervisord")
         or external.unwrap(words)
         or interpreter.dispatcher.script(words[0], state) is not None
         or (external.is_script(words[:1]) and ("/" in words[0] or words[0].endswith(".sh")))

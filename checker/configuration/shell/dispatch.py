@@ -175,7 +175,9 @@ class Dispatcher:
         child = evolve(call.state)
         options = call.words[1 : -len(words)]
         if call.name in ("gosu", "su-exec", "setpriv", "chroot"):
-            child.unprivileged = not {"root", "0"} & set(options)
+            child.user = "0" if {"root", "0"} & set(options) else "1000"
+        elif call.name == "sudo":
+            child.user = "" if any(o.startswith(("-u", "--user")) for o in options) else "0"
         if call.name == "env":
             for option, value in zip(options, [*options[1:], ""], strict=False):
                 if option == "-u":
@@ -324,7 +326,7 @@ class Dispatcher:
         parts = tuple(" ".join(words).split())
         lists = call.name == "find" and not any(re.match("-(?:exec|ok)", word) for word in words)
         wraps = (
-            not lists
+            not (lists or external.TOOLS.fullmatch(call.name))
             and (not state.host or state.files.provided.guest)
             and any(
                 self.programs.is_server(parts[start:], "")

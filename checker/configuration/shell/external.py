@@ -32,7 +32,7 @@ _LAUNCHERS = re.compile(
     r"|server|template|supervisord|runsvdir|svscan)(?:[-_.].*)?"
 )
 #: Well-known tools, which change only the files that they name wherever they are installed.
-_TOOLS = re.compile(
+TOOLS = re.compile(
     r"cfssl[\w.-]*|openssl|keytool|pip[\d.]*|(?:patroni|calico|cri|istio)ctl|cilium|ctr|psql|initdb"
     r"|pg_(?:ctl|ctlcluster|isready|basebackup|dropcluster|createcluster)|create(?:db|user)"
     r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
@@ -109,7 +109,7 @@ def ssh_command(words: Sequence[str]) -> str:
 def is_script(words: Sequence[str], image: str = "") -> bool:
     """Whether a command looks like the user's own code, which could do anything."""
     path, name = words[0], basename(words[0])
-    if _TOOLS.fullmatch(name) or (name.startswith("python") and [*words[1:3]] == ["-m", "pip"]):
+    if TOOLS.fullmatch(name) or (name.startswith("python") and [*words[1:3]] == ["-m", "pip"]):
         return False
     if _INTERPRETERS.fullmatch(name):
         return len(words) > 1 and not any(

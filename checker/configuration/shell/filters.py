@@ -277,10 +277,10 @@ def _hostname(call: Call) -> None:
 
 
 def _id(call: Call) -> None:
-    """Entry points run themselves again as another user until this is not 0."""
-    if call.arguments != ["-u"] or not call.state.unprivileged:
+    """Scripts run themselves again as another user until this is what they need."""
+    if call.arguments != ["-u"] or not call.state.user:
         raise UndecidableError
-    call.print("1000\n")
+    call.print(f"{call.state.user}\n")
 
 
 def _getent(call: Call) -> None:

@@ -72,6 +72,7 @@ class Launch:
 class State:
     """Its fields are replaced, never changed in place, so a shallow copy is independent.
 
+    user: its numeric id; "" if unknown.
     status: of the last command; None if unknown.
     flow, levels: a pending `break`, `continue`, `return` or `exit`, and the loops that it leaves.
     aborted: the last command was a failing `exit`, or an `&&` list that a failure cut short.
@@ -90,7 +91,7 @@ class State:
     arguments: tuple[str, ...] | None = ()
     options: frozenset[str] = frozenset()
     hostname: str = ""
-    unprivileged: bool = False
+    user: str = ""
     status: int | None = field(default=0, eq=False)
     flow: str = ""
     levels: int = 0
@@ -132,6 +133,7 @@ class State:
             "#": placeholder("arguments") if self.arguments is None else str(len(self.arguments)),
             "PWD": self.files.directory,
             "HOSTNAME": self.hostname,
+            **dict.fromkeys(("EUID", "UID"), self.user),
             "IFS": " \t\n",
         }
         if special.get(name):

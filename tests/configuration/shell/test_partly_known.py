@@ -35,3 +35,10 @@ def test_loop_over_the_lines_of_env():
 def test_a_syntax_error_after_exec(last, read):
     (process,) = run(f"{last}\nfor x in; done\n")
     assert bool(process.unknown) == read
+
+
+@pytest.mark.parametrize("user", ["$(id -u)", "$EUID"])
+def test_a_script_that_runs_itself_as_root(user):
+    (process,) = run(f'if [ {user} != 0 ]; then exec sudo "$0"; fi\nserver')
+    assert words(process) == ["server"]
+    assert not process.unknown

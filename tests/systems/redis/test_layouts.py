@@ -209,3 +209,18 @@ def test_a_replica_that_announces_the_host_of_its_master(tmp_path):
     files = compose(master={}, replica={"command": replica}, sentinel=sentinel)
     (check,) = checks_in(tmp_path, files | {"s.conf": "sentinel monitor m 192.0.2.1 6379 2"})
     assert_values(check, replicas=1)
+
+
+def test_supervisord_as_the_entry_point(tmp_path):
+    mounts = ["./s.conf:/s.conf", "./programs:/programs"]
+    sentinel = {"entrypoint": "supervisord -c /programs", "volumes": mounts, "scale": 3}
+    replica = {"command": "redis-server --replicaof master 6379"}
+    files = compose(master={}, replica=replica, sentinel=sentinel)
+    files |= {"s.conf": MONITOR, "programs": "[program:s]\ncommand=redis-sentinel /s.conf\n"}
+    (check,) = checks_in(tmp_path, files)
+    assert_values(check, nodes=3, replicas=1)
+
+
+def test_nodes_that_are_named_after_their_role(tmp_path):
+    nodes = {f"redismaster{n}": {"image": "example/redis-ready"} for n in range(3)}
+    assert "example/redis-ready, which is not here" in problems_in(tmp_path, compose(**nodes))
