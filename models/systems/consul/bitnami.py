@@ -18,6 +18,7 @@ IMAGE = ImageSpec(
     scripts=r"(?:/opt/bitnami/scripts/consul)?/(?:entrypoint|run)\.sh",
     libraries=r"/opt/bitnami/scripts/(?:lib\w+|consul-env)\.sh",
 )
+DIRECTORY = "/opt/bitnami/consul/conf"
 _MAIN = "consul.json"
 #: Setting -> its default, and its variables without CONSUL_. The first that is not empty applies.
 _TEMPLATE = {
@@ -36,7 +37,7 @@ def of_container(process: Process) -> Iterator[Setting]:
     if process.files.list("/docker-entrypoint-initdb.d"):
         message = "the scripts in /docker-entrypoint-initdb.d may change any Consul setting"
         raise UnknownValueError(place, message, "Check the resulting configuration directory.")
-    mounted = directory(process.files, "/opt/bitnami/consul/conf")
+    mounted = directory(process.files, DIRECTORY)
     return settings(process.environment, mounted, place)
 
 

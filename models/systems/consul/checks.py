@@ -6,7 +6,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Choice
-from splitbrain.configuration.deployment import docker_run
+from splitbrain.configuration.deployment import docker_run, dockerfile
 from splitbrain.configuration.deployment.container import MAX_REPLICAS
 from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
@@ -34,7 +34,14 @@ from splitbrain.models.systems.consul.servers import (
     storage,
     unmatched_joins,
 )
-from splitbrain.models.systems.consul.settings import CLEANUP, EXPECT, JOINS, MIN_QUORUM, SCHEMA
+from splitbrain.models.systems.consul.settings import (
+    ADDRESSES,
+    CLEANUP,
+    EXPECT,
+    JOINS,
+    MIN_QUORUM,
+    SCHEMA,
+)
 
 _JOINED = Choice(
     "joined",
@@ -139,10 +146,11 @@ def _size(cluster: Cluster, voters: Sequence[Node], live: Sequence[Member], give
 
 def _is_complete(voters: Sequence[Node]) -> bool:
     if not all(node.count for node in voters):
-        # A development agent that joins nothing is alone, however often it runs.
+        # A development agent, or an image in bootstrap mode, is alone if it joins nothing.
+        image = voters[0].workload.wrapping == dockerfile.WRAPPING
         return (
             len(voters) == 1
-            and enabled(voters[0], "-dev")
+            and (enabled(voters[0], "-dev") or (image and expectation(voters[0]).value == 1))
             and not joins(voters[0])
             and not voters[0].workload.replicas
         )
@@ -158,7 +166,17 @@ def _is_complete(voters: Sequence[Node]) -> bool:
     if len(voters) > 1:
         return len(outside) <= len(voters) or len({node.place for node in voters}) == 1
     # The first server of several hosts needs no join, so bootstrap_expect gives the size.
-    return not outside and (bool(joins(voters[0])) or expectation(voters[0]).value == 1)
+    first = not (joins(voters[0]) or expectation(voters[0]).value == 1 or _is_enclosed(voters[0]))
+    return not (outside or first)
+
+
+def _is_enclosed(node: Node) -> bool:
+    """Whether a Compose service publishes neither Raft nor gossip, so that no other host joins it."""
+    ports, settings = node.workload.published, node.document.settings
+    if ports is None or node.workload.wrapping == docker_run.WRAPPING:
+        return False
+    moved = settings.keys() & {"ports.server", "ports.serf_lan", *ADDRESSES}
+    return not (moved or {inner for _, inner in ports} & {"8300", "8301"})
 
 
 def _is_per_host(node: Node, voters: Sequence[Node]) -> bool:

@@ -14,6 +14,7 @@ from splitbrain.configuration.walking import is_git_ignored, read_lines
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
 
+_SETTINGS = (".hcl", ".json", ".conf")
 #: Lines that name a folder without putting a file into it.
 _HARMLESS = re.compile(r"\s*(?:(?:sudo )?(?:mkdir|chown|chmod|rm) [^;&|]*|- \S+:/\S+\s*|#.*)")
 
@@ -61,7 +62,7 @@ def _may_be_filled(mount: Mount, pattern: str, workspace: Workspace) -> bool:
     own = Path(mount.place.file)
     for path in (path for paths in workspace.by_name.values() for path in paths if path != own):
         near = path.is_relative_to(own.parent) or path.parent in own.parents
-        for line in read_lines(path) if near else ():
+        for line in read_lines(path) if near and path.suffix not in _SETTINGS else ():
             if re.search(pattern, line) and not _HARMLESS.fullmatch(line):
                 return True
     return False

@@ -84,6 +84,7 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     problems = process.unknown_environment
     scripts = (re.fullmatch(bitnami.IMAGE.scripts, word.text) for word in process.argv)
     if bitnami.IMAGE.matches(image) and all(scripts):
+        process = emptied(process, [bitnami.DIRECTORY], workspace)
         settings = bitnami.of_container(process)
     else:
         words = tuple(optional_flags.expanded(process.argv, workspace))

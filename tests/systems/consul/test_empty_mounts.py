@@ -20,6 +20,7 @@ def project(source, command=COMMAND, more="", volume=""):
 @pytest.mark.parametrize("source", ["./nodes/conf", "v"])
 def test_a_new_directory_is_empty(tmp_path, source):
     files = project(source) | {"up.sh": "mkdir -p nodes/conf1\n", ".gitignore": "data/\n"}
+    files["consul-template.hcl"] = 'template { source = "/etc/conf/a.ctmpl" }'
     (cluster,) = audited(write(tmp_path, files))
     assert cluster.checks[0].values.items() >= {"nodes": 3, "bootstrap_expect": "3"}.items()
     assert "added by hand" in " ".join(cluster.target.cluster.servers[0].workload.notes)
@@ -59,3 +60,9 @@ def test_a_directory_that_a_playbook_creates_beside_the_main_file_is_empty(tmp_p
         "a.hcl": 'server = true\nbootstrap_expect = 3\nretry_join = ["a"]',
     }
     assert any(cluster.problems for cluster in audited(write(tmp_path, files))) != created
+
+
+def test_bitnami_writes_its_template_into_a_new_directory(tmp_path):
+    service = "{image: bitnami/consul, volumes: ['./conf.d:/opt/bitnami/consul/conf']}"
+    (cluster,) = audited(write(tmp_path, {"compose.yaml": f"services:\n  a: {service}"}))
+    assert cluster.checks[0].spec.single

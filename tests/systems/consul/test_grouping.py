@@ -127,3 +127,16 @@ def test_servers_on_one_volume_get_a_warning(tmp_path):
     )
     cluster = only(tmp_path, {"compose.yaml": f"services:\n  a: {service}\n  b: {service}"})
     assert "storage/shared-directory" in {d.rule for d in findings(cluster.target.cluster)}
+
+
+@pytest.mark.parametrize(("ports", "size"), [("8500:8500", 1), ("8300-8302:8300-8302", 3)])
+def test_other_hosts_join_a_lone_service_only_at_published_ports(tmp_path, ports, size):
+    service = f"{{image: consul, ports: ['{ports}'], command: agent -server -bootstrap-expect 3}}"
+    (cluster,) = audited(write(tmp_path, {"compose.yaml": f"services:\n  a: {service}"}))
+    assert cluster.checks[0].values["nodes"] == size
+
+
+def test_an_image_in_bootstrap_mode_is_a_single_server(tmp_path):
+    text = 'FROM consul\nCMD ["agent", "-server", "-bootstrap-expect", "1"]'
+    (cluster,) = audited(write(tmp_path, {"Dockerfile": text}))
+    assert cluster.checks[0].spec.single

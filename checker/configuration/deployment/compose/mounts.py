@@ -79,7 +79,7 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
     options = definition.get("driver_opts")
     if kind == "bind":
         mount = _bind(mount, entry.get("source"))
-        folder = mount.path is not None and not mount.path.suffix
+        folder = mount.path is not None and mount.path.suffix in ("", ".d")
         return evolve(mount, created=folder and not _has_other_writer(name, service, project))
     keys.VOLUME.require(definition)
     if kind == "tmpfs" or resolved(options.get("type")) in ("tmpfs", "ramfs"):
