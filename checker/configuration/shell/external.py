@@ -17,6 +17,7 @@ SILENT = re.compile(
     r"sleep|chown|chmod|chgrp|ulimit|umask|trap|wait|shopt|sync|sysctl|dos2unix|rmdir|clear|disown"
     r"|apt|apt-get|apk|yum|dnf|microdnf|useradd|usermod|groupadd|adduser|addgroup|logger"
     r"|update-rc\.d|chkconfig|insserv|rc-update|apt-mark|passwd|groupmod|setfacl|firewall-cmd|ufw"
+    r"|add-apt-repository|apt-add-repository|yum-config-manager|restorecon|chcon|setcap|semanage"
 )
 #: Commands that leave the content of files alone, with an unknown result.
 QUERIES = re.compile(

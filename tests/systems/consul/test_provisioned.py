@@ -45,6 +45,9 @@ READ = {
     "module": vagrant(INSTALL, before="module OS\ndef OS.mac?\ntrue\nend\nend\nputs OS.mac?"),
     "splat": vagrant(INSTALL, before="a = {b: 1}\nexit if {c: 2, **a}[:b] != 1\nputs(**a)"),
     "interfaces": vagrant(INSTALL, before="a = `VBoxManage list bridgedifs`\nputs a =~ /#{a}/"),
+    "administration": vagrant(
+        f"add-apt-repository ppa:a/redis-server\n{INSTALL}\nrestorecon -R /etc/consul.d"
+    ),
     "mirror": {
         "up.sh": "for n in 1 2 3; do docker run --name c$n arm64v8/"
         + f"{AGENT} -bootstrap-expect 3; done"

@@ -3,11 +3,11 @@
 import pytest
 
 from splitbrain.configuration.settings import Guess
-from tests.support.systems import audited, write
+from tests.support.systems import audited, inventory, write
 
 TEMPLATE = '{"server": true, "bootstrap_expect": {{ size }}, "retry_join": ["n1"]}'
 ROLE = {
-    "site.yml": "- hosts: all\n  roles: [consul]",
+    "site.yml": "- hosts: all\n  roles:\n  - consul",
     "roles/consul/tasks/main.yml": "- template: src=c.json.j2 dest=/etc/consul.d/c.json",
     "roles/consul/defaults/main.yml": "size: 3  # servers",
     "roles/consul/templates/c.json.j2": TEMPLATE,
@@ -69,3 +69,13 @@ def test_a_role_that_may_deploy_only_clients_is_a_guess(tmp_path):
     template = "{% if is_server %}\nserver = true\nbootstrap_expect = {{ size }}\n{% endif %}"
     (cluster,) = audited(write(tmp_path, ROLE | {"roles/consul/templates/c.json.j2": template}))
     assert any(isinstance(n, Guess) for n in cluster.target.cluster.servers[0].workload.notes)
+
+
+@pytest.mark.parametrize("options", ["", "-e @other.yml"])
+def test_a_playbook_that_terraform_runs_is_checked_on_its_own(tmp_path, options):
+    steps = (
+        'provisioner "remote-exec" {\ninline = ["true"]\n}\nprovisioner "local-exec" {\n'
+        f'command = "sleep 9; ansible-playbook -i ${{self.public_ip}}, {options} site.yml"\n}}'
+    )
+    write(tmp_path, ROLE | {"main.tf": f'resource "aws_instance" "a" {{\n{steps}\n}}'})
+    assert bool(inventory(tmp_path).found.problems) == bool(options)

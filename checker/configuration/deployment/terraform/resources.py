@@ -56,6 +56,9 @@ _AGENTS = re.compile(
     r".*(?:(?:machine|scale_set)_extension|ssm_association|run_command|os_config_\w+)"
     r"|ansible_playbook|ssh_\w+|remote_file"
 )
+_PLAYBOOK = re.compile(r"(?:\w+=\S* +)*ansible-playbook (?:\\\n|[^\n;&|`()>])*")
+#: The playbook is checked on its own, so this matters only if the machines get servers without it.
+PLAYS = "this playbook may change the machines"
 _LOCAL_FILES = ("local_file", "local_sensitive_file")
 _ABSTRACT = ("null_resource", "terraform_data")
 #: Resources that stand for any number of machines, and the arguments that give the number.
@@ -78,8 +81,12 @@ def machines(
             if step.labels[1:] != ("local-exec",):
                 for machine in site.target(instance, step):
                     _provision(machine, instance, step, site)
-            elif not is_inert(to_text(instance.argument("command", step)), workspace):
-                site.unapplied[step.place] = "this command may change the machines"
+            elif not is_inert(command := to_text(instance.argument("command", step)), workspace):
+                rest = _PLAYBOOK.sub("", command)
+                plain = is_inert(rest, workspace) and not re.search(r" -e|--extra", command)
+                site.unapplied[step.place] = (
+                    PLAYS if plain else "this command may change the machines"
+                )
     found = [machine for group in site.machines.values() for machine in group]
     found += docker_hosts(resources, site.scope, programs)
     for instance in resources:
