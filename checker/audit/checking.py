@@ -7,9 +7,9 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.audit.judgement import EXIT, NO_VERDICT, Judgement
+from splitbrain.audit.rows import one_row_each
 from splitbrain.configuration import lone_servers
 from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.deployment import dockerfile
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.grouping import group
 from splitbrain.configuration.inventory import Inventory
@@ -26,7 +26,10 @@ INTERRUPTED = 130
 
 
 def prepare_all(inventory: Inventory, options: Sequence[tuple[str, str]] = ()) -> list[Prepared]:
-    """Group and prepare the clusters, without clients and duplicates. Raises UsageError."""
+    """Group and prepare the clusters, without clients and duplicates. Raises UsageError.
+
+    The inventory keeps only the problems that belong to no cluster.
+    """
     systems = list(dict.fromkeys(system for system, _ in inventory.found.nodes))
     given = _given(systems, options)
     clusters: dict[object, Prepared] = {}
@@ -47,7 +50,8 @@ def prepare_all(inventory: Inventory, options: Sequence[tuple[str, str]] = ()) -
             )
             if prepared.checks or prepared.problems:
                 clusters.setdefault(key, prepared)
-    rows = _without_parts(list(clusters.values()), inventory)
+    found = inventory.found
+    rows, found.problems = one_row_each([*clusters.values()], found.problems, inventory.systems)
     return [row for prepared in _with_lone_servers(rows, inventory) for row in _split(prepared)]
 
 
@@ -68,47 +72,6 @@ def _with_lone_servers(rows: Sequence[Prepared], inventory: Inventory) -> Iterat
             yield prepare(evolve(row.target, cluster=evolve(cluster, nodes=nodes)))
         else:
             yield row
-
-
-def _without_parts(clusters: list[Prepared], inventory: Inventory) -> list[Prepared]:
-    """Merge Dockerfiles, units and start scripts into one row of their system, if none has a verdict.
-
-    That row is a deployment of a private image if there is one. A chart stands for its Dockerfile.
-    """
-    parts = [number for number, prepared in enumerate(clusters) if _is_unread_part(prepared)]
-    owners = {clusters[number].target.system: number for number in reversed(parts)}
-    owners |= {p.target.system: n for n, p in enumerate(clusters) if _runs_private_image(p)}
-    charts = [str(problem) for problem in inventory.found.problems if problem.rule == "input/chart"]
-    merged = dict(enumerate(clusters))
-    for number in reversed(parts):
-        part = merged[number]
-        owner, first = owners[part.target.system], part.target.cluster.servers[0]
-        built = first.workload.wrapping == dockerfile.WRAPPING and part is clusters[number]
-        if built and any(map(part.target.system.mentioned, charts)):
-            del merged[number]
-        elif owner != number:
-            problems = dict.fromkeys(merged[owner].problems + merged.pop(number).problems)
-            merged[owner] = evolve(merged[owner], problems=tuple(problems))
-    return list(merged.values())
-
-
-def _is_unread_part(prepared: Prepared) -> bool:
-    servers = prepared.target.cluster.servers
-    return bool(prepared.problems and servers) and all(
-        node.workload.wrapping == dockerfile.WRAPPING
-        or (node.unknown and node.process and not (node.process.image or node.count))
-        for node in servers
-    )
-
-
-def _runs_private_image(prepared: Prepared) -> bool:
-    return bool(prepared.problems) and any(
-        node.process
-        and node.process.image
-        and node.workload.wrapping != dockerfile.WRAPPING
-        and not (node.image and node.image.complete)
-        for node in prepared.target.cluster.nodes
-    )
 
 
 def _split(prepared: Prepared) -> list[Prepared]:

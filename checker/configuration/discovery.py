@@ -29,6 +29,7 @@ from splitbrain.configuration.found import Found
 from splitbrain.configuration.grouping import membership
 from splitbrain.configuration.host_scripts import HostScripts, side_by_side
 from splitbrain.configuration.outcome import with_samples
+from splitbrain.configuration.private_images import with_only_build
 from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.relevance import LAUNCHERS, PROJECTS, concerns, is_deployment
 from splitbrain.configuration.settings import Document, Setting, Workload
@@ -229,11 +230,14 @@ class Discovery:
         """Return the nodes of a deployment."""
         found = Found()
         assembler = Assembler(self.systems, self.workspace)
+        run = partial(self._container, assembler=assembler)
+        builds = evolve(self._builds, workspace=self.workspace)
         mounted: dict[Place, tuple[Source, Workload] | None] = {}
         for container in self._linked(deployment.containers):
-            nodes = self._container(container, assembler)
+            nodes = run(container)
             if not nodes and (unlinked := links.without_guess(container)):
-                nodes = self._container(unlinked, assembler)
+                nodes = run(unlinked)
+            nodes = with_only_build(container, nodes, self.systems, builds, run)
             found.nodes += nodes
             # A settings file that no recognised container mounts is checked on its own.
             workload = Workload(container.workload.place, name=container.workload.name)

@@ -17,7 +17,6 @@ from splitbrain.configuration.discovery import Discovery
 from splitbrain.configuration.documents import parse_named
 from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.found import Found
-from splitbrain.configuration.grouping import group
 from splitbrain.configuration.leftovers import leftovers
 from splitbrain.configuration.overlooked import overlooked
 from splitbrain.configuration.relevance import concerns, is_deployment
@@ -104,7 +103,7 @@ class Inventory:
             self.secrets.collect(node.process.environment.values() if node.process else ())
         rest = {path: root for path, root in self.walked.items() if str(path) not in workspace.used}
         self.found.problems += list(overlooked(rest, self.systems, self.found))
-        self.found.drop_repeated_problems(self.systems, group)
+        self.found.drop_repeated_problems(self.systems)
         return self
 
     def _playbooks(self, sources: Sequence[Source], discovery: Discovery) -> set[str]:

@@ -75,12 +75,6 @@ PRIVATE = "services:\n  es:\n    image: example/elasticsearch\n"
 EDIT = "sed -i /^discovery/d $HOME/config/elasticsearch.yml\n"
 
 
-def test_a_script_joins_the_row_of_its_system_that_has_no_verdict(tmp_path):
-    (row,) = audited(write(tmp_path, {"compose.yaml": PRIVATE, "patch/old.sh": EDIT}))
-    assert row.problems[-1].location.file.endswith("old.sh")
-    assert not inventory(tmp_path).found.problems
-
-
 def test_a_script_keeps_its_row_beside_a_cluster_with_a_verdict(tmp_path):
     files = {"compose.yaml": PRIVATE.replace("example/", ""), "patch/old.sh": EDIT}
     assert len(inventory(write(tmp_path, files)).found.problems) == 1
@@ -107,14 +101,6 @@ def test_qualifiers_of_an_image_do_not_hide_its_dockerfile(tmp_path, image):
     }
     (row,) = audited(write(tmp_path, files))
     assert row.target.cluster.version.text == "3.8.3" and row.target.cluster.guesses
-
-
-def test_unread_scripts_of_one_folder_and_system_share_a_row(tmp_path):
-    first, other = inventory(
-        write(tmp_path, dict.fromkeys(["a.sh", "b.sh", "x/c.sh"], EDIT))
-    ).found.problems
-    assert "also not read: " in first.message and first.related[0].file.endswith("b.sh")
-    assert not other.related
 
 
 def test_a_wrongly_guessed_build_hides_no_server(tmp_path):

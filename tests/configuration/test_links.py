@@ -151,7 +151,11 @@ def test_a_linked_image_states_its_assumption_and_version(tmp_path):
     [
         {"compose.yaml": ensemble("example/zk"), "zk/Dockerfile": built("20a")},
         {"compose.yaml": ensemble("example/zk"), "zk/Dockerfile": built("/^# the port/a")},
-        {"compose.yaml": ensemble("example/other"), "zk/Dockerfile": built("$a")},
+        {
+            "compose.yaml": ensemble("example/other"),
+            **dict.fromkeys(["a/Dockerfile", "b/Dockerfile"], built("$a")),
+        },
+        {"compose.yaml": ensemble("example/zookeeper:3.4.6"), "a/Dockerfile": built("$a")},
         {"compose.yaml": ensemble(mount="/srv/zk#/zoo.cfg"), "zoo.cfg": ZOO_CFG},
         {
             "compose.yaml": ensemble("example/zk"),

@@ -1,14 +1,7 @@
 """Input that is not read, or only guessed at, never leads to "holds"."""
 
 import pytest
-from attrs import evolve
 
-from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Place, unknown
-from splitbrain.configuration.found import Found
-from splitbrain.configuration.grouping import group
-from splitbrain.configuration.settings import Document, Workload
-from splitbrain.models.systems.elasticsearch.spec import SYSTEM as ELASTICSEARCH
 from tests.support.systems import audited, inventory, judged, write
 
 PROGRAM = 'import pulumi\n\nenv = {"discovery.seed_hosts": peers}\n'
@@ -93,16 +86,6 @@ def test_a_file_that_is_read_for_one_system_is_searched_for_the_others(tmp_path)
     broker = "  mq: {image: example/queue, command: run --controller.quorum.voters=1@mq:9093}\n"
     (problem,) = inventory(write(tmp_path, {"compose.yaml": SINGLE + broker})).found.problems
     assert problem.location.line == 3 and "Kafka" in problem.message
-
-
-def test_a_problem_outlives_a_node_that_grouping_drops(tmp_path):
-    script = write(tmp_path, {"a.sh": "elasticsearch"}) / "a.sh"
-    problem, place = unknown(Place(str(script), 1), "not read"), Place("other.yml", 1)
-    system = evolve(ELASTICSEARCH, grouping=lambda nodes, shared: [])
-    node = Node(Workload(place), Document(place.file, {}), unknown=(unknown(place, "open"),))
-    found = Found([(system, node)], [problem])
-    found.drop_repeated_problems([system], group)
-    assert found.problems == [problem]
 
 
 def test_a_eureka_profile_on_localhost_is_the_peer_of_that_name(tmp_path):

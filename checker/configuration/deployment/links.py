@@ -41,11 +41,13 @@ class Builds:
 
     tagged: by the name that a `docker build` or a Compose service gives them.
     named: by the name of their Dockerfile's folder, or of the Dockerfile itself.
+    texts: the text of each Dockerfile in `named`, by its path.
     """
 
     workspace: Workspace
     tagged: dict[str, list[tuple[str, Build]]] = field(factory=lambda: defaultdict(list))
     named: dict[str, list[Build]] = field(factory=lambda: defaultdict(list))
+    texts: dict[Path, tuple[str, Build]] = field(factory=dict)
 
     def read(self, sources: Iterable[Source]) -> None:
         """Record Dockerfiles, and the commands that build them."""
@@ -55,9 +57,9 @@ class Builds:
                 own = re.sub(r"(?i)[._-]?(?:docker|container)file[._-]?", "", path.name)
                 folders = (folder.name for folder in path.absolute().parents)
                 name = _comparable(own or next((f for f in folders if f != "docker"), ""))
-                self.named[name].append(
-                    Build(source.place(), dockerfile.context_of(source, self.workspace), path)
-                )
+                build = Build(source.place(), dockerfile.context_of(source, self.workspace), path)
+                self.named[name].append(build)
+                self.texts[path] = source.text, build
             elif "build-push-action" in source.text and path.parent.name == "workflows":
                 with suppress(InputError):
                     self._workflow(source, path.parent.parent.parent)
@@ -136,6 +138,19 @@ class Builds:
             notes.append(self._note(base, parent))
             build = evolve(build, parent=parent)
         return _noted(evolve(container, build=build), *notes)
+
+    def alternatives(self, container: Container, fits: Callable[[str], bool]) -> list[Container]:
+        """Return a container as each Dockerfile with a fitting text would build it, as a guess."""
+        image = container.image.text if container.image else ""
+        repository = split_reference(image)[0]
+        if not image or _LIBRARY.fullmatch(repository) or general_image(image).directory:
+            return []
+        builds = [build for text, build in self.texts.values() if fits(text)]
+        if any(split_reference(self._base(build))[0] == repository for build in builds):
+            return []
+        return [
+            _noted(evolve(container, build=build), self._note(image, build)) for build in builds
+        ]
 
     def _note(self, image: str, build: Build) -> str:
         """State a link. It is a guess unless something builds the Dockerfile under that reference."""

@@ -1,0 +1,91 @@
+"""Files that only supply a deployment are reported in its row."""
+
+import pytest
+
+from splitbrain.audit.checking import prepare_all
+from tests.support.systems import inventory, judged, write
+
+ALONE = "dataDir=/data\nclientPort=2181\ninitLimit=5\nsyncLimit=2\nforceSync=yes\n"
+ENSEMBLE = ALONE + "".join(f"server.{n}=zk{n}:2888:3888\n" for n in (1, 2, 3))
+TEMPLATE = ALONE + "{% for h in hosts %}\nserver.{{ loop.index }}={{ h }}:2888:3888\n{% endfor %}\n"
+UNIT = "[Service]\nExecStart=/opt/zk/bin/zkServer.sh start-foreground {{ settings }}\n"
+EDIT = "sed -i /^server/d $HOME/conf/zoo.cfg\n"
+DOCKERFILE = "FROM zookeeper:3.8.4\nCOPY zoo.cfg /conf/zoo.cfg\n"
+
+
+def project(image):
+    services = (f"  zk{n}: {{image: '{image}', environment: [ZOO_MY_ID={n}]}}\n" for n in (1, 2, 3))
+    return "services:\n" + "".join(services)
+
+
+def report(folder, files):
+    """Return the rows, and the problems that belong to none."""
+    found = inventory(write(folder, files))
+    return prepare_all(found), found.found.problems
+
+
+def named(folder, diagnostics):
+    places = (place for d in diagnostics for place in (d.location, *d.related))
+    return {place.file.removeprefix(f"{folder}/") for place in places}
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"compose.yaml": project("example/zookeeper"), "patch/old.sh": EDIT},
+        {"compose.yaml": project("example/zookeeper"), "conf/zoo.cfg.j2": TEMPLATE},
+        {"compose.yaml": project("example/zookeeper"), "node/zoo.cfg": ALONE},
+        {"roles/zk/templates/zoo.cfg.j2": TEMPLATE, "roles/zk/templates/zk.service.j2": UNIT},
+        {"roles/zk/files/zoo.cfg": ALONE, "roles/zk/templates/zk.service.j2": UNIT},
+        dict.fromkeys(["a.sh", "b.sh", "x/c.sh"], EDIT),
+    ],
+)
+def test_parts_without_a_verdict_share_a_row_that_names_them_all(tmp_path, files):
+    rows, problems = report(tmp_path, files)
+    assert len(rows) + len(problems) == 1 and not any(row.checks for row in rows)
+    assert named(tmp_path, problems or rows[0].problems) == set(files)
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"dev/compose.yaml": project("example/zookeeper"), "prod/zoo.cfg.j2": TEMPLATE},
+        {"compose.yaml": project("example/zookeeper"), "prod/zoo.cfg": ALONE},
+        dict.fromkeys(["a/compose.yaml", "b/compose.yaml"], project("example/zookeeper")),
+        {"compose.yaml": project("example/zookeeper"), "other/zoo.cfg": ENSEMBLE},
+        {"compose.yaml": project("example/zookeeper") + " - [", "zoo.cfg": ENSEMBLE},
+    ],
+)
+def test_other_deployments_and_malformed_files_stay_apart(tmp_path, files):
+    rows, problems = report(tmp_path, files)
+    assert len(rows) + len(problems) == 2
+
+
+def test_settings_of_an_unread_launcher_are_checked_under_a_guess(tmp_path):
+    files = {"files/zoo.cfg": ENSEMBLE, "templates/zk.service.j2": UNIT}
+    (row,), problems = report(tmp_path, files)
+    assert not problems and row.checks and row.target.cluster.guesses
+    assert "templates/zk.service.j2" in named(tmp_path, row.warnings)
+    assert judged(row).verdict == "undetermined"
+
+
+def test_a_private_image_is_guessed_to_be_the_only_one_of_its_system(tmp_path):
+    files = {
+        "compose.yaml": project("registry.example/team/zookeeper"),
+        "node/Dockerfile": DOCKERFILE,
+        "node/zoo.cfg": ENSEMBLE.replace("=yes", "=no"),
+        "app/Dockerfile": "FROM python\nENV ZOOKEEPER=zk1\nCMD python app.py\n",
+    }
+    (row,), problems = report(tmp_path, files)
+    assert not problems and row.target.cluster.size == 3
+    assert row.checks[0].values["force_sync"] is False
+    assert "node/Dockerfile" in row.target.cluster.doubt
+
+
+def test_a_guessed_image_does_not_make_a_cluster_disappear(tmp_path):
+    files = {
+        "compose.yaml": "services:\n  redis-cluster: {image: example/redis-cluster}\n",
+        "cache/Dockerfile": "FROM redis:7\nCMD redis-server --appendonly yes\n",
+    }
+    (row,), _ = report(tmp_path, files)
+    assert row.problems
