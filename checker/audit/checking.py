@@ -32,26 +32,14 @@ def prepare_all(inventory: Inventory, options: Sequence[tuple[str, str]] = ()) -
     """
     systems = list(dict.fromkeys(system for system, _ in inventory.found.nodes))
     given = _given(systems, options)
-    clusters: dict[object, Prepared] = {}
-    for system in systems:
-        for cluster in filter(system.is_cluster, group(system, inventory.nodes(system))):
-            prepared = prepare(Target(system, cluster, given[system]))
-            # Profiles and overlays repeat the clusters that they do not change.
-            key = (
-                cluster.name,
-                tuple(
-                    (str(node.place), node.workload.name)
-                    for node in cluster.servers or cluster.nodes
-                ),
-                tuple(repr((c.spec.model, c.values, c.spec.unspecified)) for c in prepared.checks),
-                # A copy that a script renders keeps the lines of its template, but no columns.
-                tuple(str(d) for check in prepared.checks for d in check.spec.diagnostics),
-                tuple(map(str, prepared.problems)),
-            )
-            if prepared.checks or prepared.problems:
-                clusters.setdefault(key, prepared)
+    clusters = (
+        prepare(Target(system, cluster, given[system]))
+        for system in systems
+        for cluster in filter(system.is_cluster, group(system, inventory.nodes(system)))
+    )
+    rows = [prepared for prepared in clusters if prepared.checks or prepared.problems]
     found = inventory.found
-    rows, found.problems = one_row_each([*clusters.values()], found.problems, inventory.systems)
+    rows, found.problems = one_row_each(rows, found.problems, inventory.systems)
     return [row for prepared in _with_lone_servers(rows, inventory) for row in _split(prepared)]
 
 

@@ -233,10 +233,15 @@ class Discovery:
         run = partial(self._container, assembler=assembler)
         builds = evolve(self._builds, workspace=self.workspace)
         mounted: dict[Place, tuple[Source, Workload] | None] = {}
-        for container in self._linked(deployment.containers):
-            nodes = run(container)
-            if not nodes and (unlinked := links.without_guess(container)):
-                nodes = run(unlinked)
+        started = [(container, run(container)) for container in self._linked(deployment.containers)]
+        serving = {
+            container.image.text for container, nodes in started if nodes and container.image
+        }
+        for container, own in started:
+            # The clients of a cluster may run the image of its servers.
+            doubted = not own and container.image and container.image.text not in serving
+            unlinked = links.without_guess(container) if doubted else None
+            nodes = run(unlinked) if unlinked else own
             nodes = with_only_build(container, nodes, self.systems, builds, run)
             found.nodes += nodes
             # A settings file that no recognised container mounts is checked on its own.
@@ -268,7 +273,9 @@ class Discovery:
                 self._builds.tag(container.image.text, container.build)
         shared = list(links.with_shared_builds(links.without_builders(containers)))
         for container in links.with_local_mounts(shared, self.workspace):
-            yield self._builds.link(container, self._is_public)
+            yield self._builds.link(
+                links.with_templates(container, self.workspace), self._is_public
+            )
 
     def _is_public(self, image: str) -> bool:
         return any((spec := system.image(image)) and spec.complete for system in self.systems)

@@ -7,7 +7,7 @@ from os.path import dirname
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment.compose import samples
 from splitbrain.configuration.found import Found
-from splitbrain.configuration.grouping import group
+from splitbrain.configuration.grouping import group, membership
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.validation import blockers
@@ -37,7 +37,7 @@ def outcome(nodes: _Entries) -> list[object] | None:
 def with_samples(
     projects: Sequence[Source], workspace: Workspace, search: Callable[[], Found]
 ) -> Found:
-    """Search Compose files. Samples such as `.env.example` serve only nodes without a verdict."""
+    """Search Compose files. Samples such as `.env.example` serve only where they matter."""
     found, generated = search(), workspace.generated
     workspace.generated = dict(generated)
     notes: dict[str, list[str]] = defaultdict(list)
@@ -47,11 +47,20 @@ def with_samples(
     workspace.generated = generated
     for key, entries in _by_project(found.nodes).items():
         guesses = notes[dirname(entries[0][1].workload.place.file)]
-        # A sample that makes a cache of a cluster would leave no row to carry the guess.
-        if guesses and outcome(entries) is None and outcome(sampled.get(key, [])) != []:
+        if guesses and _is_better(sampled.get(key, []), entries):
             found.nodes = [entry for entry in found.nodes if entry not in entries]
             found.nodes += ((system, node.assuming(*guesses)) for system, node in sampled[key])
     return found
+
+
+def _is_better(sampled: _Entries, plain: _Entries) -> bool:
+    """Whether a sample supplies what a verdict lacks, or changes the parameters or the members."""
+    before, after = outcome(plain), outcome(sampled)
+    # A sample that makes a cache of a cluster would leave no row to carry the guess.
+    if after == [] or before is None:
+        return after != []
+    ours, theirs = ([membership(*entry).peers for entry in nodes] for nodes in (sampled, plain))
+    return after is not None and (before != after or ours != theirs)
 
 
 def _by_project(nodes: Iterable[tuple[SystemSpec, Node]]) -> dict[object, _Entries]:

@@ -52,7 +52,10 @@ def test_parts_without_a_verdict_share_a_row_that_names_them_all(tmp_path, files
         {"dev/compose.yaml": project("example/zookeeper"), "prod/zoo.cfg.j2": TEMPLATE},
         {"compose.yaml": project("example/zookeeper"), "prod/zoo.cfg": ALONE},
         dict.fromkeys(["a/compose.yaml", "b/compose.yaml"], project("example/zookeeper")),
-        {"compose.yaml": project("example/zookeeper"), "other/zoo.cfg": ENSEMBLE},
+        {
+            "compose.yaml": project("example/zookeeper"),
+            "other/zoo.cfg": ENSEMBLE + "server.4=d:1:2\n",
+        },
         {"compose.yaml": project("example/zookeeper") + " - [", "zoo.cfg": ENSEMBLE},
     ],
 )
@@ -89,3 +92,63 @@ def test_a_guessed_image_does_not_make_a_cluster_disappear(tmp_path):
     }
     (row,), _ = report(tmp_path, files)
     assert row.problems
+
+
+def mounting(file):
+    return project("zookeeper:3.8.4").replace("]}", f"], volumes: ['./{file}:/conf/zoo.cfg']}}")
+
+
+DEPLOYED = {"compose.yaml": mounting("zoo.cfg"), "zoo.cfg": ENSEMBLE}
+
+
+@pytest.mark.parametrize(
+    ("files", "note"),
+    [
+        ({"image/zk/zoo.cfg": ENSEMBLE.replace("=5", "=9")}, "describes the same cluster"),
+        ({"image/zk/zoo.cfg": ALONE.replace("=5", "=9")}, "is no further cluster"),
+        ({"image/zk/zoo.cfg": ENSEMBLE.replace("=yes", "=no")}, ""),
+        ({"image/zk/zoo.cfg": ENSEMBLE.replace("=zk", "=other")}, ""),
+        ({"image/prod/zoo.cfg": ENSEMBLE.replace("=5", "=9")}, ""),
+        ({"image/standalone/zoo.cfg": ALONE.replace("=5", "=9")}, ""),
+    ],
+)
+def test_only_a_file_that_a_cluster_covers_loses_its_row(tmp_path, files, note):
+    rows, _ = report(tmp_path, DEPLOYED | files)
+    assert len(rows) == (1 if note else 2)
+    assert rows[0].target.cluster.size == 3 and not rows[0].target.cluster.guesses
+    assert not note or f"{tmp_path}/image/zk/zoo.cfg {note}" in rows[0].target.cluster.notes
+
+
+def test_a_script_that_edits_the_settings_of_a_cluster_puts_it_in_doubt(tmp_path):
+    (row,), problems = report(tmp_path, DEPLOYED | {"scripts/patch.sh": EDIT})
+    assert not problems and "patch.sh" in row.checks[0].target.cluster.doubt
+
+
+def test_a_sample_stands_for_an_absent_mounted_file(tmp_path):
+    files = {"compose.yaml": mounting("zoo.cfg"), "zoo.cfg.example": ENSEMBLE}
+    (row,), _ = report(tmp_path, files)
+    assert row.checks and row.target.cluster.size == 3
+    assert "is a copy of" in row.target.cluster.doubt
+
+
+def test_starts_with_other_variables_share_a_row_and_their_findings(tmp_path):
+    node = "{image: 'redis:7', command: '--cluster-enabled yes --cluster-announce-ip ${IP}'}"
+    files = {
+        "compose.yaml": "services:\n" + "".join(f"  r{n}: {node}\n" for n in range(6)),
+        "a.sh": "IP=10.0.0.1 docker compose up\n",
+        "b.sh": "IP=127.0.0.1 docker compose up\n",
+    }
+    (row,), _ = report(tmp_path, files)
+    assert "127.0.0.1" in str(row.checks[0].spec.diagnostics)
+
+
+def test_a_sample_of_variables_counts_if_it_changes_a_value(tmp_path):
+    files = {
+        "compose.yaml": "services:\n  zk: {build: ., environment: ['SYNC=${SYNC}']}\n",
+        "Dockerfile": "FROM zookeeper:3.8.4\nCOPY run.sh /\nCMD sh /run.sh\n",
+        "run.sh": "echo dataDir=/data > /z.cfg\necho forceSync=${SYNC:-yes} >> /z.cfg\n"
+        "zkServer.sh start-foreground /z.cfg\n",
+        ".env.example": "SYNC=no\n",
+    }
+    (row,), _ = report(tmp_path, files)
+    assert row.checks[0].values["force_sync"] is False and row.target.cluster.guesses

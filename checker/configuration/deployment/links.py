@@ -28,6 +28,7 @@ _VARIABLE = re.compile(r"\$\{[^}]*\}+|\$\([^)]*\)|\$\w+")
 _QUALIFIER = re.compile(
     r"^(?:custom|my|local)[-_]|(?:[-_](?:statefulset|persistent|k8s|arm\w*|amd64|alpine|custom|cluster))+$"
 )
+_SAMPLES = ("example", "sample", "dist", "template", "tmpl", "tpl")
 #: Official images, which a folder of the same name usually extends and does not replace.
 _LIBRARY = re.compile(
     r"golang|haproxy|httpd|influxdb|jenkins|mariadb|memcached|mysql|nginx|node|php|postgres|python"
@@ -275,6 +276,22 @@ def with_local_mounts(containers: Sequence[Container], workspace: Workspace) -> 
                 mount = evolve(mount, path=path, absent="")
             mounts.append(mount)
         yield _noted(evolve(container, mounts=tuple(mounts)), *notes)
+
+
+def with_templates(container: Container, workspace: Workspace) -> Container:
+    """Mount the only sample or template of each absent file, such as `redis.conf.example`."""
+    mounts, notes = [], []
+    for mount in container.mounts:
+        path = mount.path
+        with suppress(InputError):
+            if path and path.suffix and Path(os.path.normpath(path)) not in workspace.generated:
+                names = (path, *(path.with_name(f"{path.name}.{word}") for word in _SAMPLES))
+                found = [file for name in names if (file := workspace.find(name, mount.place))]
+                if len(found) == 1 and found[0].name != path.name:
+                    notes.append(Guess(printable(f"{path} is a copy of {found[0]}")))
+                    path = found[0]
+        mounts.append(evolve(mount, path=path))
+    return _noted(evolve(container, mounts=tuple(mounts)), *notes) if notes else container
 
 
 def _has_content(path: Path, mount: Mount) -> bool:

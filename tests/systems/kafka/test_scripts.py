@@ -39,7 +39,6 @@ def test_a_new_file_in_a_release(tmp_path, name, known):
     [
         (START, 1),
         ("vi /opt/k/config/server.properties\n" + START, 1),
-        ("sed -i s/2/1/ /opt/k/config/server.properties\n" + START, 2),
         (START.strip() + " --override min.insync.replicas=1\n", 2),
     ],
 )
@@ -147,3 +146,10 @@ def test_a_release_that_is_downloaded_unless_it_is_there(tmp_path):
     )
     (prepared,) = audited(write(tmp_path, {"up.sh": script}))
     assert replication(prepared) == [(1, 1)]
+
+
+def test_a_script_that_edits_an_absent_file_puts_its_copy_in_doubt(tmp_path):
+    script = "sed -i s/2/1/ /opt/k/config/server.properties\n" + START
+    files = {"bin/start.sh": script, "broker/server.properties": PROPERTIES}
+    (row,) = audited(write(tmp_path, files))
+    assert "start.sh changes no deciding setting" in row.target.cluster.doubt

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.systems import inventory, write
+from tests.support.systems import audited, inventory, write
 from tests.systems.redis.deployments import (
     assert_values,
     checks_in,
@@ -194,9 +194,8 @@ def test_a_local_chart_is_reported_once(tmp_path):
 def test_a_role_is_reported_once(tmp_path):
     unit = "[Service]\n{% if x %}\nExecStart=/usr/bin/redis-server {{ conf }}\n{% endif %}"
     files = {"templates/redis.conf.j2": "cluster-enabled yes\nappendonly {{ log }}\n"}
-    problems = problems_in(tmp_path, files | {"templates/redis.service.j2": unit})
-    assert "redis.conf.j2" in problems
-    assert "redis.service.j2" not in problems
+    (row,) = audited(write(tmp_path, files | {"templates/redis.service.j2": unit}))
+    assert "redis.conf.j2" in str(row.problems[0]) and "redis.service.j2" in str(row.problems[1])
 
 
 def test_creation_beside_a_cache(tmp_path):

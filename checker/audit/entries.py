@@ -1,0 +1,155 @@
+"""Rows and unread files, each with its system, its project and its part in a deployment."""
+
+import os
+import re
+from collections.abc import Callable, Iterable, Sequence
+from enum import Enum, auto
+from functools import cached_property
+from itertools import takewhile
+from pathlib import Path
+
+from attrs import define, field
+
+from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.deployment import dockerfile, scripts, systemd
+from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.grouping import membership
+from splitbrain.configuration.overlooked import lower_text
+from splitbrain.configuration.quorum import parse_address
+from splitbrain.configuration.system import SystemSpec
+from splitbrain.configuration.walking import variant_of
+from splitbrain.failures.preparation import Prepared
+
+#: Folders that sort the files of one project by their kind.
+_SUBFOLDER = re.compile(
+    r"conf\w*(?:\.d)?|etc|templates?|files|tasks|handlers|defaults|vars|scripts?|shell|bin|lib"
+    r"|manifests|recipes|attributes|systemd|docker|k8s|kubernetes|deploy\w*|install|provision\w*"
+    r"|tests?"
+)
+#: The files of a role or a cookbook belong to it, whatever their format.
+_IN_ROLE = re.compile(r"(?:^|/)(?:tasks|handlers|defaults|templates|files|roles)/")
+_DEPLOYMENT = re.compile(r"(?:\.(?:ya?ml|json|tf|nomad|pp|sls|bicep|jsonnet|nix)|Vagrantfile)$")
+TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|tpl|in)\b|(?:^|/)templates?/")
+_ENVIRONMENTS = {"dev", "prod", "stag", "qa", "uat"}
+_LAUNCHERS = (dockerfile.WRAPPING, scripts.WRAPPING, systemd.WRAPPING)
+
+
+class Kind(Enum):
+    DEPLOYMENT = auto()
+    #: A Dockerfile, unit, script or role, which any number of machines may run.
+    LAUNCHER = auto()
+    SETTINGS = auto()
+
+
+@define(eq=False, slots=False)
+class Entry:
+    """A row, or else an unread file, with the entries that it has taken in."""
+
+    system: SystemSpec | None
+    kind: Kind
+    place: Place
+    problems: tuple[Diagnostic, ...]
+    row: Prepared | None = None
+    parts: list["Entry"] = field(factory=list)
+    merged: bool = False
+
+    @cached_property
+    def project(self) -> tuple[str, ...]:
+        """The folder of its project."""
+        folder = Path(os.path.abspath(self.place.file)).parent
+        while folder != Path.cwd() and _SUBFOLDER.fullmatch(folder.name.lower()):
+            folder = folder.parent
+        return folder.parts
+
+    @cached_property
+    def environment(self) -> set[str]:
+        return _ENVIRONMENTS.intersection(variant_of(self.place.file))
+
+    @property
+    def is_image(self) -> bool:
+        return "dockerfile" in os.path.basename(self.place.file).lower()
+
+    @property
+    def is_passive(self) -> bool:
+        """Whether it is a settings file, an image or a unit, which runs only if something uses it."""
+        servers = self.row.target.cluster.servers if self.row else ()
+        scripted = any(node.workload.wrapping == scripts.WRAPPING for node in servers)
+        return self.kind is not Kind.DEPLOYMENT and not scripted
+
+    @cached_property
+    def peers(self) -> frozenset[str]:
+        """The hosts that its servers list."""
+        servers = self.row.target.cluster.servers if self.row else ()
+        peers = (p for n in servers if self.system for p in membership(self.system, n).peers)
+        return frozenset(parse_address(peer)[0] for peer in peers)
+
+    @property
+    def is_single(self) -> bool:
+        checks = self.row.checks if self.row else ()
+        return bool(checks) and all(check.spec.single for check in checks)
+
+    def contains(self, part: "Entry") -> bool:
+        """Whether another entry is in its project, and for no other environment."""
+        return part.environment <= self.environment and any(
+            part.project[: len(entry.project)] == entry.project for entry in (self, *self.parts)
+        )
+
+    def take(self, part: "Entry") -> None:
+        self.parts += (part, *part.parts)
+        part.merged = True
+
+
+def of_row(row: Prepared) -> Entry:
+    cluster = row.target.cluster
+    kinds = {*map(_kind, cluster.servers)} or {Kind.DEPLOYMENT}
+    kind = next(kind for kind in Kind if kind in kinds)
+    return Entry(row.target.system, kind, cluster.place, row.problems, row)
+
+
+def _kind(node: Node) -> Kind:
+    if node.count or node.volume or node.workload.wrapping not in ("", *_LAUNCHERS):
+        return Kind.DEPLOYMENT
+    return Kind.LAUNCHER if node.process or node.workload.wrapping else Kind.SETTINGS
+
+
+def of_problem(problem: Diagnostic, systems: Sequence[SystemSpec]) -> Entry:
+    file = problem.location.file
+    name = TEMPLATE.sub("", os.path.basename(file))
+    if any(name == system.files[0] for system in systems):
+        kind = Kind.SETTINGS
+    elif _DEPLOYMENT.search(file) and not _IN_ROLE.search(file):
+        kind = Kind.DEPLOYMENT
+    else:
+        kind = Kind.LAUNCHER
+    return Entry(_system_of(problem, name, systems), kind, problem.location, (problem,))
+
+
+def _system_of(problem: Diagnostic, name: str, systems: Sequence[SystemSpec]) -> SystemSpec | None:
+    """Return the only system that a problem concerns, by the most specific evidence."""
+    path = Path(problem.location.file)
+    text = lower_text(path)
+    mentioned = [system for system in systems if system.mentioned(f"{name} {text}")]
+    for candidates in (
+        [system for system in systems if system.title in problem.message],
+        [system for system in systems if name == system.files[0]],
+        mentioned,
+        [system for system in mentioned if system.mentioned(name) and _is_part(path)],
+    ):
+        if len(candidates) == 1:
+            return candidates[0]
+    return None
+
+
+def _is_part(path: Path) -> bool:
+    return bool(_IN_ROLE.search(path.as_posix())) or not _DEPLOYMENT.search(path.name)
+
+
+def nearest(
+    part: Entry, candidates: Iterable[Entry], fits: Callable[[Entry, Entry], bool]
+) -> Entry | None:
+    def closeness(entry: Entry) -> tuple[int, int]:
+        shared = sum(takewhile(bool, map(str.__eq__, entry.project, part.project)))
+        return shared, -len(entry.project)
+
+    fitting = (entry for entry in candidates if not part.merged and fits(entry, part))
+    return max(fitting, key=closeness, default=None)

@@ -1,0 +1,116 @@
+"""Merges rows that describe one cluster twice."""
+
+import re
+from collections.abc import Iterator, Sequence
+
+from attrs import evolve
+
+from splitbrain.audit.entries import Entry, Kind, nearest
+from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.failures.preparation import Check, Prepared
+
+_STANDALONE = re.compile(r"(?i)single|stand.?alone")
+
+
+def merge_variants(entries: Sequence[Entry]) -> None:
+    """Merge the profiles and overlays of the same servers that have the same result.
+
+    So are the unread files of one project that have the same problem.
+    """
+    first: dict[object, Entry] = {}
+    for entry in entries:
+        owner = first.setdefault(_variant_key(entry), entry)
+        if owner is not entry and entry.problems:
+            owner.take(entry)
+        elif owner is not entry and owner.row and entry.row:
+            owner.row, entry.merged = _with_findings(owner.row, entry.row), True
+
+
+def _variant_key(entry: Entry) -> object:
+    if not entry.row:
+        return entry.project, entry.problems[0].message, entry.problems[0].fix
+    cluster = entry.row.target.cluster
+    nodes = tuple((str(n.place), n.workload.name) for n in cluster.servers or cluster.nodes)
+    if entry.problems:
+        return cluster.name, frozenset(nodes)
+    specs = ((check.spec, check.values) for check in entry.row.checks)
+    checks = [(s.model, s.name, s.subject, s.single, s.unspecified, values) for s, values in specs]
+    # A profile may add spare nodes, which follow the others.
+    return nodes[:3], repr(checks), cluster.guesses
+
+
+def _with_findings(row: Prepared, variant: Prepared) -> Prepared:
+    checks = (
+        evolve(
+            ours,
+            spec=evolve(ours.spec, diagnostics=_union(ours.spec.diagnostics, c.spec.diagnostics)),
+        )
+        for ours, c in zip(row.checks, variant.checks, strict=True)
+    )
+    return evolve(row, checks=tuple(checks), warnings=_union(row.warnings, variant.warnings))
+
+
+def _union(ours: Sequence[Diagnostic], theirs: Sequence[Diagnostic]) -> tuple[Diagnostic, ...]:
+    known = {*map(str, ours)}
+    return *ours, *(finding for finding in theirs if str(finding) not in known)
+
+
+def merge_copies(entries: Sequence[Entry]) -> None:
+    """Name files in the row of their project whose check covers them, if they deploy nothing."""
+    rows = [entry for entry in entries if not (entry.problems or entry.merged)]
+    rows.sort(key=lambda entry: (entry.kind.value, entry.is_passive))
+    for at, part in enumerate(rows):
+        owners = (entry for entry in rows[:at] if not (entry.merged or entry.is_single))
+        if part.kind is Kind.DEPLOYMENT or not part.row or any(_errors(part.row)):
+            continue
+        owner = nearest(part, owners, _is_spare if part.is_single else _repeats)
+        if owner and owner.row:
+            what = "is no further cluster" if part.is_single else "describes the same cluster"
+            cluster = owner.row.target.cluster
+            notes = (*cluster.notes, f"{part.place.file} {what}")
+            target = evolve(owner.row.target, cluster=evolve(cluster, notes=notes))
+            owner.row, part.merged = evolve(owner.row, target=target), True
+
+
+def _errors(row: Prepared) -> Iterator[object]:
+    """Yield what can keep a row from holding, apart from its parameters."""
+    yield from row.target.cluster.guesses
+    findings = (finding for check in row.checks for finding in check.spec.diagnostics)
+    yield from (finding for finding in findings if finding.severity == "error")
+
+
+def _is_spare(owner: Entry, part: Entry) -> bool:
+    """Whether the files of a single node only lie among those of a deployed cluster."""
+    path = "/".join((*part.project[len(owner.project) :], part.place.file.rpartition("/")[2]))
+    spare = part.is_passive and not _STANDALONE.search(path)
+    return spare and owner.kind is Kind.DEPLOYMENT and owner.contains(part)
+
+
+def _repeats(owner: Entry, part: Entry) -> bool:
+    if not (owner.row and part.row and (owner.contains(part) or part.contains(owner))):
+        return False
+    deployed = owner.kind is Kind.DEPLOYMENT
+    # A file that names no machine can only belong to a deployment of its project.
+    anywhere = len(part.peers) < 2 and "." not in "".join(part.peers)
+    same = deployed and part.is_passive if anywhere else part.peers == owner.peers
+    checks = owner.row.checks
+    return (
+        same
+        and owner.environment == part.environment
+        and all(any(_covers(c, copy, deployed) for c in checks) for copy in part.row.checks)
+    )
+
+
+def _covers(check: Check, copy: Check, deployed: bool) -> bool:
+    """Whether two checks agree, apart from what only a deployment tells: size, storage, release."""
+    if check.spec.model != copy.spec.model or check.spec.name != copy.spec.name:
+        return False
+    if not deployed:
+        return (check.values, check.spec.unspecified) == (copy.values, copy.spec.unspecified)
+    facts, values = copy.rules.facts, check.values
+    return all(
+        values.get(name) == parameter.value
+        or parameter.origin.kind == "assumed"
+        or (name in facts and facts[name] == parameter.value)
+        for name, parameter in copy.spec.parameters.items()
+    )
