@@ -57,7 +57,8 @@ def _with_lone_servers(rows: Sequence[Prepared], inventory: Inventory) -> Iterat
         cluster = row.target.cluster
         if guess := guesses.get(cluster.nodes):
             nodes = tuple(node.assuming(guess) for node in cluster.nodes)
-            yield prepare(evolve(row.target, cluster=evolve(cluster, nodes=nodes)))
+            guessed = prepare(evolve(row.target, cluster=evolve(cluster, nodes=nodes)))
+            yield evolve(guessed, warnings=row.warnings)
         else:
             yield row
 

@@ -29,7 +29,7 @@ _SUBFOLDER = re.compile(
 #: The files of a role or a cookbook belong to it, whatever their format.
 _IN_ROLE = re.compile(r"(?:^|/)(?:tasks|handlers|defaults|templates|files|roles)/")
 _DEPLOYMENT = re.compile(r"(?:\.(?:ya?ml|json|tf|nomad|pp|sls|bicep|jsonnet|nix)|Vagrantfile)$")
-TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|tpl|in)\b|(?:^|/)templates?/")
+_TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|tpl|in)\b|(?:^|/)templates?/")
 _ENVIRONMENTS = {"dev", "prod", "stag", "qa", "uat"}
 _LAUNCHERS = (dockerfile.WRAPPING, scripts.WRAPPING, systemd.WRAPPING)
 
@@ -68,6 +68,10 @@ class Entry:
     @property
     def is_image(self) -> bool:
         return "dockerfile" in os.path.basename(self.place.file).lower()
+
+    @property
+    def is_template(self) -> bool:
+        return bool(_TEMPLATE.search(self.place.file))
 
     @property
     def is_passive(self) -> bool:
@@ -114,7 +118,7 @@ def _kind(node: Node) -> Kind:
 
 def of_problem(problem: Diagnostic, systems: Sequence[SystemSpec]) -> Entry:
     file = problem.location.file
-    name = TEMPLATE.sub("", os.path.basename(file))
+    name = _TEMPLATE.sub("", os.path.basename(file))
     if any(name == system.files[0] for system in systems):
         kind = Kind.SETTINGS
     elif _DEPLOYMENT.search(file) and not _IN_ROLE.search(file):

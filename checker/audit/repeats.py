@@ -23,7 +23,9 @@ def merge_variants(entries: Sequence[Entry]) -> None:
         if owner is not entry and entry.problems:
             owner.take(entry)
         elif owner is not entry and owner.row and entry.row:
-            owner.row, entry.merged = _with_findings(owner.row, entry.row), True
+            # The row that remains keeps any guess.
+            rows = sorted((owner.row, entry.row), key=lambda row: not row.target.cluster.guesses)
+            owner.row, entry.merged = _with_findings(*rows), True
 
 
 def _variant_key(entry: Entry) -> object:
@@ -36,7 +38,7 @@ def _variant_key(entry: Entry) -> object:
     specs = ((check.spec, check.values) for check in entry.row.checks)
     checks = [(s.model, s.name, s.subject, s.single, s.unspecified, values) for s, values in specs]
     # A profile may add spare nodes, which follow the others.
-    return nodes[:3], repr(checks), cluster.guesses
+    return nodes[:3], repr(checks)
 
 
 def _with_findings(row: Prepared, variant: Prepared) -> Prepared:
@@ -58,7 +60,7 @@ def _union(ours: Sequence[Diagnostic], theirs: Sequence[Diagnostic]) -> tuple[Di
 def merge_copies(entries: Sequence[Entry]) -> None:
     """Name files in the row of their project whose check covers them, if they deploy nothing."""
     rows = [entry for entry in entries if not (entry.problems or entry.merged)]
-    rows.sort(key=lambda entry: (entry.kind.value, entry.is_passive))
+    rows.sort(key=lambda entry: (entry.kind.value, entry.is_passive, entry.is_template))
     for at, part in enumerate(rows):
         owners = (entry for entry in rows[:at] if not (entry.merged or entry.is_single))
         if part.kind is Kind.DEPLOYMENT or not part.row or any(_errors(part.row)):
@@ -89,8 +91,8 @@ def _is_spare(owner: Entry, part: Entry) -> bool:
 def _repeats(owner: Entry, part: Entry) -> bool:
     if not (owner.row and part.row and (owner.contains(part) or part.contains(owner))):
         return False
-    deployed = owner.kind is Kind.DEPLOYMENT
-    # A file that names no machine can only belong to a deployment of its project.
+    deployed = owner.kind is Kind.DEPLOYMENT or (part.is_template and not owner.is_template)
+    # A file that names no machine can only belong to a deployment, or to files made from it.
     anywhere = len(part.peers) < 2 and "." not in "".join(part.peers)
     same = deployed and part.is_passive if anywhere else part.peers == owner.peers
     checks = owner.row.checks

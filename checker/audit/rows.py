@@ -11,7 +11,7 @@ from pathlib import Path
 
 from attrs import evolve
 
-from splitbrain.audit.entries import TEMPLATE, Entry, Kind, nearest, of_problem, of_row
+from splitbrain.audit.entries import Entry, Kind, nearest, of_problem, of_row
 from splitbrain.audit.repeats import merge_copies, merge_variants
 from splitbrain.configuration.diagnostics import INVALID, UNKNOWN, Diagnostic, unknown
 from splitbrain.configuration.overlooked import lower_text
@@ -112,7 +112,7 @@ def _merge_edits(entries: Sequence[Entry]) -> None:
         ):
             text = lower_text(Path(script.place.file))
             owners = [row for row in rows if row.contains(script) and _is_named(row, text)]
-            if len(owners) == 1 and not owners[0].is_single:
+            if len(owners) == 1:
                 owners[0].take(script)
 
 
@@ -150,9 +150,8 @@ def _may_share(other: Entry, part: Entry) -> bool:
 
 
 def _are_templates(first: Entry, second: Entry) -> bool:
-    return (first.project, first.environment) == (second.project, second.environment) and all(
-        TEMPLATE.search(entry.place.file) for entry in (first, second)
-    )
+    alike = (first.project, first.environment) == (second.project, second.environment)
+    return alike and first.is_template and second.is_template
 
 
 def _result(entry: Entry) -> Prepared | Diagnostic:

@@ -60,7 +60,8 @@ def _is_better(sampled: _Entries, plain: _Entries) -> bool:
     if after == [] or before is None:
         return after != []
     ours, theirs = ([membership(*entry).peers for entry in nodes] for nodes in (sampled, plain))
-    return after is not None and (before != after or ours != theirs)
+    joined = ours != theirs and any(len(peers) > 1 for peers in ours)
+    return after is not None and (before != after or joined)
 
 
 def _by_project(nodes: Iterable[tuple[SystemSpec, Node]]) -> dict[object, _Entries]:
