@@ -88,6 +88,12 @@ class Entry:
         return frozenset(parse_address(peer)[0] for peer in peers)
 
     @property
+    def is_sized(self) -> bool:
+        """Whether its files list the members of a cluster."""
+        servers = self.row.target.cluster.servers if self.row else ()
+        return len(self.peers) > 1 or len(servers) > 2
+
+    @property
     def is_single(self) -> bool:
         checks = self.row.checks if self.row else ()
         return bool(checks) and all(check.spec.single for check in checks)

@@ -76,13 +76,13 @@ def _join(owner: Entry, part: Entry, entries: Sequence[Entry]) -> None:
 def _merge_decided(entries: Sequence[Entry]) -> None:
     """Join passive files that have a verdict to an unread user of theirs.
 
-    A single node is then no finding. Any other row keeps its checks, under a guess.
+    The user decides the size, so only files that give it themselves keep their checks.
     """
     users = _open(entries, Kind.DEPLOYMENT, Kind.LAUNCHER)
     supplies = defaultdict(list)
     for entry in (entry for entry in entries if entry.is_passive and not entry.problems):
         if user := nearest(entry, users, _may_use):
-            if entry.is_single:
+            if entry.is_single or (_lacks_file(user) and not entry.is_sized):
                 user.take(entry)
             else:
                 supplies[user].append(entry)
@@ -97,10 +97,13 @@ def _adds_nothing(user: Entry, supply: Entry) -> bool:
         return False
     if not user.row:
         return True
-    if user.kind is Kind.LAUNCHER:
-        return not any(node.document.settings for node in user.row.target.cluster.nodes)
-    lacks_file = all(_LACKS_FILE.search(problem.message) for problem in user.problems)
-    return lacks_file and len(supply.peers) in (0, 1, user.row.target.cluster.size)
+    nodes = user.row.target.cluster.nodes
+    return user.kind is Kind.LAUNCHER and not any(node.document.settings for node in nodes)
+
+
+def _lacks_file(entry: Entry) -> bool:
+    deployed = entry.kind is Kind.DEPLOYMENT and entry.row is not None
+    return deployed and any(_LACKS_FILE.search(problem.message) for problem in entry.problems)
 
 
 def _merge_edits(entries: Sequence[Entry]) -> None:
@@ -174,7 +177,7 @@ def _result(entry: Entry) -> Prepared | Diagnostic:
 
 
 def _problems(members: Iterable[Entry], owner: Entry) -> Iterator[Diagnostic]:
-    message = "on its own this is a single node, but the deployment may add its peers"
+    message = "these settings may be among those of this deployment, and were not checked"
     for member in members:
         yield from member.problems
         if not (member.problems or member is owner):

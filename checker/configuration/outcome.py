@@ -28,7 +28,7 @@ def outcome(nodes: _Entries) -> list[object] | None:
                     return None
                 for check in system.checks(cluster, {}):
                     values = {name: given.value for name, given in check.parameters.items()}
-                    checks.append((check.model, values))
+                    checks.append("single" if check.single else (check.model, values))
     except ConfigurationError:
         return None
     return checks

@@ -104,7 +104,6 @@ DEPLOYED = {"compose.yaml": mounting("zoo.cfg"), "zoo.cfg": ENSEMBLE}
 @pytest.mark.parametrize(
     ("files", "note"),
     [
-        ({"image/zk/zoo.cfg": ENSEMBLE.replace("=5", "=9")}, "describes the same cluster"),
         ({"image/zk/zoo.cfg": ALONE.replace("=5", "=9")}, "is no further cluster"),
         ({"image/zk/zoo.cfg": ENSEMBLE.replace("=yes", "=no")}, ""),
         ({"image/zk/zoo.cfg": ENSEMBLE.replace("=zk", "=other")}, ""),
@@ -152,3 +151,11 @@ def test_a_sample_of_variables_counts_if_it_changes_a_value(tmp_path):
     }
     (row,), _ = report(tmp_path, files)
     assert row.checks[0].values["force_sync"] is False and row.target.cluster.guesses
+
+
+def test_a_template_is_named_in_the_row_of_the_files_made_from_it(tmp_path):
+    files = {"zoo.cfg": ENSEMBLE, "role/templates/zoo.cfg": ENSEMBLE.replace("=5", "=9")}
+    (row,), _ = report(tmp_path, files)
+    assert row.target.cluster.notes == (
+        f"{tmp_path}/role/templates/zoo.cfg describes the same cluster",
+    )
