@@ -113,8 +113,15 @@ def _create(call: Call) -> None:
     for path in call.options("pvm:", "parents")[1]:
         if call.name == "mkdir" and not state.files.get(path):
             state.files = state.files.put(path, File(directory=True), call.place)
-        elif state.files.is_absent(path):
+        elif state.files.is_absent(path) or _is_new_drop_in(path, call):
             state.files = state.files.put(path, File(), call.place)
+
+
+def _is_new_drop_in(path: str, call: Call) -> bool:
+    """A script touches a file in a folder such as /etc/consul.d because the host lacks it."""
+    files = call.state.files
+    drop_in = call.state.host and re.match(r"/etc/.*\.d/", path)
+    return bool(drop_in) and not (files.get(path) or files.stock(path, call.place))
 
 
 def _mktemp(call: Call) -> None:

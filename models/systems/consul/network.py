@@ -47,6 +47,9 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 
 def _data_directory(node: Node) -> str:
     setting = node.document.settings.get("data_dir")
+    # The official image declares a volume there, which hides a mount of the folder above.
+    if node.process and node.storage("/consul/data") == node.storage("/consul"):
+        setting = None if setting and setting.text == "/consul/data" else setting
     return setting.text if setting and not setting.missing else ""
 
 

@@ -66,3 +66,14 @@ def test_bitnami_writes_its_template_into_a_new_directory(tmp_path):
     service = "{image: bitnami/consul, volumes: ['./conf.d:/opt/bitnami/consul/conf']}"
     (cluster,) = audited(write(tmp_path, {"compose.yaml": f"services:\n  a: {service}"}))
     assert cluster.checks[0].spec.single
+
+
+@pytest.mark.parametrize("variables", ["", "CONSUL_LOCAL_CONFIG=x"])
+def test_agents_that_share_a_volume_write_nothing_into_it(tmp_path, variables):
+    common = "image: consul, volumes: ['v:/consul']"
+    text = (
+        f"services:\n  c1: {{{common}, scale: 3, command: {COMMAND}}}\n"
+        f"  b: {{{common}, command: agent -join c1, environment: [{variables}]}}\nvolumes: {{v: }}"
+    )
+    clusters = audited(write(tmp_path, {"compose.yaml": text}))
+    assert any(cluster.problems for cluster in clusters) == bool(variables)

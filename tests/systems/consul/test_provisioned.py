@@ -48,6 +48,10 @@ READ = {
     "administration": vagrant(
         f"add-apt-repository ppa:a/redis-server\n{INSTALL}\nrestorecon -R /etc/consul.d"
     ),
+    "touched": {
+        "up.sh": "touch /etc/consul.d/a.hcl\nprintf 'server = true\\nbootstrap_expect = 3\\n'"
+        " | tee -a /etc/consul.d/a.hcl\nconsul agent -config-dir /etc/consul.d"
+    },
     "mirror": {
         "up.sh": "for n in 1 2 3; do docker run --name c$n arm64v8/"
         + f"{AGENT} -bootstrap-expect 3; done"

@@ -6,6 +6,10 @@ from splitbrain.configuration.settings import Guess
 from tests.support.systems import audited, inventory, write
 
 TEMPLATE = '{"server": true, "bootstrap_expect": {{ size }}, "retry_join": ["n1"]}'
+BUILT = (
+    "{% set c = {'server': true} %}{% set _ = c.update({'bootstrap_expect': size}) %}"
+    "{% set _ = c.update({'retry_join': ['n1']}) %}{{ c | to_json }}"
+)
 ROLE = {
     "site.yml": "- hosts: all\n  roles:\n  - consul",
     "roles/consul/tasks/main.yml": "- template: src=c.json.j2 dest=/etc/consul.d/c.json",
@@ -42,6 +46,7 @@ def looked_up(filters, template):
         (ROLE, 3),
         (looked_up("to_nice_json", TEMPLATE.replace("]}", ",],}")), 3),
         (looked_up("from_yaml | to_nice_json", TEMPLATE), 3),
+        (looked_up("to_json", BUILT), 3),
         (ROLE | {"Vagrantfile": VAGRANT, "hosts": "[role=server]\n10.0.0.[1:5]"}, 5),
     ],
 )

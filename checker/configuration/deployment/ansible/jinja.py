@@ -42,6 +42,10 @@ _MUTATORS = ("append", "extend", "update", "pop", "remove", "insert", "setdefaul
 _ONE_VALUE = re.compile(r"""([ \t"'-]*\w[\w.-]*(?:=|:? +)["']?)\w+([ \t"'\\]*\n?)""")
 
 
+def _update(mapping: Any, more: Any) -> None:
+    dict.update(mapping, dict.copy(more))
+
+
 @define
 class Template:
     """One text, whose lines are at `places`.
@@ -314,6 +318,10 @@ class Template:
                 return self._apply(dict, node)
             case nodes.Getattr(node=nodes.Name(name=name), attr="append") if not self.conditions:
                 return self._apply(list.append, node, self._variable(name))
+            case nodes.Getattr(node=nodes.Name(name=name), attr="update") if (
+                name in self.local and not self.conditions
+            ):
+                return self._apply(_update, node, self.local[name])
             case nodes.Getattr(node=owner, attr=method):
                 return self._apply(filters.METHODS[method], node, self._value(owner))
         raise UndecidableError
