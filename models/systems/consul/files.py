@@ -52,6 +52,8 @@ _IDENTITY = ("server", "node_name", "datacenter", "data_dir", *ADDRESSES)
 def read(source: Source, format: str = "") -> list[Setting]:
     """Parse a file by its extension, or by `-config-format`. Raises InputError."""
     strict = (format or source.basename.rpartition(".")[2]) == "json"
+    if not (source.text or source.missing):
+        return []  # The agent skips an empty file, although it is not JSON.
     if source.name:
         return read_hcl(source, strict)
     if source.basename.endswith(EXTENSIONS):

@@ -77,3 +77,8 @@ def test_agents_that_share_a_volume_write_nothing_into_it(tmp_path, variables):
     )
     clusters = audited(write(tmp_path, {"compose.yaml": text}))
     assert any(cluster.problems for cluster in clusters) == bool(variables)
+
+
+def test_an_empty_file_is_skipped(tmp_path):
+    (cluster,) = audited(write(tmp_path, project("./conf") | {"conf1/a.json": ""}))
+    assert cluster.checks[0].values["nodes"] == 3
