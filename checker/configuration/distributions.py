@@ -81,4 +81,5 @@ _OPERATING_SYSTEM = re.compile(
 def general_image(reference: str) -> BaseImage:
     """Describe an image that belongs to no system. Only those of operating systems are known."""
     known = _OPERATING_SYSTEM.fullmatch(reference)
-    return BaseImage("/", absent=r"/conf(?:ig)?/.*|(?!/etc|/var).*/myid") if known else BaseImage()
+    absent = r"/conf(?:ig)?/.*|(?!/etc|/var).*/myid|/[a-z][^/]*\.sh"
+    return BaseImage("/", absent=absent) if known else BaseImage()

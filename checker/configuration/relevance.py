@@ -50,7 +50,8 @@ def concerns(system: SystemSpec, source: Source) -> bool:
         return False
     if scripts.is_script(source) or systemd.is_unit(source):
         return system.is_started_by(_NO_COMMAND.sub("", text))
-    if not is_deployment(source):
+    # Beats name the file of a module after the system that it monitors.
+    if not is_deployment(source) and "modules.d/" not in source.name:
         with suppress(ConfigurationError):
             if source.basename == system.files[0] or system.recognise(source):
                 return True

@@ -11,6 +11,7 @@ from splitbrain.configuration.shell import patterns
 from splitbrain.configuration.shell.call import Call
 from splitbrain.configuration.shell.filesystem import File
 from splitbrain.configuration.shell.text import (
+    UNSET,
     Line,
     Text,
     UndecidableError,
@@ -74,6 +75,8 @@ class _Script:
         pattern = self._pattern(delimiter)
         command.text = self._take(rf"((?:\\.|[^\\\n])*?){re.escape(delimiter)}")
         command.flags = self._take(r"([gpiI0-9]{0,9})[ \t]*(?=[;}\n]|\Z)")
+        if pattern == command.text and UNSET.fullmatch(pattern):
+            pattern = command.text = "\0"  # Whether sed fails or not, the text stays as it is.
         command.missing = names(pattern)
         command.pattern = "(?i)" * ("i" in command.flags.lower())
         command.pattern += patterns.from_posix(pattern, self.extended)

@@ -42,3 +42,8 @@ def test_a_script_that_runs_itself_as_root(user):
     (process,) = run(f'if [ {user} != 0 ]; then exec sudo "$0"; fi\nserver')
     assert words(process) == ["server"]
     assert not process.unknown
+
+
+def test_sed_replaces_an_unset_variable_by_itself():
+    (process,) = run('echo a 1 > f; sed -i "s/$X/$X/g" f; sed -i s/1/2/ f; server')
+    assert process.files.read("f").text == "a 2\n"

@@ -224,3 +224,10 @@ def test_supervisord_as_the_entry_point(tmp_path):
 def test_nodes_that_are_named_after_their_role(tmp_path):
     nodes = {f"redismaster{n}": {"image": "example/redis-ready"} for n in range(3)}
     assert "example/redis-ready, which is not here" in problems_in(tmp_path, compose(**nodes))
+
+
+def test_a_script_that_an_entry_point_writes_line_by_line(tmp_path):
+    start = "echo exec redis-server --cluster-enabled yes >> /go.sh; sh /go.sh"
+    nodes = {"n": {"image": "alpine", "command": ["sh", "-c", start], "scale": 6}}
+    assert sizes(tmp_path, compose(**nodes)) == ["6"]
+    assert not problems_in(tmp_path, {})
