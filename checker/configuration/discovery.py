@@ -36,6 +36,7 @@ from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.shell.external import is_script
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.configuration.walking import PROSE
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
 
@@ -73,7 +74,7 @@ class Discovery:
         """Record the files and images that a deployment may use without giving their paths."""
         self._builds.read(sources)
         executable = list(filter(provisioning.format_of, sources))
-        self._commands = [*executable, *(s for s in sources if s.file.endswith(".md"))]
+        self._commands = [*executable, *(s for s in sources if s.file.endswith(PROSE))]
         for source in sources:
             self.workspace.by_name.setdefault(source.basename, []).append(Path(source.file))
 
@@ -188,7 +189,7 @@ class Discovery:
             (system, node)
             for system in self.systems
             if system.references and system.mentioned(source.text)
-            if "*.md" in system.reference_files or not source.file.endswith(".md")
+            if "*.md" in system.reference_files or not source.file.endswith(PROSE)
             for node in system.references(source)
         ]
 

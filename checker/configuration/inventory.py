@@ -24,7 +24,7 @@ from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.sources import STANDARD_INPUT, Source, read_source
 from splitbrain.configuration.system import SystemSpec
-from splitbrain.configuration.walking import Walk, variant_of
+from splitbrain.configuration.walking import PROSE, Walk, variant_of
 from splitbrain.configuration.workspace import Siblings, Workspace, read_file
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.traces.characters import printable
@@ -71,7 +71,7 @@ class Inventory:
         merge = self.expected and not folders and sum(map(compose.is_compose, sources)) > 1
         everything = list(dict.fromkeys((*sources, *filter(None, named), *self._auxiliary)))
         discovery.index(everything)
-        everything = [s for s in everything if s in named or not s.file.endswith(".md")]
+        everything = [s for s in everything if s in named or not s.file.endswith(PROSE)]
         covered = self._playbooks(everything, discovery)
         covered |= self._machines(everything, discovery)
         sources = [source for source in sources if source.file not in covered]

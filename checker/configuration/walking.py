@@ -38,6 +38,8 @@ EXTENSIONS = {
     *(".properties", ".j2", ".erb", ".tpl", ".tmpl", ".sls", ".example", ".sample", ".dist"),
     *(".template", ".in", ".cnf", ".config", ".ini", ".bat", ".cmd"),
 }
+#: Extensions of documentation, which is read only for its commands.
+PROSE = (".md", ".adoc", ".rst")
 MAX_FILES = 100_000
 #: Lists the files that `audit --out` wrote into its folder.
 OUTPUT_MANIFEST = ".splitbrain-output"
@@ -74,7 +76,8 @@ class Walk:
         inherited = {str(root): _outer_rules(root)}
         settings = _globs(glob for system in self.systems for glob in system.files)
         references = (glob for system in self.systems for glob in system.reference_files)
-        auxiliary = _globs(("[Rr][Ee][Aa][Dd][Mm][Ee].md", *provisioning.FILES, *references))
+        readmes = (f"[Rr][Ee][Aa][Dd][Mm][Ee]{extension}" for extension in PROSE)
+        auxiliary = _globs((*readmes, *provisioning.FILES, *references))
         markers = [system.distribution.marker for system in self.systems if system.distribution]
         count = 0
         for here, folders, names in os.walk(root, onerror=self._unlisted):

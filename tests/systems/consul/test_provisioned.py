@@ -52,6 +52,10 @@ READ = {
         "up.sh": "touch /etc/consul.d/a.hcl\nprintf 'server = true\\nbootstrap_expect = 3\\n'"
         " | tee -a /etc/consul.d/a.hcl\nconsul agent -config-dir /etc/consul.d"
     },
+    "helper in a standard folder": playbook(
+        SERVER, "copy: {src: wait.sh, dest: /usr/local/bin}", "command: /usr/local/bin/wait.sh"
+    )
+    | {"wait.sh": "#!/bin/sh\nsleep 5"},
     "mirror": {
         "up.sh": "for n in 1 2 3; do docker run --name c$n arm64v8/"
         + f"{AGENT} -bootstrap-expect 3; done"
@@ -113,14 +117,15 @@ def test_a_file_for_an_external_volume_has_no_row_of_its_own(tmp_path):
 
 
 @pytest.mark.parametrize(("namespace", "known"), [("x", True), ("y", False)])
-def test_a_config_map_is_created_where_the_manifest_is_applied(tmp_path, namespace, known):
+@pytest.mark.parametrize("script", ["up.sh", "README.adoc", "README.rst"])
+def test_a_config_map_is_created_where_the_manifest_is_applied(tmp_path, namespace, known, script):
     mount = "{name: c, mountPath: /consul/config}"
     container = f"{{name: c, image: consul, args: [agent], volumeMounts: [{mount}]}}"
     files = {
         "pod.yaml": "apiVersion: v1\nkind: Pod\nmetadata: {name: c}\nspec:\n"
         f"  containers: [{container}]\n  volumes: [{{name: c, configMap: {{name: c}}}}]",
         "a.json": '{"server": true, "bootstrap": true}',
-        "up.sh": "kubectl create cm -n x c --from-file=a.json\n"
+        script: "# Consul\nkubectl create cm -n x c --from-file=a.json\n"
         f"kubectl apply -n {namespace} -f pod.yaml",
     }
     assert any(cluster.problems for cluster in audited(write(tmp_path, files))) != known

@@ -41,6 +41,10 @@ from splitbrain.configuration.shell.text import (
 _HARMLESS = re.compile(
     r"stat|find|fetch|slurp|wait_for|acl|alternatives|archive|tempfile|sefcontext"
 )
+#: Destinations that are directories on any host.
+_DIRECTORY = re.compile(
+    r".*(?:/|\.d|/systemd/system)|(?:/usr(?:/local)?)?/s?bin|/(?:etc|opt|tmp|root)"
+)
 _PINNED = re.compile(r"(?:^|[/\s,])(?:apache-)?([a-z]+)[-_=]v?(\d+\.\d+\.\d+)")
 _ARCHIVE = re.compile(_PINNED.pattern + r"[\w.+-]{0,40}\.(?:tar\.gz|tgz|zip|rpm|deb)\b")
 _DOCKER_OPTIONS = {
@@ -176,7 +180,7 @@ def _copy(call: Call) -> State | None:
     if call.switch("remote_src"):
         return Interpreter(call.programs).command(["cp", "-r", name, target], call.state)
     inside = posixpath.join(target, posixpath.basename(name))
-    if (existing and existing.directory) or target.endswith(("/", ".d", "/systemd/system")):
+    if (existing and existing.directory) or _DIRECTORY.fullmatch(target):
         target = inside
     try:
         path = _source(call, name)
