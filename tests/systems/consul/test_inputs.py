@@ -291,3 +291,9 @@ def test_findings_outside_the_model(tmp_path, files, message):
 def test_servers_cannot_join_across_datacenters(tmp_path, files):
     (prepared,) = audited(write(tmp_path, files))
     assert "cannot join each other" in prepared.problems[0].message
+
+
+def test_a_backslash_in_a_compose_command_does_not_join_lines(tmp_path):
+    text = "services:\n  a:\n    image: consul\n    command: |\n      agent \\\n      -server\n"
+    (cluster,) = audited(write(tmp_path, {"compose.yaml": text}))
+    assert "not a flag" in str(cluster.problems)

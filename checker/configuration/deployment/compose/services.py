@@ -34,7 +34,8 @@ from splitbrain.traces.characters import printable
 _PIECE = re.compile(
     r"""(\\.)|'([^']*)'|"((?:\\.|[^"\\])*)"|(\$\([^()]*\)|`[^`]*`|[^\s\\'";&|<>])""", re.DOTALL
 )
-_WORD = re.compile(rf"\s*((?:{_PIECE.pattern})++)", re.DOTALL)
+# Not possessive: with groups inside, that crashes the `re` of Python 3.11.
+_WORD = re.compile(rf"\s*((?:{_PIECE.pattern})+)", re.DOTALL)
 _ESCAPES = {"n": "\n", "t": "\t"}
 _PINNED = re.compile(r"node\.(?:hostname|id|labels\.(?:\S*zone|az))\s*==\s*(\S+)")
 
