@@ -307,4 +307,6 @@ def _counterpart(mount: Mount, workspace: Workspace) -> Path | None:
         if mount.path:
             workspace.find(mount.path, mount.place)
             return None
+    if re.fullmatch(r"/var/(?:lib|log)/[\w-]+/?", mount.host_path):
+        return None  # A server's own data, whatever in the tree has its name.
     return workspace.counterpart(mount.host_path, mount.place)

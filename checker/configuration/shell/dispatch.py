@@ -122,6 +122,7 @@ class Dispatcher:
             if file and not file.problem and not file.directory:
                 first = flatten(file.lines[:1])
                 other = first.startswith("#!") and not re.search(r"\b(?:ba|a|da|k|z)?sh\b", first)
+                other |= path.endswith((".yml", ".yaml", ".json", ".toml")) and first[:2] != "#!"
                 return None if other else file.lines
         return None
 
@@ -225,7 +226,7 @@ class Dispatcher:
         state, words = call.state, tuple(map(render, call.words))
         if not shell and (call.name in FILTERS or call.name in FILE_COMMANDS):
             self._utility(call)
-        elif self.programs.is_server(words, ""):
+        elif self.programs.is_server(words, "") and not self._runs_container(call):
             self._launch("server", call)
         elif self.programs.is_tool(words):
             self._launch("tool", call)
@@ -259,6 +260,11 @@ class Dispatcher:
         elif not (external.SILENT.fullmatch(call.name) or archives.interpret(call, self.programs)):
             self._unrecognised(call, bool(shell))
         return [state]
+
+    def _runs_container(self, call: Call) -> bool:
+        """Whether a host's script has the name of a server, which it starts in a container."""
+        lines = self.script(call.words[0], call.state) if call.state.host else None
+        return bool(DOCKER_RUN.search(flatten(lines or ())))
 
     def _remote(self, target: str, call: Call) -> None:
         """Record the tools that a command runs in another container, whose files are unknown."""

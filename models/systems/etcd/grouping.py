@@ -111,18 +111,27 @@ def _member(node: Node) -> object:
 
 
 def _by_role(groups: Sequence[list[Node]]) -> Iterator[list[Node]]:
-    """Join the files of a role, and the machines of one definition, whose members are unknown."""
-    roles: dict[object, list[Node]] = defaultdict(list)
-    for group in sorted(groups, key=lambda group: all(map(_is_bare_template, group))):
-        first = group[0]
+    """Join the roles of one folder, and the machines of one definition, whose members are unknown.
+
+    Unrendered templates follow a playbook's run that has no verdict either.
+    """
+    joined: dict[object, list[Node]] = defaultdict(list)
+    keys: dict[object, object] = {}
+    for group in sorted(groups, key=lambda g: (not g[0].workload.scope, _is_bare_template(g[0]))):
+        first, scope = group[0], group[0].workload.scope
         role, listed = ROLE.match(first.place.file), first.document.settings.get("initial-cluster")
-        shared = listed and first.workload.scope and (first.workload.scope, listed.place)
-        belongs = role and role[1] in roles and all(map(_is_bare_template, group))
-        if belongs or ((role or shared) and all(map(_is_open, group))):
-            roles[role[1] if role else shared] += group
+        area = (
+            re.sub(r"(?<=\broles/)[^/]+/$", "", role[1])
+            if role
+            else listed and scope and listed.place
+        )
+        belongs = area in keys and all(map(_is_bare_template, group))
+        if belongs or ((role or area) and all(map(_is_open, group))):
+            earlier = keys.setdefault(area, (area, scope))
+            joined[(area, scope) if scope else earlier] += group
         else:
             yield group
-    yield from roles.values()
+    yield from joined.values()
 
 
 def _is_bare_template(node: Node) -> bool:

@@ -217,3 +217,10 @@ def test_a_third_party_image_is_reported(tmp_path):
     files = {"compose.yaml": "services:\n  etcd:\n    image: someone/etcd-goreman\n"}
     (prepared,) = audited(write(tmp_path, files))
     assert prepared.problems
+
+
+def test_the_unrendered_roles_of_one_folder_share_a_row(tmp_path):
+    text = "initial-cluster: {% for h in groups.a %}{{ h }}{% endfor %}\n{% include 'more' %}\n"
+    files = {f"roles/{name}/templates/etcd.yml.j2": text for name in "ab"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert len(prepared.problems) == 2

@@ -135,3 +135,34 @@ def test_an_unknown_wrapper_in_an_unknown_image(tmp_path):
 def test_a_playbook_that_only_stops_the_service(tmp_path, state, reported):
     text = f"- hosts: all\n  tasks:\n  - systemd:\n      name: etcd\n      state: {state}\n"
     assert bool(inventory(write(tmp_path, {"a.yml": text})).found) == reported
+
+
+def on_a_machine(script):
+    provisioner = 'c.vm.provision "shell", path: "a.sh"'
+    return {"Vagrantfile": f'Vagrant.configure("2") {{ |c| {provisioner} }}\n', "a.sh": script}
+
+
+def test_a_tool_whose_argument_is_named_like_the_server(tmp_path):
+    (prepared,) = audited(write(tmp_path, on_a_machine(f"cfssljson -bare etcd\n{command(1)}\n")))
+    assert unusual(prepared) == {}
+
+
+def test_a_wrapper_that_is_named_like_the_server(tmp_path):
+    wrapper = f'#!/bin/sh\ndocker run {IMAGE} etcd --force-new-cluster "$@"\n'
+    script = f"cat > /opt/etcd <<'END'\n{wrapper}END\n/opt/{command(1)}\n"
+    (prepared,) = audited(write(tmp_path, on_a_machine(script)))
+    assert unusual(prepared) == {"force_new_cluster": "true"}
+
+
+def test_the_settings_of_another_image_are_not_run(tmp_path):
+    files = {
+        "a.sh": "docker run -v ./routes.yml:/routes.yml proxy /routes.yml\n",
+        "routes.yml": "routes: |\n  /svc/etcd => /cluster/etcd;\n",
+    }
+    assert not inventory(write(tmp_path, files)).found
+
+
+def test_the_hosts_data_directory_is_no_copy_of_a_folder(tmp_path):
+    script = f"docker run -v /var/lib/etcd:/var/lib/etcd {IMAGE} {command(1)}\n"
+    (prepared,) = audited(write(tmp_path, {"a.sh": script, "etcd/notes.md": "a"}))
+    assert not prepared.target.cluster.guesses
