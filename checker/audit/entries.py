@@ -10,7 +10,7 @@ from pathlib import Path
 
 from attrs import define, field
 
-from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import dockerfile, scripts, systemd
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.grouping import membership
@@ -24,7 +24,7 @@ from splitbrain.failures.preparation import Prepared
 _SUBFOLDER = re.compile(
     r"conf\w*(?:\.d)?|etc|templates?|files|tasks|handlers|defaults|vars|scripts?|shell|bin|lib"
     r"|manifests|recipes|attributes|systemd|docker|k8s|kubernetes|deploy\w*|install|provision\w*"
-    r"|tests?"
+    r"|tests?|build|(?:docker-)?compose|ansible|terraform|vagrant|packer|puppet|salt|nomad"
 )
 #: The files of a role or a cookbook belong to it, whatever their format.
 _IN_ROLE = re.compile(r"(?:^|/)(?:tasks|handlers|defaults|templates|files|roles)/")
@@ -43,7 +43,10 @@ class Kind(Enum):
 
 @define(eq=False, slots=False)
 class Entry:
-    """A row, or else an unread file, with the entries that it has taken in."""
+    """A row, or else an unread file, with the entries that it has taken in.
+
+    parts: entries whose problems it reports. copies: rows that its checks cover.
+    """
 
     system: SystemSpec | None
     kind: Kind
@@ -51,6 +54,7 @@ class Entry:
     problems: tuple[Diagnostic, ...]
     row: Prepared | None = None
     parts: list["Entry"] = field(factory=list)
+    copies: list["Entry"] = field(factory=list)
     merged: bool = False
 
     @cached_property
@@ -105,7 +109,7 @@ class Entry:
         )
 
     def take(self, part: "Entry") -> None:
-        self.parts += (part, *part.parts)
+        self.parts += (part, *part.parts, *part.copies)
         part.merged = True
 
 
@@ -113,7 +117,18 @@ def of_row(row: Prepared) -> Entry:
     cluster = row.target.cluster
     kinds = {*map(_kind, cluster.servers)} or {Kind.DEPLOYMENT}
     kind = next(kind for kind in Kind if kind in kinds)
+    if row.problems and _is_unrendered(cluster):
+        kind = Kind.LAUNCHER
     return Entry(row.target.system, kind, cluster.place, row.problems, row)
+
+
+def _is_unrendered(cluster: Cluster) -> bool:
+    """Whether a role's Compose template was read as it is, and not for the hosts of a playbook."""
+    file, scope = cluster.place.file, cluster.nodes[0].workload.scope
+    return (
+        bool(re.search(r"/templates/.*\.j2$", file))
+        and Path(scope).absolute() == Path(file).absolute()
+    )
 
 
 def _kind(node: Node) -> Kind:

@@ -65,13 +65,19 @@ def merge_copies(entries: Sequence[Entry]) -> None:
         owners = (entry for entry in rows[:at] if not (entry.merged or entry.is_single))
         if part.kind is Kind.DEPLOYMENT or not part.row or any(_errors(part.row)):
             continue
-        owner = nearest(part, owners, _is_spare if part.is_single else _repeats)
-        if owner and owner.row:
-            what = "is no further cluster" if part.is_single else "describes the same cluster"
-            cluster = owner.row.target.cluster
-            notes = (*cluster.notes, f"{part.place.file} {what}")
-            target = evolve(owner.row.target, cluster=evolve(cluster, notes=notes))
-            owner.row, part.merged = evolve(owner.row, target=target), True
+        if owner := nearest(part, owners, _is_spare if part.is_single else _repeats):
+            owner.copies.append(part)
+            part.merged = True
+
+
+def with_copies(row: Prepared, copies: Sequence[Entry]) -> Prepared:
+    """State which files are taken to belong to a row."""
+    notes = (
+        f"{copy.place.file} {'is no further' if copy.is_single else 'describes the same'} cluster"
+        for copy in copies
+    )
+    cluster = evolve(row.target.cluster, notes=(*row.target.cluster.notes, *notes))
+    return evolve(row, target=evolve(row.target, cluster=cluster))
 
 
 def _errors(row: Prepared) -> Iterator[object]:
@@ -94,7 +100,7 @@ def _repeats(owner: Entry, part: Entry) -> bool:
     deployed = owner.kind is Kind.DEPLOYMENT or (part.is_template and not owner.is_template)
     # A file that names no machine can only belong to a deployment, or to files made from it.
     anywhere = len(part.peers) < 2 and "." not in "".join(part.peers)
-    same = deployed and part.is_passive if anywhere else part.peers == owner.peers
+    same = deployed if anywhere else part.peers == owner.peers
     checks = owner.row.checks
     return (
         same

@@ -12,7 +12,7 @@ from pathlib import Path
 from attrs import evolve
 
 from splitbrain.audit.entries import Entry, Kind, nearest, of_problem, of_row
-from splitbrain.audit.repeats import merge_copies, merge_variants
+from splitbrain.audit.repeats import merge_copies, merge_variants, with_copies
 from splitbrain.configuration.diagnostics import INVALID, UNKNOWN, Diagnostic, unknown
 from splitbrain.configuration.overlooked import lower_text
 from splitbrain.configuration.settings import Guess
@@ -62,7 +62,11 @@ def _merge_undecided(entries: Sequence[Entry]) -> None:
     for part in _open(entries, Kind.SETTINGS):
         users = _open(entries, Kind.DEPLOYMENT, Kind.LAUNCHER)
         others = (entry for entry in _open(entries, Kind.SETTINGS) if entry is not part)
-        if owner := nearest(part, users, _may_use) or nearest(part, others, _are_templates):
+        if owner := (
+            nearest(part, users, _may_use)
+            or nearest(part, others, _are_templates)
+            or nearest(part, users if part.is_template else (), _may_render)
+        ):
             _join(owner, part, entries)
 
 
@@ -148,6 +152,12 @@ def _may_run(user: Entry, part: Entry) -> bool:
     )
 
 
+def _may_render(user: Entry, part: Entry) -> bool:
+    """Whether something may render a template, wherever that is."""
+    provisions = user.is_template or not user.row or user.kind is Kind.LAUNCHER
+    return provisions and user.problems[0].rule != "input/chart" and _may_share(user, part)
+
+
 def _may_share(other: Entry, part: Entry) -> bool:
     return other.environment == part.environment
 
@@ -165,6 +175,7 @@ def _result(entry: Entry) -> Prepared | Diagnostic:
     row = next((part.row for part in (entry, *entry.parts) if part.row), None)
     if row is None:
         return _combined(*problems)
+    row = with_copies(row, entry.copies)
     if entry.problems or not problems:
         return evolve(row, checks=row.checks if not problems else (), problems=problems)
     guess = Guess(f"{problems[0].location.file} changes no deciding setting")

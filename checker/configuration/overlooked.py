@@ -1,7 +1,7 @@
 """Reports files of any format that configure a cluster's member, and that nothing accounts for."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
@@ -24,6 +24,22 @@ _NO_DEPLOYMENT = re.compile(
 _INFRASTRUCTURE = re.compile(r"\b(?:pulumi|aws.cdk|cdk8s|cdktf|pyinfra|troposphere)")
 _COMMENT = re.compile(r"[ \t]*(?:#|//|/?\*|;|<!--|rem |::)")
 _MAX_BYTES = 500_000
+_PROGRAM = re.compile(r"\.(?:py|go|rb|[cm]?js|ts|java|kt|scala|clj|php|pl|rs|cs)$")
+#: A call that starts a process, with its arguments on that line and on the next few.
+_CALL = re.compile(
+    r"\b(?:popen|check_call|subprocess\.call|run|sudo|system|spawn\w*|exec\w*|command(?:context)?"
+    r"|processbuilder)\((?=([^)]{1,300}))"
+)
+#: The data of Puppet, Chef and Salt, and the names of the classes, cookbooks and formulas in it.
+_DATA = re.compile(
+    r"\.sls$|(?:^|/)(?:hiera\w*|pillar|classes|nodes|data|attributes|roles)/.*\.(?:ya?ml|json|rb)$"
+)
+_COMPONENT = re.compile(
+    r"""(?m)^["']?([\w-]+)::[\w:]*(?:servers|members|hosts|nodes|peers|cluster\w*|id|config\w*)\b"""
+    r"""|\brecipe\[([\w-]+)|^(?:node\.)?(?:default|override)\[["':]([\w-]+)"""
+    r"|^(?:applications|classes):(?:\s+- \S+)*?\s+- ([\w-]+)$"
+    r"|^([\w-]+):\n(?: .*\n){0,20}? +(?:servers|members|nodes|peers|hosts):"
+)
 
 
 def overlooked(
@@ -31,7 +47,8 @@ def overlooked(
 ) -> Iterator[Diagnostic]:
     """Report one file for each system. `files` maps each to its root.
 
-    Where a system has a cluster or a problem already, only infrastructure code counts.
+    Where a system has a cluster or a problem already, only infrastructure code counts. Where it has
+    no node at all, so do programs that start it, and the data of configuration management.
     """
     wanted = [system for system in systems if system.member_sign]
     failed = {problem.location.file for problem in found.problems}
@@ -44,6 +61,8 @@ def overlooked(
         text = lower_text(path)
         for system in [*wanted]:
             line = 0 if name in read[system] else _signed_line(system, text)
+            if not (line or read[system]):
+                line = _deploying_line(system, path.relative_to(root).as_posix(), text)
             if line and (_INFRASTRUCTURE.search(text) or not is_reported(system)):
                 wanted.remove(system)
                 message = f"this file configures a cluster of {system.title}, and was not read"
@@ -63,7 +82,31 @@ def _is_reported(system: SystemSpec, found: Found) -> bool:
 
 
 def _signed_line(system: SystemSpec, text: str) -> int:
-    for match in re.finditer(system.member_sign, text):
+    return _first_line(re.finditer(system.member_sign, text), text)
+
+
+def _deploying_line(system: SystemSpec, path: str, text: str) -> int:
+    if not ((_DATA.search(path) or _PROGRAM.search(path)) and system.mentioned(text)):
+        return 0
+    if _DATA.search(path):
+        signs = [m for m in _COMPONENT.finditer(text) if system.is_name(m[m.lastindex or 0])]
+    else:
+        signs = [call for call in _CALL.finditer(text) if _starts(system, call[1])]
+    return _first_line(signs, text) if signs and system.may_be_cluster(text) else 0
+
+
+def _starts(system: SystemSpec, arguments: str) -> bool:
+    """Whether a call's arguments begin with a string that names the system's server."""
+    command = re.sub(r"[\s\"'`,\[\]]+", " ", arguments).strip()
+    quoted = re.match(r"\s*(?:ctx, *)?\[?\s*f?[\"'`]", arguments)
+    pattern = rf"(?i)(?:(?:ctx|f|nohup|sudo) )*(?:\S*/)?(?:{system.programs})(?: |$)"
+    return bool(quoted and system.programs and re.match(pattern, command)) and system.mentioned(
+        command
+    )
+
+
+def _first_line(matches: Iterable[re.Match[str]], text: str) -> int:
+    for match in matches:
         if not _COMMENT.match(text, text.rfind("\n", 0, match.start()) + 1):
             return text.count("\n", 0, match.start()) + 1
     return 0

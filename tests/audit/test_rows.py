@@ -159,3 +159,33 @@ def test_a_template_is_named_in_the_row_of_the_files_made_from_it(tmp_path):
     assert row.target.cluster.notes == (
         f"{tmp_path}/role/templates/zoo.cfg describes the same cluster",
     )
+
+
+def test_the_unrendered_templates_of_roles_share_a_row(tmp_path):
+    service = "services:\n  zk#: {image: 'example/zookeeper:{{ version }}'}\n"
+    files = {f"roles/zk/templates/compose-{n}.yml.j2": service.replace("#", n) for n in "12"}
+    files["roles/other/templates/zoo.cfg.j2"] = TEMPLATE
+    (row,), problems = report(tmp_path, files)
+    assert not problems and named(tmp_path, row.problems) == set(files)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "title"),
+    [
+        ("hieradata/a.yaml", "zookeeper::servers: [a, b, c]\n", "ZooKeeper"),
+        ("attributes/default.rb", "default['zookeeper']['servers'] = %w(a b c)\n", "ZooKeeper"),
+        ("roles/a.json", '{"run_list": ["recipe[kafka::default]"]}', "Kafka"),
+        ("pillar/a.sls", "etcd:\n  server:\n    members: [a, b, c]\n", "etcd"),
+        ("run.py", 'Popen(["etcd", "--name", name,\n "--initial-cluster", peers])\n', "etcd"),
+        ("main.go", 'exec.CommandContext(ctx, "consul", "agent", "-server")\n', "Consul"),
+        ("fabfile.py", 'sudo("bin/zkServer.sh start")\n', "ZooKeeper"),
+        ("cache.py", 'Popen(["redis-server", "--port", port])\n', ""),
+        ("client.py", 'run(["etcdctl", "get", key]); run(etcd)\n', ""),
+        ("old.py", '# sudo("bin/zkServer.sh start")\n', ""),
+        ("test_run.py", 'sudo("bin/zkServer.sh start")\n', ""),
+        ("hieradata/a.yaml", "app::kafka_hosts: [a, b]\n", ""),
+    ],
+)
+def test_a_program_or_data_that_deploys_a_system_is_reported(tmp_path, name, text, title):
+    rows, problems = report(tmp_path, {name: text})
+    assert not rows and [title in problem.message for problem in problems] == [True] * bool(title)
