@@ -83,7 +83,9 @@ _BOOLEAN = re.compile(
     r"force-new-cluster|unsafe-no-fsync|pre-vote|strict-reconfig-check|debug|enable-.*"
     r"|(?:peer-)?(?:auto-tls|client-cert-auth)|initial-election-tick-advance"
 )
-_NO_SERVER = re.compile(r"grpc-proxy|gateway|--?(?:version|help|h)")
+_NO_SERVER = re.compile(
+    r"(?:grpc-proxy|gateway|--?(?:version|help|h)|--?proxy[= ](?:on|readonly))(?: |$)"
+)
 
 
 def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
@@ -95,7 +97,7 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
         direct = bool(re.fullmatch(_EXECUTABLE, basename(words.pop(0).text)))
     # On a host, plain words after the name are prose, as in a template's comment.
     prose = not (process.image or any(word.missing or "-" in word.text for word in words))
-    if words and (_NO_SERVER.fullmatch(words[0].text) or (prose and len(words) > 2)):
+    if _NO_SERVER.match(" ".join(word.text for word in words)) or (prose and len(words) > 2):
         return
     workload = versioned(process, workspace, "etcd")
     settings = variables = from_variables(process.environment.values())

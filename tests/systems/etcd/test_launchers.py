@@ -224,3 +224,8 @@ def test_the_unrendered_roles_of_one_folder_share_a_row(tmp_path):
     files = {f"roles/{name}/templates/etcd.yml.j2": text for name in "ab"}
     (prepared,) = audited(write(tmp_path, files))
     assert len(prepared.problems) == 2
+
+
+def test_a_proxy_needs_no_list(tmp_path):
+    script = f"docker run {IMAGE} etcd -proxy on -initial-cluster=\n"
+    assert not inventory(write(tmp_path, {"a.sh": script})).found
