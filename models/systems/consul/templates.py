@@ -53,7 +53,8 @@ def for_server(source: Source) -> Source:
 def _joins(match: re.Match[str]) -> str:
     """Make a list unknown if its own blocks are complete, whatever quotes and commas they print."""
     tags = _STATEMENT.findall(match[2])
-    if not tags or sum(bool(_OPENS.match(t)) - bool(_CLOSES.match(t)) for t in tags):
+    opened, closed = (len([*filter(kind.match, tags)]) for kind in (_OPENS, _CLOSES))
+    if not tags or opened != closed:
         return match[0]
     return f'{match[1]}["{{{{ template }}}}"{_blank(match[2])}]'
 
