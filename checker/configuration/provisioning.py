@@ -140,7 +140,9 @@ def _signs(system: SystemSpec, source: Source, format: str) -> Iterator[_Sign]:
         code = _TASK.sub(
             lambda task: " " * len(task[0]) if _REMOVED.search(task[0]) else task[0], code
         )
-    if not system.may_be_cluster(f"{source.basename} {code}"):
+    # Many programs have a sentinel.
+    named = system.mentioned(f"{source.file} {code}".lower().replace("sentinel", ""))
+    if not ((named or _KAFKA.search(code)) and system.may_be_cluster(f"{source.basename} {code}")):
         return
     for pattern in (_WORKLOAD,) if format == _VARIABLES else (_WORKLOAD, _INSTALLATION):
         for match in (m for m in pattern.finditer(code) if not _REMOVED.match(code, m.end())):

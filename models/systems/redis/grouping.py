@@ -122,10 +122,17 @@ def _with_added_nodes(groups: list[Group]) -> list[Group]:
         folders[(os.path.dirname(file), variant_of(file)) if counted else number].append(group)
     result = []
     for parts in folders.values():
-        whole = sum(len(Cluster(tuple(part)).servers) > 2 for part in parts)
-        wrappings = {n.workload.wrapping for part in parts for n in part if not n.fragment}
-        one = whole == 1 or (wrappings == {scripts.WRAPPING} and not whole)
-        result += [[node for part in parts for node in part]] if one else parts
+        wholes = [part for part in parts if len(Cluster(tuple(part)).servers) > 2]
+        rest = [node for part in parts if part not in wholes for node in part]
+        # Several variants of a project may run the same nodes.
+        if len({frozenset(n.place for n in part if not n.fragment) for part in wholes}) == 1:
+            result += [whole + rest for whole in wholes]
+        elif not wholes and {n.workload.wrapping for n in rest if not n.fragment} == {
+            scripts.WRAPPING
+        }:
+            result.append(rest)
+        else:
+            result += parts
     return result
 
 
@@ -227,6 +234,8 @@ def _instances(sentinels: Group, unwatched: Sequence[Group], role: str) -> Group
         if fits and near and any(_leads_to(address, group) for address in addresses):
             ranked[distance].append(group)
     nearest = ranked[min(ranked)] if ranked else []
+    if sentinels[0].process and any(group[0].image for group in nearest):
+        nearest = [group for group in nearest if group[0].process]
     if len(nearest) > 1 and (role == "master" or any(len(group) > 1 for group in nearest)):
         return []
     return [node for group in nearest for node in group]

@@ -231,3 +231,31 @@ def test_a_script_that_an_entry_point_writes_line_by_line(tmp_path):
     nodes = {"n": {"image": "alpine", "command": ["sh", "-c", start], "scale": 6}}
     assert sizes(tmp_path, compose(**nodes)) == ["6"]
     assert not problems_in(tmp_path, {})
+
+
+def test_added_nodes_join_each_variant_of_their_project(tmp_path):
+    node = {"command": "redis-server --cluster-enabled yes"}
+    files = NODES | {"compose-add.yml": compose(n7=node, n8=node)["compose.yml"]}
+    files["compose.web.yml"] = "services: {web: {image: nginx, depends_on: [n1]}}"
+    assert all(len(row.target.cluster.servers) == 8 for row in audited(write(tmp_path, files)))
+
+
+def test_containers_take_precedence_over_the_files_that_they_ignore(tmp_path):
+    replica = {"command": "redis-server --replicaof 192.0.2.1 6379"}
+    sentinel = {"command": COPY, "volumes": ["./s.conf:/etc/s.conf"], "scale": 3}
+    files = {"sentinel/s.conf": "sentinel monitor m 192.0.2.1 6379 2"}
+    files |= {"master/conf/redis.conf": "port 6379\nappendonly yes"}
+    files |= {"slave1/conf/redis.conf": "port 6379\nreplicaof 192.0.2.1 6379"}
+    for name, service in {
+        "master": {},
+        "slave1": replica,
+        "slave2": replica,
+        "sentinel": sentinel,
+    }.items():
+        files[f"{name}/compose.yml"] = compose(**{name: service})["compose.yml"]
+    (check,) = checks_in(tmp_path, files)
+    assert_values(check, replicas=2, appendonly=False)
+
+
+def test_another_sentinel_is_no_deployment(tmp_path):
+    assert not problems_in(tmp_path, {"main.bicep": "var a = {\n  name: 'sentinel'\n}\n"})
