@@ -68,6 +68,7 @@ READ = {
     },
     "folder of tasks": project("- include_tasks: 'os/{{ ansible_lsb.id }}'\n")
     | {"roles/r/tasks/os/a.yml": "- ping:", "roles/r/tasks/os/old/b.yml": "- ping:"},
+    "template of an inventory": project() | {"hosts.template.yml": "all:\n  hosts:\n    <a b>:"},
     "unused example": project() | {"examples/hosts.ha": "[db]\nn[1:5]"},
     "conditional binary": project(STAT + "- copy: content=a dest=/bin/a\n  when: r.stat.exists\n"),
 }

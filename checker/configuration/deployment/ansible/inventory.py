@@ -27,7 +27,7 @@ _EXCLUDED = re.compile(
 )
 _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|children|vars):)")
 #: What a person is meant to replace with a host's name or address.
-_UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*|[a-z_-]*[_-]ip)|<.*>")
+_UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*|[a-z_-]*[_-]ip)|<.*>|[\d.]*\*[\d.*]*")
 _BRACKETED = re.compile(r"(?:^|(?<==))<[\w .-]+>")
 _SECTION = re.compile(r"\[([\w.=-]+)(?::(vars|children))?\]\s*(?:#.*)?")
 
@@ -167,6 +167,8 @@ def _readable(paths: Iterable[Path], project: Project) -> Iterator[Inventory]:
         try:
             inventory = read(path, project)
         except InputError:
+            if "template" in path.name:
+                continue  # An inventory is made from it.
             # Other files have such names too, as /etc/hosts does.
             if path.is_dir() or re.search(r"(?m)^all:|\bansible_host\b", project.read(path).text):
                 raise
