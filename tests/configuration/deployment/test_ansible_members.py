@@ -36,12 +36,17 @@ def branches(first, second):
     )
 
 
+def with_role(command):
+    tasks = {"roles/scylla/tasks/main.yml": f"- command: {command}"}
+    return project(after="- include_role: name=scylla\n") | tasks
+
+
 READ = {
     "percent": project(listed=each(f"'%s=http://%s:2380' % (h, {ADDRESS})")),
     "fields": project(listed=each(f"'{{0}}=http://{{1}}:2380'.format(h, {ADDRESS})")),
     "unknown lookup": project(listed=each("h ~ '=http://' ~ lookup('dig', h) ~ ':2380'")),
     "has a variable": project(
-        listed=LISTED.replace("groups.db", "hostvars if 'member' in hostvars[h]")
+        listed=LISTED.replace("groups.db", "groups.all if 'member' in hostvars[h]")
     ),
     "sequence": project(APPEND + "  with_sequence: start=1 end=3\n", "{{ l | join(',') }}"),
     "pattern": project(APPEND + "  with_inventory_hostnames: db\n", "{{ l | join(',') }}"),
@@ -69,6 +74,8 @@ READ = {
     "folder of tasks": project("- include_tasks: 'os/{{ ansible_lsb.id }}'\n")
     | {"roles/r/tasks/os/a.yml": "- ping:", "roles/r/tasks/os/old/b.yml": "- ping:"},
     "template of an inventory": project() | {"hosts.template.yml": "all:\n  hosts:\n    <a b>:"},
+    "tool of another role": with_role("/usr/sbin/scylla_io_setup --smp 4"),
+    "package repository": project(after="- shell: curl https://dl.a.io/setup/bash.deb.sh | bash"),
     "unused example": project() | {"examples/hosts.ha": "[db]\nn[1:5]"},
     "conditional binary": project(STAT + "- copy: content=a dest=/bin/a\n  when: r.stat.exists\n"),
 }
@@ -81,6 +88,7 @@ UNDECIDED = {
     "conditional output": project(
         f"- shell: echo {LISTED}\n  register: r\n  when: ansible_x\n", "{{ r.stdout }}"
     ),
+    "script of another role": with_role("/opt/scylla_setup.sh"),
     "tool names the file": project(after="- shell: /opt/openssl rand -out /etc/default/etcd 9\n"),
 }
 

@@ -19,9 +19,8 @@ from tests.support.systems import write
 
 LAYERS = "defaults inventory all parent child host hostfile play file role included fact parameter"
 TEMPLATES = {
-    "{{ 'id' in hostvars.x }} {{ 'only' not in hostvars.x }} {{ hostvars | list | sort }}": (
-        "True True ['n08', 'n09', 'n10', 'x']"
-    ),
+    r"{{ escaped }} {{ 'ab' | regex_replace('(a)', '\\1\\1') }}": "a=ab aab",
+    "{{ 'id' in hostvars.x }} {{ 'only' not in hostvars.x }}": ("True True"),
     "{% for n in 'ab' %}{{ loop.revindex0 ~ loop.nextitem | d(loop.previtem) }}{% endfor %}.": "1b0a.",
     "{{ '{1}{0}{a}'.format(1, 2, a=3) }} {{ query('inventory_hostnames', 'child:!n09') }}": (
         "213 ['n08', 'n10']"
@@ -95,7 +94,9 @@ def project(folder):
             "group_vars/parent": layer("parent") + "url: http://{{ inventory_hostname }}",
             "group_vars/child.yml": layer("child"),
             "host_vars/n09.yml": layer("hostfile"),
-            "vars/more.yml": layer("file") + "only: 1",
+            "vars/more.yml": layer("file")
+            + "only: 1\nescaped: >-\n  "
+            + r"{{ 'ab' | regex_replace('^(a)', '\1=\1') }}",
             "site.yml": "- hosts: child[1:]:!n10\n  gather_facts: no\n  vars_files: [more.yml]\n"
             f"  vars: {{{layer('play', inline)}}}\n  roles: [{{role: r, v_parameter: parameter}}]",
             "roles/r/defaults/main.yml": layer("defaults"),

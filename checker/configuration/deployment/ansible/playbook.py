@@ -25,6 +25,7 @@ from splitbrain.configuration.deployment.ansible.task import (
     parse,
     printed,
     prints,
+    runs_own_tool,
 )
 from splitbrain.configuration.deployment.ansible.values import (
     FAILURES,
@@ -133,7 +134,7 @@ class Run:
             self.hosts[name] = Host(name, variables, State(files, place))
         magic = {
             "groups": {group: self.inventory.members(group) for group in self.inventory.groups},
-            "hostvars": Lookup(self._host_variables, tuple(self.inventory.hosts)),
+            "hostvars": Lookup(self._host_variables),
             HOSTS: Lookup(self.inventory.select),
             "ansible_managed": "Ansible managed",
             "ansible_check_mode": False,
@@ -354,7 +355,9 @@ class Run:
             modules.Call(task.module, arguments, tree.place, scope, state, self.programs)
         )
         output, after.stdout = after.stdout or (), None
-        if after.files.strays != before.files.strays and self._is_unrelated(arguments, scope):
+        strays = after.files.strays != before.files.strays
+        unclear = strays or (after.unknown and runs_own_tool(task.module, arguments, scope))
+        if unclear and self._is_unrelated(arguments, scope):
             self.project.notes[f"the task at {tree.place} changes no settings file"] = None
             return ()
         probe = scope.undecided if scope.undecided and self._probes.get(scope.undecided) else None

@@ -162,7 +162,9 @@ class Scope:
         if not (isinstance(value, str) and re.search(r"\{[{%]", value)):
             return value
         places = origin(value, self.project.place)
-        return Template(self.lookup, places, self.project.budget).evaluate(value)
+        # Outside template files, Ansible takes the backslashes of an expression literally.
+        text = re.sub(r"(?s)\{\{.*?(?:\}\}|$)", lambda tag: tag[0].replace("\\", "\\\\"), value)
+        return Template(self.lookup, places, self.project.budget).evaluate(text)
 
     def holds(self, condition: Any) -> bool | None:
         """Evaluate a `when`; None if it is decided at run time. Raises InputError."""

@@ -139,6 +139,14 @@ def prints(arguments: dict[str, Any]) -> bool:
     return isinstance(command, str) and bool(_PRINTS.fullmatch(command))
 
 
+def runs_own_tool(module: str, arguments: dict[str, Any], scope: Scope) -> bool:
+    """Whether a task runs an installed program of the product after which its role is named."""
+    command, role = arguments.get("cmd") or arguments.get(FREE), scope.magic.get("role_name")
+    tool = rf"/usr/(?:local/)?s?bin/{re.escape(role or '/')}(?:[-_]\w[\w-]*)?(?: |$)"
+    own = module == "command" and isinstance(command, str) and re.match(tool, command)
+    return bool(own and not scope.host.state.files.get(own[0].strip()))
+
+
 def printed(output: Text) -> dict[str, Any]:
     """Return the fields of a result for a command's output; none if it may have further lines."""
     if not output or any(line.opaque or line.conditions for line in output):

@@ -37,10 +37,9 @@ class Undefined:
 
 @frozen
 class Lookup:
-    """A mapping whose values are computed on demand. names: its keys, if they can be listed."""
+    """A mapping whose values are computed on demand, and whose keys cannot be listed."""
 
     function: Callable[[str], Any]
-    names: tuple[str, ...] = ()
 
     def __getitem__(self, key: Any) -> Any:
         return self.function(str(key))
@@ -117,8 +116,6 @@ def certain(value: Any) -> Any:
 
 def elements(value: Any) -> list[Any]:
     """Return what a loop visits. Raises UndecidableError if the number of elements is unknown."""
-    if isinstance(value, Lookup) and value.names:
-        return [*value.names]
     return list(value if isinstance(value, dict | list | tuple) else certain(value))
 
 
