@@ -48,10 +48,12 @@ _NO_FOLDER = "".join(
     f"(?<!{parent}/)" for parent in ("/etc", "/lib", "/log", "/pki", "/ssl", r"\.com")
 )
 _PRINTS = r" +--?(?:version|help)\b"
+#: The name in a message, or as a label.
+_PROSE = r'etcd +(?!grpc-proxy|gateway|etcd)[^\W\d]|(?<= ")etcd" +"'
 TOOLS = rf"etcd[cu]tl|etcd{_PRINTS}"
 #: A variable stands for the server if a member's flag follows it.
 PROGRAMS = (
-    rf"{_NO_FOLDER}etcd3?(?:\.exe)?(?!{_PRINTS})"
+    rf"{_NO_FOLDER}(?!{_PROSE})etcd3?(?:\.exe)?(?!{_PRINTS})"
     rf"|(?:{_EXECUTABLE})(?= +--?(?:name|listen-|initial-))"
 )
 #: Debian's environment file has only comments. Each unit is at the path that its distribution uses.

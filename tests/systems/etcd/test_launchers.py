@@ -229,3 +229,8 @@ def test_the_unrendered_roles_of_one_folder_share_a_row(tmp_path):
 def test_a_proxy_needs_no_list(tmp_path):
     script = f"docker run {IMAGE} etcd -proxy on -initial-cluster=\n"
     assert not inventory(write(tmp_path, {"a.sh": script})).found
+
+
+def test_an_unread_script_that_only_mentions_etcd(tmp_path):
+    script = 'curl a.example | sh\nreport "etcd is healthy"\nrow "etcd" "$STATE"\n'
+    assert not inventory(write(tmp_path, {"check.sh": script})).found
