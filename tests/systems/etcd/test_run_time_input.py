@@ -123,7 +123,6 @@ UNDECIDED = {
     "families that differ": role(
         WRITE, f"{{% if ansible_pkg_mgr == 'apt' %}}\n{FORCE}{{% endif %}}"
     ),
-    "a family that is not read": role(f"{WRITE}- include_tasks: absent.yml\n{on('RedHat')}"),
     "a probe and a variable": role(f"{PROBE}{WRITE}  when: [wanted, r is failed]"),
     "a second write": role(
         f"{PROBE}{WRITE}- copy: content=x dest=/etc/default/etcd\n  when: r is failed", FORCE
@@ -258,3 +257,9 @@ def test_a_sample_that_cannot_decide_is_not_used(tmp_path):
     files = compose(environment=["ETCD_LOG_LEVEL=$LEVEL"]) | {".env.example": "LEVEL=info\n"}
     nodes = (node for _, node in inventory(write(tmp_path, files)).found.nodes)
     assert not Cluster(tuple(nodes)).guesses
+
+
+def test_a_family_whose_tasks_are_absent_leaves_a_guess(tmp_path):
+    files = role(f"{WRITE}- include_tasks: absent.yml\n{on('RedHat')}")
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.target.cluster.guesses
