@@ -30,6 +30,7 @@ _IDLE = re.compile(
 #: Base images of applications, which may be given a copy of a server's variables.
 _RUNTIMES = ("python", "node", "php", "ruby", "golang")
 _ROLE = r"(?:[-_]?(?:master|replica|slave|sentinel|node|broker|server|cluster))?[-_]?\d*"
+_COMPANION = re.compile(r"exporter|proxy|manager|operator|commander|insight|connect|\bui\b")
 _CLIENT = re.compile(r"(?:.*[-_])?(?:client|cli|tools|producer|consumer|benchmark)")
 
 
@@ -123,7 +124,7 @@ class Assembler:
             )
             # A workload such as kafka, of an image such as kafka-kraft-mode.
             server = re.fullmatch(rf"(?i){re.escape(system.title)}{_ROLE}", name)
-            named = named or (server and system.title.lower() in label and not process.argv)
+            alike = server and system.title.lower() in label and not _COMPANION.search(label)
             client = re.search("connect|client|mirror|consumer|producer", name)
             has_file = process.unknown and not client and process.files.find(system.files[0])
             if image and (wrapper := _wrapper_of(system, process)):
@@ -132,7 +133,8 @@ class Assembler:
                 )
                 problems = process.unknown or (unknown(wrapper.place, message),)
                 return self._server(system, evolve(process, unknown=problems))
-            if (named and name) or (system.launch is None and (configured or has_file)):
+            recognised = (named and name) or (alike and not process.argv)
+            if recognised or (system.launch is None and (configured or has_file)):
                 return self._server(system, process)
         return []
 

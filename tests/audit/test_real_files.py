@@ -11,7 +11,7 @@ from tests.support.systems import audited, inventory, needs_corpus
 DEPLOYMENTS = {
     "01-swarm-es5": [("Elasticsearch", 3, False), ("Elasticsearch", None, True)],
     "02-compose-es7": [("Elasticsearch", 3, False)],
-    "03-swarm-sentinel": [("Redis", 3, False)],
+    "03-swarm-sentinel": [("Redis", 6, False)],
     "04-k8s-mongodb": [("MongoDB", 3, True)],
     "05-compose-mongodb": [("MongoDB", 3, True)],
     "06-pods-etcd": [("etcd", 3, False), ("etcd", 3, True)],
