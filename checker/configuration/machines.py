@@ -111,7 +111,10 @@ def _started(host: Machine) -> Deployment:
     if any(text.name.startswith(_SUPERVISOR) for text in texts):
         supervised = Interpreter(host.programs).command(["supervisord"], evolve(state, unknown=()))
         state = evolve(state, launches=supervised.launches)
-    launches = {launch.words: launch for launch in state.launches}
+    # An init script runs one server, with the settings of its last start.
+    launches = {
+        x.words[0].text if "/init.d/" in x.words[0].text else x.words: x for x in state.launches
+    }
     state = evolve(state, launches=tuple(launches.values()), unparsed=None)
     deployment = scripts.started(Source(workload.place.file, ""), state, workload)
     units = systemd.installed(state.files, workload, host.programs)

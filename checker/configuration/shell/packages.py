@@ -16,7 +16,8 @@ MANAGERS = re.compile(r"apt|apt-get|yum|dnf|microdnf|package")
 _FILE = re.compile(r"(?:.*/)?([a-z-]+?)[-_][\d$].*\.(?:deb|rpm)")
 _PROBE = re.compile(
     r"(?:which|command -v|type|hash) ([a-z-]+)"
-    r"|(?:\[|test) (?:! )?-[defx] /(?:etc|usr(?:/local)?/s?bin)/([a-z-]+)(?:\.d)?/?(?: \])?"
+    r"|(?:\[|test) (?:! )?-[defx] /(?:etc|usr(?:/local|/share/[a-z]+)?/s?bin)"
+    r"/([a-z-]+)(?:\.d)?/?(?: \])?"
 )
 _INSTALLS = {"install", "add", "in", "-S"}
 

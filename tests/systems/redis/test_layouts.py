@@ -259,3 +259,10 @@ def test_containers_take_precedence_over_the_files_that_they_ignore(tmp_path):
 
 def test_another_sentinel_is_no_deployment(tmp_path):
     assert not problems_in(tmp_path, {"main.bicep": "var a = {\n  name: 'sentinel'\n}\n"})
+
+
+def test_counts_that_a_script_sets_one_after_the_other(tmp_path):
+    steps = ("up -d", "scale sentinel=5", "scale replica=2")
+    files = {"s.conf": MONITOR, "up.sh": "".join(f"docker-compose {step}\n" for step in steps)}
+    (check,) = checks_in(tmp_path, WATCHED | files)
+    assert_values(check, nodes=5, replicas=2)

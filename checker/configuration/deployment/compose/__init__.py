@@ -5,7 +5,11 @@ from collections.abc import Sequence
 
 from attrs import evolve
 
-from splitbrain.configuration.deployment.compose.invocation import completes, invoked
+from splitbrain.configuration.deployment.compose.invocation import (
+    completes,
+    invoked,
+    with_later_counts,
+)
 from splitbrain.configuration.deployment.compose.project import Project
 from splitbrain.configuration.deployment.compose.selection import select
 from splitbrain.configuration.deployment.compose.services import containers_of
@@ -72,7 +76,7 @@ def load(
     projects = select(sources, workspace, merge)
     started = [
         (str(command.source.place()), *pair)
-        for command in commands
+        for command in with_later_counts(commands)
         if " build " not in command.source.text and (pair := invoked(command, projects, workspace))
     ]
     for project in projects:

@@ -2,6 +2,7 @@
 
 import os
 import re
+from collections.abc import Iterable
 from pathlib import Path
 
 from attrs import evolve
@@ -14,6 +15,21 @@ from splitbrain.configuration.deployment.dotenv import read_dotenv
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.workspace import Workspace
+
+
+def with_later_counts(commands: Iterable[Command]) -> list[Command]:
+    """Add the counts of `docker-compose scale` to the command of its script that precedes it."""
+    result: list[Command] = []
+    for command in commands:
+        source, last = command.source, result[-1].source if result else None
+        before, _, counts = source.text.partition(" scale ")
+        same = last and (last.file, last.place().file) == (source.file, source.place().file)
+        if counts and last and same and last.text.startswith((f"{before} up", f"{before} scale ")):
+            options = "".join(f" --scale {count}" for count in counts.split())
+            result[-1] = evolve(result[-1], source=evolve(last, text=last.text + options))
+        else:
+            result.append(command)
+    return result
 
 
 def invoked(
