@@ -15,7 +15,7 @@ from splitbrain.errors import ConfigurationError
 from splitbrain.models.systems.etcd.embedded import SIGNS
 from splitbrain.models.systems.etcd.kubeadm import SINGLE, STACKED
 from splitbrain.models.systems.etcd.launch import ABSENT_FILE
-from splitbrain.models.systems.etcd.members import read_server
+from splitbrain.models.systems.etcd.members import membership, read_server
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA
 from splitbrain.models.systems.etcd.unread import ROLE, VARIABLES
 
@@ -40,7 +40,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
     embedded = ([node for node in nodes if node.document.format == name] for name in SIGNS)
-    return [*_by_role(_without_copies(shared(rest))), *filter(None, embedded)]
+    return [*_by_role(_with_listed_files(_without_copies(shared(rest)))), *filter(None, embedded)]
 
 
 def _is_base_image(node: Node) -> bool:
@@ -96,6 +96,27 @@ def _without_copies(groups: Sequence[list[Node]]) -> list[list[Node]]:
             copies.append(group)
         seen.update(members)
     return [group for group in groups if group not in copies]
+
+
+def _with_listed_files(groups: list[list[Node]]) -> list[list[Node]]:
+    """Join a script's only member to the files in its folder that configure its listed peers."""
+    for started in [g for g in groups if len(g) == 1 and g[0].process and not g[0].count]:
+        others = [group for group in groups if all(_is_listed(node, started[0]) for node in group)]
+        if len(others) == 1:
+            others[0] += started
+            groups = [group for group in groups if group is not started]
+    return groups
+
+
+def _is_listed(file: Node, started: Node) -> bool:
+    ours, theirs = file.document.file, started.document.file
+    if file.process or file.fragment or Path(ours).parent != Path(theirs).parent:
+        return False
+    with suppress(ConfigurationError):
+        member, lister = membership(file), membership(started)
+        listed = frozenset() < member.names <= lister.peers - lister.names
+        return listed and member.peers <= lister.peers and variant_of(ours) == variant_of(theirs)
+    return False
 
 
 def _member(node: Node) -> object:

@@ -166,3 +166,14 @@ def test_the_hosts_data_directory_is_no_copy_of_a_folder(tmp_path):
     script = f"docker run -v /var/lib/etcd:/var/lib/etcd {IMAGE} {command(1)}\n"
     (prepared,) = audited(write(tmp_path, {"a.sh": script, "etcd/notes.md": "a"}))
     assert not prepared.target.cluster.guesses
+
+
+def test_a_script_that_installs_one_of_the_members_files(tmp_path):
+    files = {f"etcd{n}.conf": VARIABLES.replace('"e1"', f'"e{n}"') for n in "123"}
+    files = {
+        name: text.replace("S=http://e1", f"S=http://e{name[4]}") for name, text in files.items()
+    }
+    files["etcd1.conf"] += "ETCD_FORCE_NEW_CLUSTER=true\n"
+    files["a.sh"] = "set -a\n. ./etcd3.conf\netcd\n"
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"force_new_cluster": "1"}

@@ -58,7 +58,7 @@ class Inventory:
                 name = f"{span[1]}{number:0{len(span[2])}}{span[4]}"
                 self.add(name, group, variables, place)
             return
-        if not (host := re.fullmatch(r"([\w.@-]+)(?::\d+)?", pattern)):
+        if not (host := re.fullmatch(r"(?!.*\.\.)([\w.@-]+)(?::\d+)?", pattern)):
             raise UnknownValueError(
                 place, "this inventory entry is not a host name or numeric range"
             )
