@@ -45,9 +45,7 @@ def as_scripts(source: Source) -> list[Source]:
 
 def _is_bare(name: str, text: str) -> bool:
     """Whether a file may hold only commands. Some are named like settings, but have no key."""
-    misnamed = name.endswith((".yml", ".yaml", ".conf")) and not re.search(
-        r"(?m)^[ -]*[\w.-]+:\s", text
-    )
+    misnamed = name.endswith((".yml", ".yaml")) and not re.search(r"(?m)^[ -]*[\w.-]+:\s", text)
     return ("." not in name or misnamed) and not re.search(r"(?m)^\[\w", text)
 
 

@@ -234,3 +234,8 @@ def test_a_proxy_needs_no_list(tmp_path):
 def test_an_unread_script_that_only_mentions_etcd(tmp_path):
     script = 'curl a.example | sh\nreport "etcd is healthy"\nrow "etcd" "$STATE"\n'
     assert not inventory(write(tmp_path, {"check.sh": script})).found
+
+
+def test_an_upstart_job_is_not_a_list_of_commands(tmp_path):
+    job = f"env ETCD_FORCE_NEW_CLUSTER=true\nexec {command(1)}\n"
+    assert not any(prepared.checks for prepared in audited(write(tmp_path, {"job.conf": job})))
