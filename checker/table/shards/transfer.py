@@ -17,7 +17,7 @@ def reduce_block(block: Block) -> tuple[Any, ...]:
     Arrays of bytes hold flags, which are sent as bits.
     """
     if block.kind == "int8":
-        return _rebuild_flags, (block.shape, np.packbits(block.flat).tobytes())
+        return _rebuild_flags, (block.shape, np.packbits(np.asarray(block.flat)).tobytes())
     return _rebuild_block, (block.kind, block.shape, PickleBuffer(block.flat))
 
 

@@ -4,7 +4,7 @@ A whole orbit is filled at once. Values are renamed by the two generators of eac
 exchanges are composed from these as permutations of indices.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Any
 
@@ -93,7 +93,10 @@ class RenameTables:
         """The kind, place and number of the local states and channel contents that are new since the
         last call."""
         interners = self._interners
-        kinds = {a.LOCAL_IMAGE: interners.locals, a.CONTENT_IMAGE: interners.contents}
+        kinds: dict[int, Sequence[Any]] = {
+            a.LOCAL_IMAGE: interners.locals,
+            a.CONTENT_IMAGE: interners.contents,
+        }
         for kind, places in kinds.items() if self._symmetry else ():
             for place, numbers in enumerate(places):
                 begin, end = self._listed.get((kind, place), 0), len(numbers.items)
