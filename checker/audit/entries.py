@@ -78,6 +78,11 @@ class Entry:
         return bool(_TEMPLATE.search(self.place.file))
 
     @property
+    def rendered_name(self) -> str:
+        """The name of its file without the mark of a template."""
+        return _TEMPLATE.sub("", os.path.basename(self.place.file))
+
+    @property
     def is_passive(self) -> bool:
         """Whether it is a settings file, an image or a unit, which runs only if something uses it."""
         servers = self.row.target.cluster.servers if self.row else ()

@@ -1,5 +1,6 @@
 """Merges rows that describe one cluster twice."""
 
+import os
 import re
 from collections.abc import Iterator, Sequence
 
@@ -9,6 +10,7 @@ from splitbrain.audit.entries import Entry, Kind, nearest
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.failures.preparation import Check, Prepared
 
+_ARCHIVE = re.compile(r"(?i)[._]?(?:archived?|deprecated|obsolete|unused|old)")
 _STANDALONE = re.compile(r"(?i)single|stand.?alone")
 
 
@@ -70,14 +72,42 @@ def merge_copies(entries: Sequence[Entry]) -> None:
             part.merged = True
 
 
+def merge_originals(entries: Sequence[Entry]) -> None:
+    """Name an unread template or an archived file in the row that has taken its place."""
+    rows = [entry for entry in entries if not (entry.problems or entry.merged)]
+    for part in (entry for entry in entries if entry.problems and not entry.parts):
+        if owner := nearest(part, rows, _is_made_from) or nearest(part, rows, _supersedes):
+            owner.copies.append(part)
+            part.merged = True
+
+
+def _is_made_from(owner: Entry, part: Entry) -> bool:
+    files = owner.row.target.cluster.files if owner.row else ()
+    name = part.rendered_name
+    return (
+        name != os.path.basename(part.place.file)
+        and (owner.project, owner.environment) == (part.project, part.environment)
+        and name in map(os.path.basename, files)
+    )
+
+
+def _supersedes(owner: Entry, part: Entry) -> bool:
+    archived = {*part.project} - {*owner.project}
+    retired = part.kind is not Kind.DEPLOYMENT and any(map(_ARCHIVE.fullmatch, archived))
+    return retired and owner.kind is Kind.DEPLOYMENT and not owner.is_single
+
+
 def with_copies(row: Prepared, copies: Sequence[Entry]) -> Prepared:
     """State which files are taken to belong to a row."""
-    notes = (
-        f"{copy.place.file} {'is no further' if copy.is_single else 'describes the same'} cluster"
-        for copy in copies
-    )
+    notes = (f"{copy.place.file} {_relation(copy)}" for copy in copies)
     cluster = evolve(row.target.cluster, notes=(*row.target.cluster.notes, *notes))
     return evolve(row, target=evolve(row.target, cluster=cluster))
+
+
+def _relation(copy: Entry) -> str:
+    if copy.problems:
+        return "is this cluster's template or predecessor, and was not read"
+    return "is no further cluster" if copy.is_single else "describes the same cluster"
 
 
 def _errors(row: Prepared) -> Iterator[object]:

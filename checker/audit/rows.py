@@ -1,6 +1,7 @@
 """Gives each real cluster one row: files that only supply a deployment are reported with it.
 
-Rows and unread files are merged, never dropped. A merged row has no verdict, or rests on a guess.
+Rows and unread files are merged, never dropped. A row that takes in unread input has no verdict, or
+rests on a guess. Only copies, templates of checked files and archived files leave its verdict alone.
 """
 
 import os
@@ -12,7 +13,7 @@ from pathlib import Path
 from attrs import evolve
 
 from splitbrain.audit.entries import Entry, Kind, nearest, of_problem, of_row
-from splitbrain.audit.repeats import merge_copies, merge_variants, with_copies
+from splitbrain.audit.repeats import merge_copies, merge_originals, merge_variants, with_copies
 from splitbrain.configuration.diagnostics import INVALID, UNKNOWN, Diagnostic, unknown
 from splitbrain.configuration.overlooked import lower_text
 from splitbrain.configuration.settings import Guess
@@ -41,6 +42,7 @@ def one_row_each(
             merge_copies(own)
             _merge_decided(own)
             _merge_edits(own)
+            merge_originals(own)
     results = [_result(entry) for entry in entries if not entry.merged]
     return (
         [result for result in results if isinstance(result, Prepared)],

@@ -189,3 +189,26 @@ def test_the_unrendered_templates_of_roles_share_a_row(tmp_path):
 def test_a_program_or_data_that_deploys_a_system_is_reported(tmp_path, name, text, title):
     rows, problems = report(tmp_path, {name: text})
     assert not rows and [title in problem.message for problem in problems] == [True] * bool(title)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "noted"),
+    [
+        ("templates/compose.yaml.tpl", mounting("zoo.cfg") + "__MORE__\n  a: [", True),
+        ("archive/zk/zk.service.j2", UNIT, True),
+        ("templates/other.yaml.tpl", mounting("zoo.cfg") + "__MORE__\n  a: [", False),
+        ("other/compose.yaml.tpl", mounting("zoo.cfg") + "__MORE__\n  a: [", False),
+        ("current/zk/zk.service.j2", UNIT, False),
+    ],
+)
+def test_the_origin_or_predecessor_of_a_checked_file_is_an_assumption(tmp_path, name, text, noted):
+    rows, problems = report(tmp_path, DEPLOYED | {name: text})
+    assert len(rows) + len(problems) == (1 if noted else 2)
+    assert (name in str(rows[0].target.cluster.notes)) == noted
+
+
+def test_the_dockerfile_beside_a_project_is_preferred(tmp_path):
+    image = {"Dockerfile": DOCKERFILE, "zoo.cfg": ENSEMBLE}
+    files = {f"{folder}/{name}": image[name] for folder in ("a/node", "b/node") for name in image}
+    rows, _ = report(tmp_path, files | {"a/compose.yaml": project("example/zookeeper")})
+    assert "a/node/Dockerfile" in rows[0].target.cluster.doubt

@@ -146,7 +146,8 @@ class Builds:
         repository = split_reference(image)[0]
         if not image or _LIBRARY.fullmatch(repository) or general_image(image).directory:
             return []
-        builds = [build for text, build in self.texts.values() if fits(text)]
+        here = Path(container.workload.place.file).parent
+        builds = _preferably_below(here, [b for text, b in self.texts.values() if fits(text)])
         if any(split_reference(self._base(build))[0] == repository for build in builds):
             return []
         return [
@@ -175,7 +176,7 @@ class Builds:
             builds = builds or self._by_name(repository)
         if _has_variables(builds):  # A script's command is seen as written, and then expanded.
             builds = list({str(build.place): build for build in builds}.values())
-        builds = [b for b in builds if Path(b.place.file).is_relative_to(here)] or builds
+        builds = _preferably_below(here, builds)
         base = self._base(builds[0]) if len(set(map(_recipe, builds))) == 1 else ""
         derived = base == image or (not exact and split_reference(base)[0] == repository)
         return builds[0] if base and not derived else None
@@ -194,6 +195,10 @@ class Builds:
 
         similar = filter(has_words, self.named.get(_comparable(words[-1]), []))
         return self.named.get(_comparable(name)) or list(similar)
+
+
+def _preferably_below(folder: Path, builds: list[Build]) -> list[Build]:
+    return [build for build in builds if Path(build.place.file).is_relative_to(folder)] or builds
 
 
 def _may_be(reference: str, image: str) -> bool:
