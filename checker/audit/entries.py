@@ -11,7 +11,7 @@ from pathlib import Path
 from attrs import define, field
 
 from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.configuration.deployment import dockerfile, scripts, systemd
+from splitbrain.configuration.deployment import docker_run, dockerfile, scripts, systemd
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.grouping import membership
 from splitbrain.configuration.overlooked import lower_text
@@ -31,7 +31,8 @@ _IN_ROLE = re.compile(r"(?:^|/)(?:tasks|handlers|defaults|templates|files|roles)
 _DEPLOYMENT = re.compile(r"(?:\.(?:ya?ml|json|tf|nomad|pp|sls|bicep|jsonnet|nix)|Vagrantfile)$")
 _TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|tpl|in)\b|(?:^|/)templates?/")
 _ENVIRONMENTS = {"dev", "prod", "stag", "qa", "uat"}
-_LAUNCHERS = (dockerfile.WRAPPING, scripts.WRAPPING, systemd.WRAPPING)
+_COMMANDS = (docker_run.WRAPPING, scripts.WRAPPING)
+_LAUNCHERS = (*_COMMANDS, dockerfile.WRAPPING, systemd.WRAPPING)
 
 
 class Kind(Enum):
@@ -86,7 +87,7 @@ class Entry:
     def is_passive(self) -> bool:
         """Whether it is a settings file, an image or a unit, which runs only if something uses it."""
         servers = self.row.target.cluster.servers if self.row else ()
-        scripted = any(node.workload.wrapping == scripts.WRAPPING for node in servers)
+        scripted = any(node.workload.wrapping in _COMMANDS for node in servers)
         return self.kind is not Kind.DEPLOYMENT and not scripted
 
     @cached_property

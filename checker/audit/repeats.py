@@ -75,9 +75,9 @@ def merge_copies(entries: Sequence[Entry]) -> None:
 def merge_originals(entries: Sequence[Entry]) -> None:
     """Name an unread template or an archived file in the row that has taken its place."""
     rows = [entry for entry in entries if not (entry.problems or entry.merged)]
-    for part in (entry for entry in entries if entry.problems and not entry.parts):
+    for part in (entry for entry in entries if entry.problems):
         if owner := nearest(part, rows, _is_made_from) or nearest(part, rows, _supersedes):
-            owner.copies.append(part)
+            owner.copies += (part, *part.parts)
             part.merged = True
 
 
@@ -86,14 +86,17 @@ def _is_made_from(owner: Entry, part: Entry) -> bool:
     name = part.rendered_name
     return (
         name != os.path.basename(part.place.file)
+        and not part.parts
         and (owner.project, owner.environment) == (part.project, part.environment)
         and name in map(os.path.basename, files)
     )
 
 
 def _supersedes(owner: Entry, part: Entry) -> bool:
-    archived = {*part.project} - {*owner.project}
-    retired = part.kind is not Kind.DEPLOYMENT and any(map(_ARCHIVE.fullmatch, archived))
+    retired = part.kind is not Kind.DEPLOYMENT and all(
+        any(map(_ARCHIVE.fullmatch, {*entry.project} - {*owner.project}))
+        for entry in (part, *part.parts)
+    )
     return retired and owner.kind is Kind.DEPLOYMENT and not owner.is_single
 
 

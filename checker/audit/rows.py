@@ -22,6 +22,7 @@ from splitbrain.failures.preparation import Prepared
 
 #: The problems of a server that only lacks its settings file.
 _LACKS_FILE = re.compile(r"(?:which is not here|is not among the files)$")
+_UNREAD_PROVISIONING = re.compile(r"with settings that were not read$| is not evaluated: ")
 #: Limit on the entries of one system that are compared with each other.
 _MAX_ENTRIES = 300
 
@@ -51,7 +52,11 @@ def one_row_each(
 
 
 def _merge_undecided(entries: Sequence[Entry]) -> None:
-    """Give launchers and settings without a verdict to a deployment without one, or to each other."""
+    """Give each part without a verdict to a deployment without one, or to a part of its kind."""
+    for part in filter(_is_provisioning, _open(entries, Kind.DEPLOYMENT)):
+        others = (entry for entry in _open(entries, Kind.DEPLOYMENT) if entry is not part)
+        if owner := nearest(part, others, _may_provision):
+            _join(owner, part, entries)
     for part in _open(entries, Kind.LAUNCHER):
         deployments = _open(entries, Kind.DEPLOYMENT)
         others = (entry for entry in _open(entries, Kind.LAUNCHER) if entry is not part)
@@ -137,6 +142,17 @@ def _open(entries: Sequence[Entry], *kinds: Kind) -> list[Entry]:
     return [
         entry for entry in entries if entry.problems and entry.kind in kinds and not entry.merged
     ]
+
+
+def _is_provisioning(entry: Entry) -> bool:
+    return not entry.row and bool(_UNREAD_PROVISIONING.search(entry.problems[0].message))
+
+
+def _may_provision(other: Entry, part: Entry) -> bool:
+    """Whether unread provisioning is a step of another deployment, as a Vagrantfile of a playbook."""
+    return (part.contains(other) or other.contains(part)) and (
+        other.environment == part.environment and (bool(other.row) or _is_provisioning(other))
+    )
 
 
 def _may_use(user: Entry, part: Entry) -> bool:

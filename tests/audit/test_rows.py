@@ -10,6 +10,8 @@ ENSEMBLE = ALONE + "".join(f"server.{n}=zk{n}:2888:3888\n" for n in (1, 2, 3))
 TEMPLATE = ALONE + "{% for h in hosts %}\nserver.{{ loop.index }}={{ h }}:2888:3888\n{% endfor %}\n"
 UNIT = "[Service]\nExecStart=/opt/zk/bin/zkServer.sh start-foreground {{ settings }}\n"
 EDIT = "sed -i /^server/d $HOME/conf/zoo.cfg\n"
+JOB = 'job "main" {\n  image = "zookeeper:3.8"\n}\n'
+CONTAINER_UNIT = "[Service]\nExecStart=/usr/bin/docker run -v ${CONF}:/conf zookeeper\n"
 DOCKERFILE = "FROM zookeeper:3.8.4\nCOPY zoo.cfg /conf/zoo.cfg\n"
 
 
@@ -38,6 +40,8 @@ def named(folder, diagnostics):
         {"roles/zk/templates/zoo.cfg.j2": TEMPLATE, "roles/zk/templates/zk.service.j2": UNIT},
         {"roles/zk/files/zoo.cfg": ALONE, "roles/zk/templates/zk.service.j2": UNIT},
         dict.fromkeys(["a.sh", "b.sh", "x/c.sh"], EDIT),
+        {"job.nomad": JOB, "node/site.pp": "package { 'zookeeper': }\n"},
+        {f"k{n}/zk.service": CONTAINER_UNIT for n in "12"},
     ],
 )
 def test_parts_without_a_verdict_share_a_row_that_names_them_all(tmp_path, files):
@@ -51,6 +55,7 @@ def test_parts_without_a_verdict_share_a_row_that_names_them_all(tmp_path, files
     [
         {"dev/compose.yaml": project("example/zookeeper"), "prod/zoo.cfg.j2": TEMPLATE},
         {"compose.yaml": project("example/zookeeper"), "prod/zoo.cfg": ALONE},
+        dict.fromkeys(["a/job.nomad", "b/job.nomad"], JOB),
         dict.fromkeys(["a/compose.yaml", "b/compose.yaml"], project("example/zookeeper")),
         {
             "compose.yaml": project("example/zookeeper"),
