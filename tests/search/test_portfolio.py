@@ -153,7 +153,9 @@ def test_a_search_that_completes_takes_no_walks_unless_a_limit_is_near(
     assert len(taken) == calls
 
 
-def test_a_search_that_ends_soon_goes_on_to_the_shortest_run(monkeypatch):
+@pytest.mark.parametrize("has_room", [True, False])
+def test_a_search_that_ends_soon_goes_on_to_the_shortest_run(monkeypatch, has_room):
+    monkeypatch.setattr(Watchdog, "allows", lambda *_: has_room)
     monkeypatch.setattr(portfolio, "FIRST", 150)
     monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.07)
     assert check(unsafe(engine="table")).exploration.walked
