@@ -26,6 +26,8 @@ SERVER_NAME = re.compile(
 #: Placeholders for the server's own machine and port.
 _OWN_HOST = re.compile(r"\$\{(?:spring\.cloud\.client\.[\w-]+|eureka\.instance\.hostname)\}")
 
+#: A host and its port. Only an IP address ends in a number; peer2.8769 is a mistyped peer2:8769.
+_ADDRESS = re.compile(r"(?:(?!.*\.\d+ )[\w.\-]+|\d+(?:\.\d+){3}|[\da-f:]+) \d*")
 _HOST_PORT = re.compile(r"(?:(?<=//)|(?<=@))([\w.-]+)(:\d+|:\$\{[^{}]*\}|)(?=/|,|$)")
 
 
@@ -143,7 +145,7 @@ class Server:
                 require_variables([setting])
             for url in filter(str.strip, text.replace("${server.port}", "").split(",")):
                 host, port = parse_address(url)
-                if not re.fullmatch(r"(?:[\w.\-]+|[\da-f:]+) \d*", f"{host} {port}"):
+                if not _ADDRESS.fullmatch(f"{host} {port}"):
                     require_variables([setting])
                     message = f"{setting.name} has an entry that is not http://HOST:PORT/eureka/"
                     raise InputError(setting.place, message)

@@ -31,3 +31,9 @@ def test_disabled_client_is_no_server(tmp_path):
     keys = ("enabled", "register-with-eureka", "fetch-registry")
     text = "".join(f"eureka.client.{key}=false\n" for key in keys)
     assert sizes(tmp_path, {"application.properties": text}) == []
+
+
+def test_a_dot_before_the_port_gives_no_verdict(tmp_path):
+    text = f"server.port=8761\neureka.instance.hostname=peer1\n{URLS}=http://peer2.8769/eureka/\n"
+    (prepared,) = audited(write(tmp_path, {"application.properties": text}))
+    assert "not http://HOST:PORT/eureka/" in str(prepared.problems)
