@@ -19,6 +19,7 @@ from tests.support.systems import write
 
 LAYERS = "defaults inventory all parent child host hostfile play file role included fact parameter"
 TEMPLATES = {
+    "{% set b = [1] %}{% set _ = b.insert(0, 2) %}{{ b }}": "[2, 1]",
     r"{{ escaped }} {{ 'ab' | regex_replace('(a)', '\\1\\1') }}": "a=ab aab",
     "{{ 'id' in hostvars.x }} {{ 'only' not in hostvars.x }}": ("True True"),
     "{% for n in 'ab' %}{{ loop.revindex0 ~ loop.nextitem | d(loop.previtem) }}{% endfor %}.": "1b0a.",

@@ -316,8 +316,9 @@ class Template:
                 return self._apply(self._plugin, node)
             case nodes.Name(name="namespace" | "dict"):
                 return self._apply(dict, node)
-            case nodes.Getattr(node=nodes.Name(name=name), attr="append") if not self.conditions:
-                return self._apply(list.append, node, self._variable(name))
+            case nodes.Getattr(node=nodes.Name(name=name), attr="append" | "insert" as method):
+                if not self.conditions:
+                    return self._apply(getattr(list, method), node, self._variable(name))
             case nodes.Getattr(node=nodes.Name(name=name), attr="update") if (
                 name in self.local and not self.conditions
             ):
