@@ -21,7 +21,7 @@ from splitbrain.configuration.system import SystemSpec
 from splitbrain.failures.preparation import Prepared
 
 #: The problems of a server that only lacks its settings file.
-_LACKS_FILE = re.compile(r"(?:which is not here|is not among the files)$")
+_LACKS_FILE = re.compile(r"(?:which is not here|is not among the files|is outside the folder.*)$")
 _UNREAD_PROVISIONING = re.compile(r"with settings that were not read$| is not evaluated: ")
 #: Limit on the entries of one system that are compared with each other.
 _MAX_ENTRIES = 300
@@ -53,6 +53,10 @@ def one_row_each(
 
 def _merge_undecided(entries: Sequence[Entry]) -> None:
     """Give each part without a verdict to a deployment without one, or to a part of its kind."""
+    rows = {entry.place.file: entry for entry in _open(entries, Kind.DEPLOYMENT) if entry.row}
+    for part in _open(entries, Kind.DEPLOYMENT):
+        if not part.row and part.place.file in rows:
+            rows[part.place.file].take(part)
     for part in filter(_is_provisioning, _open(entries, Kind.DEPLOYMENT)):
         others = (entry for entry in _open(entries, Kind.DEPLOYMENT) if entry is not part)
         if owner := nearest(part, others, _may_provision):

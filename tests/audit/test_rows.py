@@ -40,6 +40,7 @@ def named(folder, diagnostics):
         {"roles/zk/templates/zoo.cfg.j2": TEMPLATE, "roles/zk/templates/zk.service.j2": UNIT},
         {"roles/zk/files/zoo.cfg": ALONE, "roles/zk/templates/zk.service.j2": UNIT},
         dict.fromkeys(["a.sh", "b.sh", "x/c.sh"], EDIT),
+        {"compose.yaml": project("example/zookeeper") + "  web: {}\n"},
         {"job.nomad": JOB, "node/site.pp": "package { 'zookeeper': }\n"},
         {f"k{n}/zk.service": CONTAINER_UNIT for n in "12"},
     ],
