@@ -61,7 +61,9 @@ class Inventory:
         """Read files, folders, `-`, or NAME=value. Raises UsageError if a path does not exist."""
         paths = [name for name in names if os.path.exists(name)]
         roots = _roots(paths)
-        workspace = Workspace(next(iter(roots), None), self.environ, other_roots=roots[1:])
+        workspace = Workspace(
+            next(iter(roots), None), self.environ, other_roots=roots[1:], walked=self.walked
+        )
         discovery = Discovery(self.systems, workspace, self.skipped)
         named = [self._named(name) for name in names if not os.path.isdir(name)]
         texts = self._take_variables([source for source in named if source], workspace)

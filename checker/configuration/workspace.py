@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
@@ -26,6 +26,7 @@ class Workspace:
     used: the files that another file refers to. They are not checked on their own.
     generated: the files that scripts write into the tree, and the folders above them.
     by_name: the paths of the relevant files, by base name.
+    walked: all files in the named folders.
     """
 
     root: Path | None
@@ -34,6 +35,7 @@ class Workspace:
     other_roots: Sequence[Path] = ()
     generated: dict[Path, Source | list[str]] = field(factory=dict)
     by_name: dict[str, list[Path]] = field(factory=dict)
+    walked: Collection[Path] = ()
     _cache: dict[Path, Source] = field(factory=dict, init=False)
 
     @property

@@ -93,6 +93,8 @@ def _prepare(
     # The runtime follows the image's symbolic links to each mount point.
     root = evolve(files, directory="/")
     mounts = tuple(evolve(mount, target=root.resolve(mount.target)) for mount in container.mounts)
+    if container.build:  # A new volume gets what the build has put there.
+        mounts = tuple(m if m.path else evolve(m, created=False) for m in mounts)
     provided = evolve(
         files.provided,
         mounts=mounts,

@@ -2,21 +2,27 @@
 
 import re
 from collections.abc import Sequence
+from itertools import chain
 from pathlib import Path
 
 from attrs import evolve
 
 from splitbrain.configuration.deployment.container import Mount
 from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.images import split_reference
+from splitbrain.configuration.overlooked import lower_text
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.configuration.walking import is_git_ignored, read_lines
+from splitbrain.configuration.walking import PROSE, is_git_ignored
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
 
+_STOCK = r"(?:.*/)?(?:library|hashicorp|bitnami\w*)/consul|consul"
 _SETTINGS = (".hcl", ".json", ".conf")
 #: Lines that name a folder without putting a file into it.
-_HARMLESS = re.compile(r"\s*(?:(?:sudo )?(?:mkdir|chown|chmod|rm) [^;&|]*|- \S+:/\S+\s*|#.*)")
+_HARMLESS = re.compile(r"\s*(?:(?:sudo )?(?:mkdir|chown|chmod|rm) [^;&|]*|- [./]\S+:/\S+\s*|#.*)")
+#: A larger tree is not searched for what fills a directory, which is then unknown.
+_MAX_FILES = 5_000
 
 
 def emptied(process: Process, directories: Sequence[str], workspace: Workspace) -> Process:
@@ -25,7 +31,9 @@ def emptied(process: Process, directories: Sequence[str], workspace: Workspace) 
     if not isinstance(files, FileSystem):
         return process
     mounts = {id(m): m for m in map(files.provided.mount, directories) if m}
-    new = {key: mount for key, mount in mounts.items() if _is_empty(mount, workspace)}
+    # Docker fills a new volume with the image's files.
+    stock = process.image and re.fullmatch(_STOCK, split_reference(process.image.text)[0])
+    new = {k: m for k, m in mounts.items() if (m.path or stock) and _is_empty(m, workspace)}
     if not new:
         return process
     kept = (evolve(m, path=None, absent="") if id(m) in new else m for m in files.provided.mounts)
@@ -45,24 +53,32 @@ def _is_empty(mount: Mount, workspace: Workspace) -> bool:
     if not mount.created or project in workspace.generated or workspace.root is None:
         return False
     if path is None:
-        return not _may_be_filled(mount, rf"{re.escape(mount.volume)}:/|\bcp .*:/", workspace)
+        command = rf"\bcp .*:/|\b(?:exec|run) .*{re.escape(mount.target)}"
+        pattern = rf"{re.escape(mount.volume)}:/|{command}"
+        return not _may_be_filled(mount, pattern, pattern, workspace)
     try:
         if workspace.find(path, mount.place) or is_git_ignored(path, workspace.root):
             return False
     except InputError:
         return False
     name = re.escape(path.name.rstrip("0123456789"))  # A loop may add the number.
+    prose = rf"/{name}|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}"
     return not _may_be_filled(
-        mount, rf"/{name}|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}", workspace
+        mount, prose, rf"{prose}|(?<![\w.-])(?<!compose ){name}\d*(?![\w-])", workspace
     )
 
 
-def _may_be_filled(mount: Mount, pattern: str, workspace: Workspace) -> bool:
-    """Whether a script or README in, below or above the project's folder names a mount's source."""
+def _may_be_filled(mount: Mount, prose: str, code: str, workspace: Workspace) -> bool:
+    """Whether a file names a mount's source. One in another project must name this project too."""
     own = Path(mount.place.file)
-    for path in (path for paths in workspace.by_name.values() for path in paths if path != own):
+    if len(workspace.walked) > _MAX_FILES:
+        return True
+    for path in {*workspace.walked, *chain(*workspace.by_name.values())} - {own}:
+        text = "" if path.suffix in _SETTINGS else lower_text(path)
         near = path.is_relative_to(own.parent) or path.parent in own.parents
-        for line in read_lines(path) if near and path.suffix not in _SETTINGS else ():
-            if re.search(pattern, line) and not _HARMLESS.fullmatch(line):
+        pattern = re.compile(prose if path.suffix in PROSE else code, re.IGNORECASE)
+        if near or own.parent.name.lower() in text:
+            lines = filter(pattern.search, text.splitlines())
+            if not all(map(_HARMLESS.fullmatch, lines)):
                 return True
     return False

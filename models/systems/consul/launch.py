@@ -12,7 +12,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Unknown
 from splitbrain.configuration.downloads import versioned
 from splitbrain.configuration.images import ImageSpec, split_reference, tag_version
 from splitbrain.configuration.process import Process
-from splitbrain.configuration.settings import Setting, require_variables
+from splitbrain.configuration.settings import Guess, Setting, require_variables
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
@@ -82,6 +82,7 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     process = hashi_up.as_agent(process) if process.program == "hashi-up" else process
     image = split_reference(process.image.text)[0] if process.image else ""
     problems = process.unknown_environment
+    guesses: list[Guess] = []
     scripts = (re.fullmatch(bitnami.IMAGE.scripts, word.text) for word in process.argv)
     if bitnami.IMAGE.matches(image) and all(scripts):
         process = emptied(process, [bitnami.DIRECTORY], workspace)
@@ -95,10 +96,16 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         if absent := [*_absent(process, flags, built_in)]:
             flags, problems = [f for f in flags if f.name not in _PATHS], (*absent[:1], *problems)
         settings = _settings(process, flags, built_in)
+        guesses += _left_empty(process, flags)
     document = merged(process.workload.place.file, settings)
+    if guesses and not is_server(document) and all(s.form for s in document.settings.values()):
+        problems = (
+            *problems,
+            unknown(process.workload.place, "no file gives the agent's role", ABSENT),
+        )
     workload = versioned(process, workspace, "consul")
     node = Node(workload, document, files=process.files, process=process, unknown=problems)
-    return [node] if is_server(document) or problems or process.unknown else []
+    return [node.assuming(*guesses)] if is_server(document) or problems or process.unknown else []
 
 
 def _states_role(flags: Sequence[Setting]) -> bool:
@@ -208,6 +215,16 @@ def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> I
             or files.list(path.text)
         ):
             yield unknown(path.place, f"{name} reads {path.text}, which is not here", ABSENT)
+
+
+def _left_empty(process: Process, flags: Sequence[Setting]) -> Iterator[Guess]:
+    """Something else may fill a directory that gets no settings on a host that is not new."""
+    files = process.files
+    if isinstance(files, FileSystem) and files.provided.host and not files.provided.guest:
+        for path in (flag.text for flag in flags if flag.name == "config_dir"):
+            inside = (files.get(f"{path}/{name}") for name in files.list(path))
+            if not any(file and file.lines for file in (files.get(path), *inside)):
+                yield Guess(f"nothing else puts settings into {path}")
 
 
 def _built_in_file(path: Setting, built_in: _BuiltIn) -> Source | None:

@@ -39,6 +39,18 @@ def test_a_new_directory_is_empty(tmp_path, source):
         project("v", more="  init: {image: alpine, volumes: ['v1:/out']}\n"),
         project("v", volume="external: true"),
         project("v") | {"up.sh": "docker cp a.hcl c1:/consul/config"},
+        project("v") | {"up.sh": "render | docker compose exec c1 tee /consul/config/a.hcl"},
+        project("v") | {"seed.yaml": "services:\n  s:\n    volumes:\n    - v1:/out  \n#consul"},
+        project("v", more="  init: {image: alpine, volumes_from: [c1]}\n"),
+        project("./conf", more="  init: {image: alpine, volumes: ['./conf1/a.hcl:/out']}\n"),
+        project("./conf") | {".gitmodules": '[submodule "a"]\n\tpath = conf1\n'},
+        project("./conf") | {"render.py": "save(os.path.join('conf1', 'a.json'))"},
+        project("./conf") | {"up.sh": "tar xzf conf.tgz"},
+        {"a/compose.yaml": project("./conf")["compose.yaml"], "b/up.sh": "render -o a/conf1"},
+        {
+            "compose.yaml": project("v")["compose.yaml"].replace("image: consul", "build: ."),
+            "Dockerfile": "FROM consul\nRUN echo 'bootstrap = true' > /consul/config/a.hcl",
+        },
     ],
 )
 def test_a_directory_that_something_may_fill_is_unknown(tmp_path, files):
@@ -47,7 +59,7 @@ def test_a_directory_that_something_may_fill_is_unknown(tmp_path, files):
 
 
 @pytest.mark.parametrize("created", [True, False])
-def test_a_directory_that_a_playbook_creates_beside_the_main_file_is_empty(tmp_path, created):
+def test_a_directory_that_a_playbook_creates_beside_the_main_file_is_a_guess(tmp_path, created):
     unit = "[Service]\\nExecStart=/bin/consul agent -config-file /a.hcl -config-dir /more"
     tasks = [
         f'copy: {{content: "{unit}", dest: /etc/systemd/system/consul.service}}',
@@ -59,7 +71,17 @@ def test_a_directory_that_a_playbook_creates_beside_the_main_file_is_empty(tmp_p
         "hosts": "[consul]\na\nb\nc\n",
         "a.hcl": 'server = true\nbootstrap_expect = 3\nretry_join = ["a"]',
     }
-    assert any(cluster.problems for cluster in audited(write(tmp_path, files))) != created
+    clusters = audited(write(tmp_path, files))
+    assert any(cluster.problems for cluster in clusters) != created
+    assert not created or "puts settings into /more" in clusters[0].target.cluster.doubt
+
+
+def test_a_file_that_a_script_only_touches_may_be_filled_by_hand(tmp_path):
+    script = f"touch /etc/consul.d/a.hcl\nconsul {COMMAND} -config-dir /etc/consul.d"
+    (cluster,) = audited(write(tmp_path, {"up.sh": script}))
+    assert cluster.checks and cluster.target.cluster.guesses
+    (cluster,) = audited(write(tmp_path, {"up.sh": script.replace(COMMAND, "agent")}))
+    assert cluster.problems
 
 
 def test_bitnami_writes_its_template_into_a_new_directory(tmp_path):

@@ -80,9 +80,8 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
     if kind == "bind":
         mount = _bind(mount, entry.get("source"))
         folder = mount.path is not None and mount.path.suffix in ("", ".d")
-        return evolve(
-            mount, created=folder and _only_peers(_other_writers(name, service, project), service)
-        )
+        writers = _other_writers(entry, service, project)
+        return evolve(mount, created=folder and _only_peers(writers, service, project))
     keys.VOLUME.require(definition)
     if kind == "tmpfs" or resolved(options.get("type")) in ("tmpfs", "ramfs"):
         return _tmpfs(mount)
@@ -95,43 +94,50 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
         or entry.get("source").missing
         or definition.get("external").data not in (None, "false")
     )
-    writers = _other_writers(name, service, project) if name else []
+    writers = _other_writers(entry, service, project) if name else []
     return evolve(
         mount,
         absent=description
         if prefilled or writers or (name and holds_settings(mount.target))
         else "",
-        created=not prefilled and _only_peers(writers, service),
+        created=not prefilled and _only_peers(writers, service, project),
         volume=name,
         sub_path=entry.get("volume", "subpath").text,
         storage=Storage("persistent", description, mount.place),
     )
 
 
-def _other_writers(source: str, service: Service, project: Project) -> list[Service]:
-    """Return the services that may write to a volume or folder, or to a folder above it."""
-    sources = {source, *(map(str, Path(source).parents) if "/" in source else ())}
+def _other_writers(mounted: Tree, service: Service, project: Project) -> list[Service]:
+    """Return the services that may write to a volume, or to a path in or above a folder."""
+
+    def overlaps(entry: Tree) -> bool:
+        ours, theirs = (Path(own.get("source").text).absolute() for own in (mounted, entry))
+        nested = ours.is_relative_to(theirs) or theirs.is_relative_to(ours)
+        alike = entry.get("type").text == mounted.get("type").text and entry.get("source").text
+        return bool(alike and nested) and entry.get("read_only").text != "true"
+
     return [
         other
         for other in project.services.values()
-        if other is not service
-        for entry in other.tree.get("volumes").entries.values()
-        if entry.get("source").text in sources and entry.get("read_only").text != "true"
+        if other is not service and any(map(overlaps, other.tree.get("volumes").entries.values()))
     ]
 
 
-def _only_peers(others: list[Service], service: Service) -> bool:
+def _only_peers(others: list[Service], service: Service, project: Project) -> bool:
     """Whether services run this one's image and program, with nothing that could write settings."""
 
     def program(tree: Tree) -> list[str]:
         return [tree.get("image").text, *(word.text for word in tree.get("command").elements[:1])]
 
     scripted = ("build", "entrypoint", "environment", "env_file", "post_start")
+    borrowers = [
+        other for other in project.services.values() if other.tree.get("volumes_from").data
+    ]
     return all(
         program(other.tree) == program(service.tree)
         and not any(other.tree.get(key).data for key in scripted)
         and not program(other.tree)[-1].endswith("sh")
-        for other in others
+        for other in (*others, *borrowers)
     )
 
 
