@@ -16,16 +16,19 @@ _SETTING = re.compile(
     r"""((?:bootstrap_expect|datacenter|\w*leave_on_\w+)"?[ \t]*[:=][ \t]*"?)"""
     r"\{\{ *(\w+) *(?:\| *(?:int|bool|lower|string|to_json) *)*\}\}"
 )
+_STATEMENT = re.compile(r"\{%[^%]*%\}")
 _CONSTANT = r""": +["']?(\d+|true|false|[a-z][a-z-]*[-\d][\w-]*)["']? *(?:#.*)?"""
 
 
 def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, ...]]:
-    """Fill in the variables that only the role sets, and only once. Also return the assumptions."""
+    """Fill in the variables that only the role sets, and only once. Also return the guesses."""
     role = next((p.parent for p in Path(source.file).parents if p.name == "templates"), None)
     if not (role and isinstance(files, Siblings) and _SETTING.search(source.text)):
         return source, ()
     paths = (path for paths in files.workspace.by_name.values() for path in paths)
-    texts = {path: read_lines(path) for path in paths if path != Path(source.file)}
+    texts = {path: read_lines(path) for path in paths} | {
+        Path(source.file): _STATEMENT.findall(source.text)
+    }
     own, notes = {role / part / "main.yml" for part in ("defaults", "vars")}, []
 
     def filled(use: re.Match[str]) -> str:
@@ -34,9 +37,7 @@ def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, .
         value = len(found) == 1 and re.fullmatch(use[2] + _CONSTANT, found[0][1])
         if not (value and found[0][0] in own):
             return use[0]
-        notes.append(f"no inventory or command line overrides the role's {use[2]}")
-        if re.search(r"\{%-? *if\b", source.text[: use.start()].rpartition("endif")[2]):
-            notes.append(Guess("some hosts get the template's branch for servers"))
+        notes.append(Guess(f"no inventory or command line overrides the role's {use[2]}"))
         return use[1] + value[1]
 
     return evolve(source, text=_SETTING.sub(filled, source.text)), tuple(dict.fromkeys(notes))

@@ -61,6 +61,7 @@ def test_the_size_is_read(tmp_path, files, size):
     "files",
     [
         ROLE | {"group_vars/prod.yml": "size: 1"},
+        ROLE | {"roles/consul/templates/c.json.j2": "{% set size = 2 %}\n" + TEMPLATE},
         ROLE | {"run.sh": "ansible-playbook site.yml -e size=1"},
         ROLE | {"roles/consul/defaults/main.yml": "size: '{{ groups.all | length }}'"},
         looked_up("to_nice_json", TEMPLATE.replace("{{ size }}", "{{ ansible_processor_count }}")),
@@ -70,17 +71,16 @@ def test_the_size_is_unknown(tmp_path, files):
     assert not any(cluster.checks for cluster in audited(write(tmp_path, files)))
 
 
-def test_a_role_that_may_deploy_only_clients_is_a_guess(tmp_path):
-    template = "{% if is_server %}\nserver = true\nbootstrap_expect = {{ size }}\n{% endif %}"
-    (cluster,) = audited(write(tmp_path, ROLE | {"roles/consul/templates/c.json.j2": template}))
+def test_a_roles_constant_is_a_guess_without_an_inventory(tmp_path):
+    (cluster,) = audited(write(tmp_path, ROLE))
     assert any(isinstance(n, Guess) for n in cluster.target.cluster.servers[0].workload.notes)
 
 
-@pytest.mark.parametrize("options", ["", "-e @other.yml"])
+@pytest.mark.parametrize("options", ["", "-e @other.yml", "-i ${self.public_ip},"])
 def test_a_playbook_that_terraform_runs_is_checked_on_its_own(tmp_path, options):
     steps = (
         'provisioner "remote-exec" {\ninline = ["true"]\n}\nprovisioner "local-exec" {\n'
-        f'command = "sleep 9; ansible-playbook -i ${{self.public_ip}}, {options} site.yml"\n}}'
+        f'command = "sleep 9; ansible-playbook {options} site.yml"\n}}'
     )
     write(tmp_path, ROLE | {"main.tf": f'resource "aws_instance" "a" {{\n{steps}\n}}'})
     assert bool(inventory(tmp_path).found.problems) == bool(options)

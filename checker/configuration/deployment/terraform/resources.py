@@ -57,6 +57,8 @@ _AGENTS = re.compile(
     r"|ansible_playbook|ssh_\w+|remote_file"
 )
 _PLAYBOOK = re.compile(r"(?:\w+=\S* +)*ansible-playbook (?:\\\n|[^\n;&|`()>])*")
+#: Options that give a playbook variables or a list of hosts.
+_OWN_INPUT = re.compile(r" -e|--extra| (?:-i|--inventory\S*?)[ =]*\S*,")
 #: The playbook is checked on its own, so this matters only if the machines get servers without it.
 PLAYS = "this playbook may change the machines"
 _LOCAL_FILES = ("local_file", "local_sensitive_file")
@@ -83,7 +85,7 @@ def machines(
                     _provision(machine, instance, step, site)
             elif not is_inert(command := to_text(instance.argument("command", step)), workspace):
                 rest = _PLAYBOOK.sub("", command)
-                plain = is_inert(rest, workspace) and not re.search(r" -e|--extra", command)
+                plain = is_inert(rest, workspace) and not _OWN_INPUT.search(command)
                 site.unapplied[step.place] = (
                     PLAYS if plain else "this command may change the machines"
                 )
