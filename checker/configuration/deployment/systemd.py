@@ -72,7 +72,8 @@ def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment
     except InputError as error:
         return Deployment(problems=[(source, error.diagnostic)])
     workload = Workload(source.place(), WRAPPING, printable(Path(source.basename).stem))
-    return _start(texts, processes.host_state(workspace, source.place()).files, workload, programs)
+    files = processes.host_state(workspace, source.place()).files
+    return _start(texts, files, workload, programs, installed=False)
 
 
 def installed(files: FileSystem, workload: Workload, programs: Programs) -> Deployment:
@@ -110,17 +111,21 @@ def _installed_unit(
         return Deployment(problems=[(texts[0], error.diagnostic)])
     if not paths[0].endswith(".service") and any(f"{name.upper()}_" in text.text for text in texts):
         texts.insert(0, evolve(texts[0], text=_PACKAGED.format(name), missing={}))
-    return _start(texts, files, workload, programs)
+    return _start(texts, files, workload, programs, installed=True)
 
 
 def _start(
-    texts: Sequence[Source], files: FileSystem, workload: Workload, programs: Programs
+    texts: Sequence[Source],
+    files: FileSystem,
+    workload: Workload,
+    programs: Programs,
+    installed: bool,
 ) -> Deployment:
     """Run a unit, which is followed by its drop-ins in `texts`."""
     source = texts[0]
     try:
         service = _service(texts)
-        end = _run(State(files, source.place()), service, programs)
+        end = _run(State(files, source.place()), service, programs, installed)
     except InputError as error:
         return Deployment(problems=[(source, error.diagnostic)])
     except LimitError:
@@ -216,7 +221,7 @@ def _split(text: str) -> list[str]:
     return [unescape(_unquote(word[0])) for word in re.finditer(rf"(?:{_QUOTED}|\\.|\S)+", text)]
 
 
-def _run(state: State, service: _Service, programs: Programs) -> State:
+def _run(state: State, service: _Service, programs: Programs, installed: bool) -> State:
     interpreter = Interpreter(programs)
     for setting in service.get("WorkingDirectory", ()):
         state.files = evolve(
@@ -227,7 +232,7 @@ def _run(state: State, service: _Service, programs: Programs) -> State:
             state.give_up(
                 unknown(setting.place, f"{name} may replace any file, and is not applied")
             )
-    template = not any("Environment" in name for name in service)
+    template = not (installed or any("Environment" in name for name in service))
     for name in ("ExecStartPre", "ExecStart", "ExecStartPost"):
         for setting in service.get(name, ()):
             _environment(service, state)
@@ -284,7 +289,7 @@ def _environment_file(setting: Setting, state: State) -> None:
 def _command(text: str, state: State, template: bool) -> list[str]:
     """Split a command line. `$NAME` as a whole word is split again; `${NAME}` never is.
 
-    template: the unit has no variables, so those in its flags are left for another program.
+    template: the unit is not installed and has no variables, so those in its flags are to be filled in.
     """
 
     def value(name: str) -> str:

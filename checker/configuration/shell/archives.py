@@ -32,7 +32,7 @@ _INSTALLERS = re.compile(
     r"https?://(?:get\.docker\.com|(?:deb|rpm)\.nodesource\.com|(?:get)?envoy\.io|func-e\.io"
     r"|sh\.rustup\.rs|bootstrap\.pypa\.io|tailscale\.com|get\.hashi-up\.dev)(?:/\S*)?"
     # Those of Cloudsmith and packagecloud only add a package repository.
-    r"|https://\S+/(?:bash|setup|script)\.(?:deb|rpm)\.sh"
+    r"|https://(?:dl\.cloudsmith\.io|packagecloud\.io)/\S+/(?:bash|setup|script)\.(?:deb|rpm)\.sh"
 )
 
 

@@ -34,7 +34,7 @@ _LAUNCHERS = re.compile(
 )
 #: Well-known tools, which change only the files that they name wherever they are installed.
 TOOLS = re.compile(
-    r"cfssl[\w.-]*|openssl|keytool|pip[\d.]*|(?:patroni|calico|cri|istio)ctl|cilium|ctr|psql|initdb"
+    r"cfssl(?:json|-certinfo)?(?:_[\d._]*linux[\w-]*)?|openssl|keytool|pip[\d.]*|(?:patroni|calico|cri|istio)ctl|cilium|ctr|psql|initdb"
     r"|pg_(?:ctl|ctlcluster|isready|basebackup|dropcluster|createcluster)|create(?:db|user)"
     r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
 )

@@ -20,10 +20,11 @@ MAX_MEMBERS = 99
 _ADVERTISE, _LISTEN = "initial-advertise-peer-urls", "listen-peer-urls"
 Peers = Mapping[str, frozenset[str]]
 _PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
-#: What a person or `sed` is meant to replace.
+#: What a person is meant to replace, each time with another value.
+_BLANK = r"(?i:(?<![\w-])(?:[\dx]{1,3}\.){3}x{1,3}\b)|<[\w .-]+>"
+#: That, or what `sed` replaces with one value throughout.
 _UNFILLED = re.compile(
-    r"(?i:(?<![\w-])(?:[\dx]{1,3}\.){3}x{1,3}\b)|"
-    r"<[\w .-]+>|(__|##|@|%)\w+\1|\{\w+\}|\b[A-Z]+(?:_[A-Z]+)*_(?:NAME|IP|HOST)\b"
+    _BLANK + r"|(__|##|@|%)\w+\1|\{\w+\}|\b[A-Z]+(?:_[A-Z]+)*_(?:NAME|IP|HOST)\b"
 )
 _URL = re.compile(rf"(?:https?|unixs?|{_PLACEHOLDER})://[^/]+:(?:\d+|{_PLACEHOLDER})")
 
@@ -121,10 +122,8 @@ def read_server(node: Node) -> Server:
             require_filled(setting)
             message = f"entry {len(peers) + 1} of initial-cluster is not NAME=http://HOST:PORT"
             raise InputError(setting.place, f"{message}: etcd does not start")
-        if _UNFILLED.search(url) and any(url in urls for urls in peers.values()):
-            url = url.replace(
-                "://", f"://{len(peers)}.", 1
-            )  # A repeated placeholder is another host.
+        if re.search(_BLANK, url) and any(url in urls for urls in peers.values()):
+            url = url.replace("://", f"://{len(peers)}.", 1)  # It stands for another host.
         peers[name] = peers.get(name, frozenset()) | {url}
     if len(peers) > MAX_MEMBERS:
         raise InputError(setting.place, f"initial-cluster has more than {MAX_MEMBERS} members")

@@ -75,7 +75,9 @@ READ = {
     | {"roles/r/tasks/os/a.yml": "- ping:", "roles/r/tasks/os/old/b.yml": "- ping:"},
     "template of an inventory": project() | {"hosts.template.yml": "all:\n  hosts:\n    <a b>:"},
     "tool of another role": with_role("/usr/sbin/scylla_io_setup --smp 4"),
-    "package repository": project(after="- shell: curl https://dl.a.io/setup/bash.deb.sh | bash"),
+    "package repository": project(
+        after="- shell: curl https://packagecloud.io/a/bash.deb.sh | bash"
+    ),
     "unused example": project() | {"examples/hosts.ha": "[db]\nn[1:5]"},
     "conditional binary": project(STAT + "- copy: content=a dest=/bin/a\n  when: r.stat.exists\n"),
 }
