@@ -12,7 +12,7 @@ from typing import Any
 
 from attrs import evolve, frozen
 
-from splitbrain.audit.judgement import EXIT, Judgement
+from splitbrain.audit.judgement import EXIT, NO_VERDICT, Judgement
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.traces.versions import version_problem
 
@@ -63,6 +63,11 @@ def _entry(path: Path, number: int, row: Any) -> Accepted:
             f"{where}: {row['verdict']!r} is not a verdict{did_you_mean(row['verdict'], EXIT)}"
         )
     return Accepted(**row)
+
+
+def unread_files(baseline: Path, entries: Sequence[Accepted]) -> set[str]:
+    """Return the real paths of the files that are accepted without a verdict."""
+    return {os.path.realpath(baseline.parent / e.file) for e in entries if e.verdict == NO_VERDICT}
 
 
 def accept(

@@ -1,7 +1,7 @@
 """Turns the nodes of an inventory into a judgement for each cluster."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any
 
 from attrs import evolve
@@ -25,10 +25,13 @@ from splitbrain.failures.table import FailureTable, build_table
 INTERRUPTED = 130
 
 
-def prepare_all(inventory: Inventory, options: Sequence[tuple[str, str]] = ()) -> list[Prepared]:
+def prepare_all(
+    inventory: Inventory, options: Sequence[tuple[str, str]] = (), accepted: Collection[str] = ()
+) -> list[Prepared]:
     """Group and prepare the clusters, without clients and duplicates. Raises UsageError.
 
     The inventory keeps only the problems that belong to no cluster.
+    accepted: the real paths of the files that a baseline accepts without a verdict.
     """
     systems = list(dict.fromkeys(system for system, _ in inventory.found.nodes))
     given = _given(systems, options)
@@ -39,7 +42,7 @@ def prepare_all(inventory: Inventory, options: Sequence[tuple[str, str]] = ()) -
     )
     rows = [prepared for prepared in clusters if prepared.checks or prepared.problems]
     found = inventory.found
-    rows, found.problems = one_row_each(rows, found.problems, inventory.systems)
+    rows, found.problems = one_row_each(rows, found.problems, inventory.systems, accepted)
     return [row for prepared in _with_lone_servers(rows, inventory) for row in _split(prepared)]
 
 

@@ -97,6 +97,12 @@ class Entry:
         peers = (p for n in servers if self.system for p in membership(self.system, n).peers)
         return frozenset(parse_address(peer)[0] for peer in peers)
 
+    @cached_property
+    def names(self) -> set[str]:
+        """The names that its servers give their cluster."""
+        servers = self.row.target.cluster.servers if self.row else ()
+        return {membership(self.system, node).cluster for node in servers if self.system} - {""}
+
     @property
     def is_sized(self) -> bool:
         """Whether its files list the members of a cluster."""

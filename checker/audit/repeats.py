@@ -73,12 +73,11 @@ def merge_copies(entries: Sequence[Entry]) -> None:
 
 
 def merge_originals(entries: Sequence[Entry]) -> None:
-    """Name an unread template or an archived file in the row that has taken its place."""
+    """Give an unread template or an archived file to the row that may have taken its place."""
     rows = [entry for entry in entries if not (entry.problems or entry.merged)]
     for part in (entry for entry in entries if entry.problems):
         if owner := nearest(part, rows, _is_made_from) or nearest(part, rows, _supersedes):
-            owner.copies += (part, *part.parts)
-            part.merged = True
+            owner.take(part)
 
 
 def _is_made_from(owner: Entry, part: Entry) -> bool:
@@ -102,15 +101,12 @@ def _supersedes(owner: Entry, part: Entry) -> bool:
 
 def with_copies(row: Prepared, copies: Sequence[Entry]) -> Prepared:
     """State which files are taken to belong to a row."""
-    notes = (f"{copy.place.file} {_relation(copy)}" for copy in copies)
+    notes = (
+        f"{copy.place.file} {'is no further' if copy.is_single else 'describes the same'} cluster"
+        for copy in copies
+    )
     cluster = evolve(row.target.cluster, notes=(*row.target.cluster.notes, *notes))
     return evolve(row, target=evolve(row.target, cluster=cluster))
-
-
-def _relation(copy: Entry) -> str:
-    if copy.problems:
-        return "is this cluster's template or predecessor, and was not read"
-    return "is no further cluster" if copy.is_single else "describes the same cluster"
 
 
 def _errors(row: Prepared) -> Iterator[object]:
@@ -137,6 +133,7 @@ def _repeats(owner: Entry, part: Entry) -> bool:
     checks = owner.row.checks
     return (
         same
+        and part.names <= owner.names
         and owner.environment == part.environment
         and all(any(_covers(c, copy, deployed) for c in checks) for copy in part.row.checks)
     )

@@ -1,13 +1,13 @@
 """Gives each real cluster one row: files that only supply a deployment are reported with it.
 
 Rows and unread files are merged, never dropped. A row that takes in unread input has no verdict, or
-rests on a guess. Only copies, templates of checked files and archived files leave its verdict alone.
+rests on a guess. Only copies that were read leave its verdict alone.
 """
 
 import os
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from pathlib import Path
 
 from attrs import evolve
@@ -28,9 +28,15 @@ _MAX_ENTRIES = 300
 
 
 def one_row_each(
-    rows: Sequence[Prepared], problems: Sequence[Diagnostic], systems: Sequence[SystemSpec]
+    rows: Sequence[Prepared],
+    problems: Sequence[Diagnostic],
+    systems: Sequence[SystemSpec],
+    accepted: Collection[str] = (),
 ) -> tuple[list[Prepared], list[Diagnostic]]:
-    """Return the rows, and the problems that belong to none."""
+    """Return the rows, and the problems that belong to none.
+
+    accepted: the real paths of files that may lack a verdict. They put no other row in doubt.
+    """
     entries = [*map(of_row, rows), *(of_problem(problem, systems) for problem in problems)]
     by_system = defaultdict(list)
     for entry in entries:
@@ -41,14 +47,20 @@ def one_row_each(
         if system and len(own) <= _MAX_ENTRIES:
             _merge_undecided(own)
             merge_copies(own)
-            _merge_decided(own)
-            _merge_edits(own)
-            merge_originals(own)
+            rest = [entry for entry in own if not _is_accepted(entry, accepted)]
+            _merge_decided(rest)
+            _merge_edits(rest)
+            merge_originals(rest)
     results = [_result(entry) for entry in entries if not entry.merged]
     return (
         [result for result in results if isinstance(result, Prepared)],
         [result for result in results if isinstance(result, Diagnostic)],
     )
+
+
+def _is_accepted(entry: Entry, accepted: Collection[str]) -> bool:
+    files = (entry.place.file, *(problem.location.file for problem in entry.problems))
+    return bool(entry.problems) and any(os.path.realpath(file) in accepted for file in files)
 
 
 def _merge_undecided(entries: Sequence[Entry]) -> None:

@@ -10,7 +10,7 @@ from typing import Any
 import click
 from attrs import evolve
 
-from splitbrain.audit.baseline import accept, read_baseline
+from splitbrain.audit.baseline import accept, read_baseline, unread_files
 from splitbrain.audit.checking import judge_all, prepare_all
 from splitbrain.audit.html import to_html
 from splitbrain.audit.judgement import EXIT, NO_VERDICT, Audit, Judgement, unread, worst
@@ -119,7 +119,7 @@ def audit(
         raise UsageError("--list gives no verdicts: omit --format, --out and --baseline")
     entries = read_baseline(baseline) if baseline else ()
     folder = OutputFolder(out) if out else None
-    clusters, result, secrets = _read(paths, options)
+    clusters, result, secrets = _read(paths, options, unread_files(baseline or Path(), entries))
     printer = TablePrinter(secrets, options["verbose"])
     if options["list_only"]:
         print_list(clusters, result, printer)
@@ -140,7 +140,9 @@ def audit(
     return code
 
 
-def _read(paths: Sequence[str], options: dict[str, Any]) -> tuple[list[Prepared], Audit, Secrets]:
+def _read(
+    paths: Sequence[str], options: dict[str, Any], accepted: set[str]
+) -> tuple[list[Prepared], Audit, Secrets]:
     """Return the clusters, and an audit that has only the files that could not be read."""
     settings = split_assignments(options["settings"])
     # A plug-in's output is not part of the report.
@@ -152,7 +154,7 @@ def _read(paths: Sequence[str], options: dict[str, Any]) -> tuple[list[Prepared]
             rendering=options["render"],
             progress=lambda files: status.show(f"{counted(files, 'file')} read"),
         ).read(paths)
-        clusters = prepare_all(inventory, settings)
+        clusters = prepare_all(inventory, settings, accepted)
     clean = inventory.secrets.clean
     problems = [unread(clean(problem)) for problem in dict.fromkeys(inventory.found.problems)]
     skipped = [clean(problem) for problem in dict.fromkeys(inventory.skipped)]

@@ -2,6 +2,7 @@
 
 import pytest
 
+from splitbrain.audit.baseline import read_baseline, unread_files
 from splitbrain.audit.checking import prepare_all
 from tests.support.systems import inventory, judged, write
 
@@ -12,6 +13,7 @@ UNIT = "[Service]\nExecStart=/opt/zk/bin/zkServer.sh start-foreground {{ setting
 EDIT = "sed -i /^server/d $HOME/conf/zoo.cfg\n"
 JOB = 'job "main" {\n  image = "zookeeper:3.8"\n}\n'
 CONTAINER_UNIT = "[Service]\nExecStart=/usr/bin/docker run -v ${CONF}:/conf zookeeper\n"
+HOSTS = "discovery.zen.ping.unicast.hosts"
 DOCKERFILE = "FROM zookeeper:3.8.4\nCOPY zoo.cfg /conf/zoo.cfg\n"
 
 
@@ -207,10 +209,29 @@ def test_a_program_or_data_that_deploys_a_system_is_reported(tmp_path, name, tex
         ("current/zk/zk.service.j2", UNIT, False),
     ],
 )
-def test_the_origin_or_predecessor_of_a_checked_file_is_an_assumption(tmp_path, name, text, noted):
+def test_the_origin_or_predecessor_of_a_checked_file_is_a_guess(tmp_path, name, text, noted):
     rows, problems = report(tmp_path, DEPLOYED | {name: text})
     assert len(rows) + len(problems) == (1 if noted else 2)
-    assert (name in str(rows[0].target.cluster.notes)) == noted
+    assert (name in str(rows[0].target.cluster.guesses)) == noted
+
+
+def test_a_file_of_a_cluster_with_another_name_keeps_its_row(tmp_path):
+    quorum = "discovery.zen.minimum_master_nodes"
+    node = f"{{image: 'elasticsearch:6.8.0', environment: [{quorum}=2, '{HOSTS}=e1,e2,e3']}}"
+    files = {
+        "compose.yaml": "services:\n" + "".join(f"  e{n}: {node}\n" for n in "123"),
+        "vm/elasticsearch.yml": f"cluster.name: shop\n{quorum}: 2\n{HOSTS}: [lb]\n",
+    }
+    assert len(report(tmp_path, files)[0]) == 2
+
+
+def test_a_baseline_still_accepts_an_unread_script_beside_a_cluster(tmp_path):
+    entry = 'file = "scripts/patch.sh"\ncluster = ""\nverdict = "no verdict"\nreason = "unused"'
+    files = DEPLOYED | {"scripts/patch.sh": EDIT, "known.toml": f"[[accepted]]\n{entry}"}
+    found, baseline = inventory(write(tmp_path, files)), tmp_path / "known.toml"
+    (row,) = prepare_all(found, accepted=unread_files(baseline, read_baseline(baseline)))
+    assert not row.target.cluster.guesses
+    assert named(tmp_path, found.found.problems) == {"scripts/patch.sh"}
 
 
 def test_the_dockerfile_beside_a_project_is_preferred(tmp_path):

@@ -62,22 +62,23 @@ def _is_empty(mount: Mount, workspace: Workspace) -> bool:
     except InputError:
         return False
     name = re.escape(path.name.rstrip("0123456789"))  # A loop may add the number.
-    prose = rf"/{name}|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}"
+    prose = rf"/{name}(?![a-z])|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}"
     return not _may_be_filled(
         mount, prose, rf"{prose}|(?<![\w.-])(?<!compose ){name}\d*(?![\w-])", workspace
     )
 
 
 def _may_be_filled(mount: Mount, prose: str, code: str, workspace: Workspace) -> bool:
-    """Whether a file names a mount's source. One in another project must name this project too."""
+    """Whether a file names a mount's source. One that lies elsewhere must name its folder too."""
     own = Path(mount.place.file)
+    folder = (mount.path or own).parent
     if len(workspace.walked) > _MAX_FILES:
         return True
     for path in {*workspace.walked, *chain(*workspace.by_name.values())} - {own}:
         text = "" if path.suffix in _SETTINGS else lower_text(path)
-        near = path.is_relative_to(own.parent) or path.parent in own.parents
+        near = path.is_relative_to(folder) or path.parent in own.parents
         pattern = re.compile(prose if path.suffix in PROSE else code, re.IGNORECASE)
-        if near or own.parent.name.lower() in text:
+        if near or folder.name.lower().rstrip("0123456789") in text:
             lines = filter(pattern.search, text.splitlines())
             if not all(map(_HARMLESS.fullmatch, lines)):
                 return True
