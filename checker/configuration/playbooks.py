@@ -273,6 +273,8 @@ def _workload(run: Run, host: Host) -> Workload:
     note = f"{place.file} runs on all of {inventory}, without extra variables or tags"
     lone = run.inventory.placeholders == [host.name]
     guesses = [Guess(f"the placeholder {host.name} stands for one host")] if lone else []
+    if run.inventory.is_example:
+        guesses.append(Guess(f"the real inventory is like {inventory}"))
     return Workload(
         place,
         WRAPPING,

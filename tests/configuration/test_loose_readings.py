@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.support.systems import audited, write
+from splitbrain.audit.checking import prepare_all
+from tests.support.systems import audited, inventory, write
 from tests.systems.etcd.deployments import command
 
 
@@ -35,3 +36,41 @@ def test_a_script_is_not_trusted_for_its_name(tmp_path, step):
     }
     (prepared,) = audited(write(tmp_path, files))
     assert "may change any setting" in prepared.problems[0].message
+
+
+def test_a_conditional_count_is_unknown(tmp_path):
+    service = "{image: consul, command: agent -server -bootstrap-expect=3 -retry-join=c}"
+    files = {
+        "compose.yaml": f"services:\n  c: {service}\n",
+        "up.sh": "docker-compose up -d\nif [ $(nproc) = 1 ]; then docker-compose scale c=2\n"
+        "else docker-compose scale c=3; fi\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.problems
+
+
+PLAYBOOK = {
+    "site.yml": "- hosts: all\n  tasks:\n  - copy: src=a.hcl dest=/etc/consul.d/a.hcl\n",
+    "a.hcl": 'server = true\nbootstrap_expect = 3\nretry_join = ["a"]',
+}
+
+
+@pytest.mark.parametrize("name", ["hosts", "examples/hosts"])
+def test_an_example_of_an_inventory_is_a_guess(tmp_path, name):
+    (prepared,) = audited(write(tmp_path, PLAYBOOK | {name: "[g]\na\nb\nc\n"}))
+    assert prepared.checks and bool(prepared.target.cluster.guesses) == (name != "hosts")
+
+
+@pytest.mark.parametrize("option", ["", "--file=/etc/a.hcl"])
+def test_a_roles_own_program_may_change_a_file_that_it_names(tmp_path, option):
+    unit = "[Service]\\nExecStart=/bin/consul agent -config-file /etc/a.hcl"
+    files = PLAYBOOK | {
+        "hosts": "[g]\na\nb\nc\n",
+        "site.yml": "- hosts: all\n  tasks:\n  - copy: src=a.hcl dest=/etc/a.hcl\n"
+        f'  - copy: {{content: "{unit}", dest: /etc/systemd/system/consul.service}}\n'
+        "- hosts: all\n  roles: [tune]\n",
+        "roles/tune/tasks/main.yml": f"- command: /usr/local/bin/tune {option}\n",
+    }
+    found = inventory(write(tmp_path, files))
+    doubts = [row.problems or row.target.cluster.guesses for row in prepare_all(found)]
+    assert bool(any(doubts) or found.found.problems) == bool(option)

@@ -119,6 +119,7 @@ class Command:
 
     source: Source
     environment: Mapping[str, Setting]
+    conditional: bool = False
 
 
 @define

@@ -245,7 +245,7 @@ def _command(launch: Launch) -> Iterator[Command]:
         source = Source(
             str(folder / "command"), render(" ".join(relative)), places=(launch.state.place,)
         )
-        yield Command(source, processes.environment(launch.state))
+        yield Command(source, processes.environment(launch.state), bool(launch.condition))
 
 
 def _written(end: State, deployment: Deployment) -> Iterator[tuple[str, File]]:

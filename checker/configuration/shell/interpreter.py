@@ -69,6 +69,9 @@ class Interpreter:
         ]
         setups = [x for end in ends for x in end.launches if x.kind == "setup"]
         setups = [x for index, x in enumerate(setups) if x not in setups[:index]]
+        for index, setup in enumerate(setups):
+            if not all(end.aborted or setup in end.launches for end in ends):
+                setups[index] = evolve(setup, condition=setup.condition or setup.state.place)
         ends = started or [end for end in ends if not _does_nothing(end, state)] or ends
         result = join([end for end in ends if not end.aborted] or ends)
         if started and problems and not state.host:

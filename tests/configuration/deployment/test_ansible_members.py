@@ -63,7 +63,6 @@ READ = {
     "tools": project(after="- shell: /usr/local/bin/cfssl version; python3 -m pip install a\n"),
     "platform": project("- include_vars: '{{ ansible_lsb.id }}.yml'\n", "{{ listed }}")
     | {"roles/r/vars/main.yml": f'listed: "{LISTED}"', "roles/r/vars/Ubuntu.yml": "a: 1"},
-    "example inventory": project() | {"hosts": "", "examples/hosts.ha": "[db]\nn[1:3]"},
     "placeholder addresses": project(
         listed=each("h ~ '=http://' ~ hostvars[h].ansible_host ~ ':2380'")
     )

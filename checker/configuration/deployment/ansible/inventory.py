@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
-from attrs import define, field
+from attrs import define, evolve, field
 
 from splitbrain.configuration.deployment.ansible.project import Project, mapping
 from splitbrain.configuration.deployment.container import MAX_REPLICAS
@@ -50,6 +50,8 @@ class Inventory:
     groups: dict[str, Group] = field(factory=lambda: {"all": Group()})
     #: The hosts that were written as `<text>`.
     placeholders: list[str] = field(factory=list)
+    #: It is used only because the playbook has no other.
+    is_example: bool = False
 
     def add(self, pattern: str, group: str, variables: dict[str, Any], place: Place) -> None:
         """Add a host, or a range such as `node[01:03]`. Raises InputError."""
@@ -139,7 +141,7 @@ def inventories(project: Project) -> list[Inventory]:
         for file in _files(path, project)
         if _is_candidate(file, project)
     )
-    return default or list(_readable(examples, project))
+    return default or [evolve(found, is_example=True) for found in _readable(examples, project)]
 
 
 def require_static(project: Project) -> None:

@@ -140,11 +140,12 @@ def prints(arguments: dict[str, Any]) -> bool:
 
 
 def runs_own_tool(module: str, arguments: dict[str, Any], scope: Scope) -> bool:
-    """Whether a task runs an installed program of the product after which its role is named."""
+    """Whether a task runs an installed program, named like its role, on no file that was written."""
     command, role = arguments.get("cmd") or arguments.get(FREE), scope.magic.get("role_name")
     tool = rf"/usr/(?:local/)?s?bin/{re.escape(role or '/')}(?:[-_]\w[\w-]*)?(?: |$)"
     own = module == "command" and isinstance(command, str) and re.match(tool, command)
-    return bool(own and not scope.host.state.files.get(own[0].strip()))
+    named = map(scope.host.state.files.get, re.findall(r"/[\w./-]+", own.string if own else ""))
+    return bool(own) and all(file.directory for file in named if file)
 
 
 def printed(output: Text) -> dict[str, Any]:

@@ -25,6 +25,8 @@ def with_later_counts(commands: Iterable[Command]) -> list[Command]:
         before, _, counts = source.text.partition(" scale ")
         same = last and (last.file, last.place().file) == (source.file, source.place().file)
         if counts and last and same and last.text.startswith((f"{before} up", f"{before} scale ")):
+            if command.conditional and not result[-1].conditional:  # They may not apply.
+                counts = re.sub(r"=\S+", "=$COUNT", counts)
             options = "".join(f" --scale {count}" for count in counts.split())
             result[-1] = evolve(result[-1], source=evolve(last, text=last.text + options))
         else:
