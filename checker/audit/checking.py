@@ -10,7 +10,7 @@ from splitbrain.audit.judgement import EXIT, NO_VERDICT, Judgement
 from splitbrain.audit.rows import one_row_each
 from splitbrain.configuration import lone_servers
 from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.diagnostics import Diagnostic, unknown
 from splitbrain.configuration.grouping import group
 from splitbrain.configuration.inventory import Inventory
 from splitbrain.configuration.secrets import Secrets
@@ -35,15 +35,25 @@ def prepare_all(
     """
     systems = list(dict.fromkeys(system for system, _ in inventory.found.nodes))
     given = _given(systems, options)
-    clusters = (
-        prepare(Target(system, cluster, given[system]))
-        for system in systems
-        for cluster in filter(system.is_cluster, group(system, inventory.nodes(system)))
-    )
-    rows = [prepared for prepared in clusters if prepared.checks or prepared.problems]
-    found = inventory.found
+    rows, found = list[Prepared](), inventory.found
+    for system in systems:
+        groups = list(group(system, inventory.nodes(system)))
+        clusters = (
+            prepare(Target(system, c, given[system])) for c in groups if system.is_cluster(c)
+        )
+        rows += (prepared for prepared in clusters if prepared.checks or prepared.problems)
+        found.problems += _guessed_apart([c for c in groups if not system.is_cluster(c)], system)
     rows, found.problems = one_row_each(rows, found.problems, inventory.systems, accepted)
     return [row for prepared in _with_lone_servers(rows, inventory) for row in _split(prepared)]
+
+
+def _guessed_apart(groups: Sequence[Cluster], system: SystemSpec) -> Iterator[Diagnostic]:
+    """Report three or more servers that form no cluster only according to a guess."""
+    for servers in groups:
+        guessed = [node for node in servers.servers if Cluster((node,)).guesses]
+        if len(guessed) > 2:
+            message = f"these {system.title} servers form no cluster if {servers.guesses[0]}"
+            yield unknown(guessed[0].place, message, "Add the real file to the checked folder.")
 
 
 def _with_lone_servers(rows: Sequence[Prepared], inventory: Inventory) -> Iterator[Prepared]:

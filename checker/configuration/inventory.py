@@ -74,8 +74,9 @@ class Inventory:
         everything = list(dict.fromkeys((*sources, *filter(None, named), *self._auxiliary)))
         discovery.index(everything)
         everything = [s for s in everything if s in named or not s.file.endswith(PROSE)]
-        covered = self._playbooks(everything, discovery)
-        covered |= self._machines(everything, discovery)
+        machines, covered = self._machines(everything, discovery)
+        covered |= self._playbooks(everything, discovery, covered)
+        self.found.add(machines)
         sources = [source for source in sources if source.file not in covered]
         workspace.used |= covered
         self.found.add(discovery.releases(everything))
@@ -108,31 +109,34 @@ class Inventory:
         self.found.drop_repeated_problems(self.systems)
         return self
 
-    def _playbooks(self, sources: Sequence[Source], discovery: Discovery) -> set[str]:
-        """Add the nodes that Ansible deploys, and return the files that this accounts for."""
+    def _playbooks(
+        self, sources: Sequence[Source], discovery: Discovery, provisioned: set[str]
+    ) -> set[str]:
+        """Add the nodes that Ansible deploys, and return the files that this accounts for.
+
+        provisioned: the files from which Vagrant and Terraform make their machines.
+        """
         plays = [s for s in sources if provisioning.format_of(s) == "Ansible playbook"]
         roles = [s for s in sources if re.search(r"(?:^|/)tasks/main\.ya?ml$", s.file)]
         if not (plays or roles):
             return set()
         from splitbrain.configuration import playbooks  # Jinja is slow to import.
 
-        found, covered = playbooks.search(plays, discovery)
+        found, covered = playbooks.search(plays, discovery, provisioned)
         if playbooks.only_roles(plays, sources):
             for role in roles:
                 covered |= playbooks.search_role(role, discovery, found)
         self.found.add(found)
         return covered
 
-    def _machines(self, sources: Sequence[Source], discovery: Discovery) -> set[str]:
-        """Like `_playbooks`, for Vagrant and Terraform."""
+    def _machines(self, sources: Sequence[Source], discovery: Discovery) -> tuple[Found, set[str]]:
+        """Return the nodes that Vagrant and Terraform deploy, and the files that this accounts for."""
         definitions = [s for s in sources if s.file.endswith(("Vagrantfile", ".tf"))]
         if not definitions:
-            return set()
+            return Found(), set()
         from splitbrain.configuration import infrastructure  # It imports Jinja.
 
-        found, covered = infrastructure.search(definitions, discovery)
-        self.found.add(found)
-        return covered
+        return infrastructure.search(definitions, discovery)
 
     def nodes(self, system: SystemSpec) -> Sequence[Node]:
         """Return the nodes of one system."""

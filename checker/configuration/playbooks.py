@@ -38,12 +38,17 @@ WRAPPING = "an Ansible playbook"
 _IMPORT = re.compile(r"(?m)^[- ] (?:[\w.]*import_playbook|include): *[\"']?([^\s\"']+)")
 
 
-def search(playbooks: Sequence[Source], discovery: Discovery) -> tuple[Found, set[str]]:
-    """Return the nodes, and the files that need no check of their own."""
+def search(
+    playbooks: Sequence[Source], discovery: Discovery, provisioned: set[str]
+) -> tuple[Found, set[str]]:
+    """Return the nodes, and the files that need no check of their own.
+
+    provisioned: the files from which Vagrant and Terraform make their machines.
+    """
     found, covered, clients = Found(), set[str](), set[str]()
     failures: list[Diagnostic] = []
     deployed = defaultdict(list)
-    runs = list(_runs(playbooks, discovery))
+    runs = list(_runs(playbooks, discovery, provisioned))
     budget = Budget()
     for index, run in enumerate(runs):
         failures += () if run.hosts else run.problems
@@ -141,7 +146,9 @@ def _covered(run: Run, result: Found, systems: Sequence[SystemSpec]) -> Iterator
             yield source.file
 
 
-def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
+def _runs(
+    playbooks: Sequence[Source], discovery: Discovery, provisioned: set[str]
+) -> Iterator[Run]:
     """Run each playbook that no other imports on each of its inventories."""
     programs, budget = Assembler(discovery.systems, discovery.workspace).programs, Budget()
     imported = {
@@ -155,7 +162,9 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
         project = Project(discovery.workspace, source.place(), budget)
         try:
             for inventory in inventories(project):
-                if _is_run_by_vagrant(Path(source.file), inventory.path, project):
+                if source.file in provisioned and _is_run_by_vagrant(
+                    Path(source.file), inventory.path, project
+                ):
                     continue
                 run = Run(
                     evolve(project),

@@ -84,3 +84,9 @@ def test_a_playbook_that_terraform_runs_is_checked_on_its_own(tmp_path, options)
     )
     write(tmp_path, ROLE | {"main.tf": f'resource "aws_instance" "a" {{\n{steps}\n}}'})
     assert bool(inventory(tmp_path).found.problems) == bool(options)
+
+
+def test_a_playbook_that_vagrant_does_not_run_is_checked_on_its_own(tmp_path):
+    vagrant = VAGRANT.replace("if i == 5", 'if ENV["PROVISION"]')
+    (cluster,) = audited(write(tmp_path, ROLE | {"Vagrantfile": vagrant, "hosts": "[g]\nn[1:3]"}))
+    assert cluster.checks[0].values["bootstrap_expect"] == "3"
