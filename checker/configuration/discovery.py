@@ -269,6 +269,7 @@ class Discovery:
 
     def _linked(self, containers: Sequence[Container]) -> Iterator[Container]:
         """Add the builds of private images, and the files that absolute paths stand for."""
+        containers = self._builds.without_absent(containers)
         for container in containers:
             if container.image and container.build:
                 self._builds.tag(container.image.text, container.build)

@@ -118,6 +118,24 @@ class Builds:
             )
         return False
 
+    def without_absent(self, containers: Sequence[Container]) -> list[Container]:
+        """Drop the builds whose context is missing, if the project builds that image elsewhere."""
+
+        def is_missing(build: Build) -> bool:
+            with suppress(InputError):
+                found = self.workspace.find(build.context, build.place)
+                return not (found or self.workspace.generated_entry(build.context))
+            return False
+
+        built = [
+            (c, (c.workload.scope, c.image.text), c.build)
+            for c in containers
+            if c.image and c.build
+        ]
+        present = {key for _, key, build in built if not is_missing(build)}
+        absent = {id(c) for c, key, build in built if key in present and is_missing(build)}
+        return [evolve(c, build=None) if id(c) in absent else c for c in containers]
+
     def link(self, container: Container, is_public: Callable[[str], bool]) -> Container:
         """Give a container the builds of its image and of that image's base, with the assumptions.
 

@@ -203,6 +203,8 @@ def _needs_whole_file(command: _Command, lines: Text) -> bool:
         return False
     # A replacement for a setting that the file lacks has no effect.
     name, equals, value = command.text.partition("=")
+    if name == r"\1" and (key := re.match(r"\^?\(([\w.]+)\)=", pattern.replace("\\", ""))):
+        name = key[1]
     same = equals and name.strip("# ") in pattern.replace("\\", "")
     return command.name not in "sc" or not same or "\n" in value.replace("\\n", "\n")
 

@@ -153,3 +153,27 @@ def test_a_script_that_edits_an_absent_file_puts_its_copy_in_doubt(tmp_path):
     files = {"bin/start.sh": script, "broker/server.properties": PROPERTIES}
     (row,) = audited(write(tmp_path, files))
     assert "start.sh changes no deciding setting" in row.target.cluster.doubt
+
+
+def test_a_group_that_names_a_setting_which_the_stock_file_lacks(tmp_path):
+    script = (
+        "K=kafka_2.13-3.6.1\ncurl -s https://a/$K.tgz | tar xz\nfor i in 1 2 3; do\n"
+        'sed -r "s/(broker.id)=(.*)/\\1=$i/;s/(log.retention.ms)=(.*)/\\1=9/" '
+        "$K/config/server.properties > $i.properties\n"
+        "$K/bin/kafka-server-start.sh -daemon $i.properties\ndone\n"
+    )
+    (prepared,) = audited(write(tmp_path, {"up.sh": script}))
+    assert replication(prepared) == [(1, 1)]
+
+
+def test_a_mistyped_build_context_does_not_hide_a_broker(tmp_path):
+    service = (
+        "  n%d:\n    build: ./%s\n    image: own\n    environment:\n"
+        "      - KAFKA_BROKER_ID=%d\n      - KAFKA_ZOOKEEPER_CONNECT=zk:2181\n"
+    )
+    services = (service % (n, folder, n) for n, folder in enumerate(("a", "b", "b"), 1))
+    files = {"compose.yaml": "services:\n" + "".join(services)}
+    files["a/Dockerfile"] = "FROM confluentinc/cp-kafka:7.5.0\n"
+    (prepared,) = audited(write(tmp_path, files))
+    assert len(prepared.target.cluster.nodes) == 3
+    assert not prepared.problems
