@@ -34,6 +34,8 @@ STATES_PER_STEP = 16
 PATIENCE = 4
 #: Walks wait only while the time and memory limits are so many times what the search has used.
 HEADROOM = 8
+#: How many levels ahead the size of a search is projected.
+HORIZON = 100
 
 #: Takes random walks, within limits and from a seed, for the properties that are not decided yet.
 Walk = Callable[[Limits, int, frozenset[str]], Exploration]
@@ -59,7 +61,7 @@ def ends_soon(totals: Sequence[int]) -> bool:
     ratio = sizes[2] / sizes[1]
     decay = min(ratio * sizes[0] / sizes[1], 1.0)
     size, room = float(sizes[2]), float((PATIENCE - 1) * totals[-1])
-    for _ in range(WALK_DEPTH):
+    for _ in range(HORIZON):
         ratio *= decay
         size *= ratio
         room -= size

@@ -79,9 +79,10 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
     options = definition.get("driver_opts")
     if kind == "bind":
         mount = _bind(mount, entry.get("source"))
-        folder = mount.path is not None and mount.path.suffix in ("", ".d")
+        if mount.path is None or mount.path.suffix not in ("", ".d"):
+            return mount
         writers = _other_writers(entry, service, project)
-        return evolve(mount, created=folder and _only_peers(writers, service, project))
+        return evolve(mount, created=_only_peers(writers, service, project))
     keys.VOLUME.require(definition)
     if kind == "tmpfs" or resolved(options.get("type")) in ("tmpfs", "ramfs"):
         return _tmpfs(mount)
