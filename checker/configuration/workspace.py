@@ -11,9 +11,17 @@ from attrs import define, field, frozen
 
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.process import Storage
-from splitbrain.configuration.sources import Source, read_source
+from splitbrain.configuration.sources import MOST_BYTES, Source, read_source
 from splitbrain.errors import UsageError
 from splitbrain.traces.characters import printable
+
+
+@define
+class _Texts:
+    """Texts by path, and the number of characters that may still be added."""
+
+    by_path: dict[Path, str] = field(factory=dict)
+    room: int = 64_000_000
 
 
 @define
@@ -27,6 +35,7 @@ class Workspace:
     generated: the files that scripts write into the tree, and the folders above them.
     by_name: the paths of the relevant files, by base name.
     walked: all files in the named folders.
+    texts: the cache of `text`, which copies of the workspace share.
     """
 
     root: Path | None
@@ -36,6 +45,7 @@ class Workspace:
     generated: dict[Path, Source | list[str]] = field(factory=dict)
     by_name: dict[str, list[Path]] = field(factory=dict)
     walked: Collection[Path] = ()
+    texts: _Texts = field(factory=_Texts, eq=False, repr=False)
     _cache: dict[Path, Source] = field(factory=dict, init=False)
 
     @property
@@ -97,6 +107,19 @@ class Workspace:
         if path not in self._cache:
             self._cache[path] = read_file(path)
         return self._cache[path]
+
+    def text(self, path: Path) -> str:
+        """Return a file to search in, without marking it as used. An unreadable file is empty."""
+        if (text := self.texts.by_path.get(path)) is None:
+            text = ""
+            with suppress(OSError, InputError):
+                if self.find(path, Place("", 1)) and path.stat().st_size <= MOST_BYTES:
+                    data = path.read_bytes()
+                    text = "" if b"\0" in data else data.decode("utf-8-sig", "replace")
+            if len(text) <= self.texts.room:
+                self.texts.by_path[path] = text
+                self.texts.room -= len(text)
+        return text
 
 
 def read_file(path: Path) -> Source:

@@ -10,7 +10,6 @@ from attrs import evolve
 from splitbrain.configuration.deployment.container import Mount
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.images import split_reference
-from splitbrain.configuration.overlooked import lower_text
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.walking import PROSE, is_git_ignored
@@ -23,6 +22,8 @@ _SETTINGS = (".hcl", ".json", ".conf")
 _HARMLESS = re.compile(r"\s*(?:(?:sudo )?(?:mkdir|chown|chmod|rm) [^;&|]*|- [./]\S+:/\S+\s*|#.*)")
 #: A larger tree is not searched for what fills a directory, which is then unknown.
 _MAX_FILES = 5_000
+#: A longer text is data or generated code.
+_MAX_CHARACTERS = 500_000
 
 
 def emptied(process: Process, directories: Sequence[str], workspace: Workspace) -> Process:
@@ -72,13 +73,14 @@ def _may_be_filled(mount: Mount, prose: str, code: str, workspace: Workspace) ->
     """Whether a file names a mount's source. One that lies elsewhere must name its folder too."""
     own = Path(mount.place.file)
     folder = (mount.path or own).parent
+    name = folder.name.lower().rstrip("0123456789")
     if len(workspace.walked) > _MAX_FILES:
         return True
     for path in {*workspace.walked, *chain(*workspace.by_name.values())} - {own}:
-        text = "" if path.suffix in _SETTINGS else lower_text(path)
+        text = "" if path.suffix in _SETTINGS else workspace.text(path)
         near = path.is_relative_to(folder) or path.parent in own.parents
         pattern = re.compile(prose if path.suffix in PROSE else code, re.IGNORECASE)
-        if near or folder.name.lower().rstrip("0123456789") in text:
+        if len(text) <= _MAX_CHARACTERS and (near or name in text.lower()):
             lines = filter(pattern.search, text.splitlines())
             if not all(map(_HARMLESS.fullmatch, lines)):
                 return True

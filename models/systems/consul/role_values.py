@@ -8,7 +8,6 @@ from attrs import evolve
 from splitbrain.configuration.process import Files
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import Source
-from splitbrain.configuration.walking import read_lines
 from splitbrain.configuration.workspace import Siblings
 
 #: A setting that decides a verdict, whose whole value is a variable.
@@ -26,14 +25,14 @@ def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, .
     if not (role and isinstance(files, Siblings) and _SETTING.search(source.text)):
         return source, ()
     paths = (path for paths in files.workspace.by_name.values() for path in paths)
-    texts = {path: read_lines(path) for path in paths} | {
-        Path(source.file): _STATEMENT.findall(source.text)
-    }
+    texts = {path: files.workspace.text(path) for path in paths}
+    texts[Path(source.file)] = "\n".join(_STATEMENT.findall(source.text))
     own, notes = {role / part / "main.yml" for part in ("defaults", "vars")}, []
 
     def filled(use: re.Match[str]) -> str:
         assignment = re.compile(rf"""\b{use[2]}["']? *(?::|=(?!=))""")
-        found = [(p, x) for p, lines in texts.items() for x in lines if assignment.search(x)]
+        lines = ((p, x) for p, text in texts.items() if use[2] in text for x in text.splitlines())
+        found = [(path, line) for path, line in lines if assignment.search(line)]
         value = len(found) == 1 and re.fullmatch(use[2] + _CONSTANT, found[0][1])
         if not (value and found[0][0] in own):
             return use[0]
