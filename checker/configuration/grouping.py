@@ -69,7 +69,9 @@ def _by_evidence(system: SystemSpec, nodes: Sequence[Node]) -> list[list[Node]]:
         if names.isdisjoint((member.scope, name) for name in (peer, parse_address(peer)[0]))
     }
     for depth in range(_HOST_DEPTH + 1):
-        groups = _merge(groups, _host_keys(depth, outside))
+        # Among variants of a host, a shared token is better evidence than a shared address.
+        for exact in (True, False):
+            groups = _merge(groups, _host_keys(depth, outside, exact))
     groups = _attach_fragments(groups, nearby=True)
     return [
         [member.node for member in sorted(group, key=lambda member: member.index)]
@@ -147,10 +149,13 @@ def _local_keys(member: _Member, names: set[tuple[str, str]]) -> Iterator[Hashab
         yield area, "cluster", membership.cluster
 
 
-def _host_keys(depth: int, outside: set[str]) -> Callable[[_Group], Iterator[Hashable]]:
+def _host_keys(
+    depth: int, outside: set[str], exact: bool
+) -> Callable[[_Group], Iterator[Hashable]]:
     """Return the evidence that counts between paths that differ `depth` folders above the file.
 
     outside: the peers that some node lists, but that its own scope does not run.
+    exact: only tokens count.
     """
 
     def keys(group: _Group) -> Iterator[Hashable]:
@@ -168,7 +173,7 @@ def _host_keys(depth: int, outside: set[str]) -> Callable[[_Group], Iterator[Has
         area = bool(first.scope), first.variant, *around
         for member in group:
             yield from ((area, "token", token) for token in member.membership.tokens)
-        if depth and not servers:
+        if exact or (depth and not servers):
             return  # Scripts of sibling projects may name the same hosts.
         for address in names | peers:
             if not is_local(parse_address(address)[0]) or (len(servers) < 3 and not first.scope):

@@ -6,8 +6,11 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from attrs import evolve
+
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment import dockerfile, scripts, systemd
+from splitbrain.configuration.diagnostics import unknown
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
@@ -16,7 +19,7 @@ from splitbrain.models.systems.etcd.embedded import SIGNS
 from splitbrain.models.systems.etcd.kubeadm import SINGLE, STACKED
 from splitbrain.models.systems.etcd.launch import ABSENT_FILE
 from splitbrain.models.systems.etcd.members import membership, read_server
-from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA
+from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, joins
 from splitbrain.models.systems.etcd.unread import ROLE, VARIABLES
 
 #: What a unit can add to an environment file that changes the verdict.
@@ -40,7 +43,8 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
     embedded = ([node for node in nodes if node.document.format == name] for name in SIGNS)
-    return [*_by_role(_with_listed_files(_without_copies(shared(rest)))), *filter(None, embedded)]
+    groups = _with_founders(_with_listed_files(_without_copies(shared(rest))))
+    return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
 
 
 def _is_base_image(node: Node) -> bool:
@@ -117,6 +121,51 @@ def _is_listed(file: Node, started: Node) -> bool:
         listed = frozenset() < member.names <= lister.peers - lister.names
         return listed and member.peers <= lister.peers and variant_of(ours) == variant_of(theirs)
     return False
+
+
+def _with_founders(groups: list[list[Node]]) -> list[list[Node]]:
+    """Join a lone member to the cluster that grew from it, wherever their files are.
+
+    If that cluster is ambiguous, it is a guess that the member is still alone.
+    """
+    alone, joiners = defaultdict(list), []
+    for group in groups:
+        with suppress(ConfigurationError):
+            if len(group) == 1 and not (member := membership(group[0])).peers:
+                for address in member.names:
+                    alone[address].append(group)
+            present = {address for node in group for address in membership(node).names}
+            for node in (n for n in group if joins(SCHEMA.find(n, "initial-cluster-state"))):
+                joiners += [(address, node, group) for address in membership(node).peers - present]
+    for address, founders in alone.items():
+        grown = [(node, group) for wanted, node, group in joiners if wanted == address]
+        for founder in filter(None, founders if grown else ()):
+            node, cluster = grown[0]
+            certain = len(founders) == 1 and all(group is cluster for _, group in grown)
+            if certain and variant_of(node.place.file) == variant_of(founder[0].place.file):
+                cluster[:0] = founder
+                founder.clear()
+            else:
+                guess = Guess(f"this member is alone although {node.place} joins it")
+                founder[:] = [member.assuming(guess) for member in founder]
+    return [group for group in groups if group]
+
+
+def _unless_mixed(group: list[Node], groups: Sequence[list[Node]]) -> list[Node]:
+    """Refuse files with different lists if another file of their folder defines the same member."""
+    files = {node.place.file for node in group}
+    with suppress(ConfigurationError):
+        lists = {membership(node).peers for node in group if not node.fragment}
+        if len(lists) < 2 or len(files) < len(group):
+            return group
+        folders = {Path(file).parent for file in files}
+        ours = {address for node in group for address in membership(node).names}
+        for other in (n for g in groups if g is not group for n in g if not n.fragment):
+            if Path(other.place.file).parent in folders and ours & membership(other).names:
+                message = "several files define this member, and its peers have different lists"
+                problem = unknown(other.place, message, "Name the files to `check etcd --config`.")
+                return [evolve(node, unknown=node.unknown or (problem,)) for node in group]
+    return group
 
 
 def _member(node: Node) -> object:

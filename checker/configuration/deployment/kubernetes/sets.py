@@ -1,7 +1,8 @@
 """Decides which plain manifests are applied together.
 
 A set is a folder, with the folders that it reaches through Services. Files of a set that define
-the same workload are variants, each of which is combined with the other files.
+the same workload are variants, each of which is combined with the other files. Static pods of one
+name are not: they run on different hosts.
 """
 
 import os
@@ -99,8 +100,19 @@ def _contested(files: dict[str, list[Object]]) -> dict[str, set[tuple[str, str, 
     }
 
 
+def _is_static(items: Sequence[Object]) -> bool:
+    """Whether a file is like a static pod, which belongs to one host."""
+    hosted = (item.kind == "Pod" and item.pod.get("spec", "hostNetwork").text for item in items)
+    return list(hosted) == ["true"]
+
+
 def _variants(name: str, files: dict[str, list[Object]]) -> Iterator[ManifestSet]:
     contested = _contested(files)
+    if any(_is_static(files[file]) for file in contested):
+        static = {file: items for file, items in files.items() if _is_static(items)}
+        yield from (ManifestSet(file, items) for file, items in static.items())
+        yield from _variants(name, {file: files[file] for file in files if file not in static})
+        return
     common = [item for file, items in files.items() if file not in contested for item in items]
     if not contested:
         yield ManifestSet(name, common)
