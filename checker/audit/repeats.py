@@ -141,7 +141,7 @@ def _repeats(owner: Entry, part: Entry) -> bool:
 
 def _covers(check: Check, copy: Check, deployed: bool) -> bool:
     """Whether two checks agree, apart from what only a deployment tells: size, storage, release."""
-    if check.spec.model != copy.spec.model or check.spec.name != copy.spec.name:
+    if not copy.spec.may_repeat(check.spec) or check.spec.name != copy.spec.name:
         return False
     if not deployed:
         return (check.values, check.spec.unspecified) == (copy.values, copy.spec.unspecified)

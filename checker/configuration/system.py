@@ -47,6 +47,7 @@ class CheckSpec:
     context: any further data that the system's `explain` and `fixes` need.
     name: set if it is a cluster of its own, such as one of several masters that sentinels watch.
     title: the product's name, if it is a fork such as OpenSearch.
+    mode: tells apart the kinds of cluster that share a model, such as Kafka with and without KRaft.
     """
 
     model: str
@@ -62,6 +63,11 @@ class CheckSpec:
     context: Any = None
     name: str = ""
     title: str = ""
+    mode: str = ""
+
+    def may_repeat(self, other: "CheckSpec") -> bool:
+        """Whether it may describe the same cluster as another check."""
+        return self.model == other.model and self.mode in ("", other.mode)
 
     def location(self, parameter: str) -> Place:
         """Return the line that sets a parameter, or the cluster's own if there is none."""

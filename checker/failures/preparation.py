@@ -14,6 +14,7 @@ from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose
 from splitbrain.configuration.reachability import no_volume
 from splitbrain.configuration.schema import Value
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec
 from splitbrain.configuration.validation import blockers, unknown_names
 from splitbrain.errors import ConfigurationError, UsageError
@@ -89,10 +90,20 @@ def prepare(target: Target) -> Prepared:
     try:
         specs = system.checks(cluster, target.given)
         specs = [spec for spec in specs if spec.model == cluster.model] or specs
+        target = _with_guesses(target, specs)
         checks = tuple(_check(target, spec) for spec in _with_findings(target, specs))
     except ConfigurationError as error:
         return Prepared(target, problems=(diagnose(error, cluster.place),))
     return Prepared(target, checks, warnings=tuple(unknown_names(cluster, system.schema)))
+
+
+def _with_guesses(target: Target, specs: Sequence[CheckSpec]) -> Target:
+    """Give a cluster the guesses among the assumptions of its checks."""
+    guesses = [note for spec in specs for note in spec.assumptions if isinstance(note, Guess)]
+    if not guesses:
+        return target
+    nodes = tuple(node.assuming(*guesses) for node in target.cluster.nodes)
+    return evolve(target, cluster=evolve(target.cluster, nodes=nodes))
 
 
 def _with_findings(target: Target, specs: Sequence[CheckSpec]) -> Iterator[CheckSpec]:

@@ -189,6 +189,7 @@ def _check(
         subject=_subject(topics),
         size=count or max(cluster.size, factor),
         assumptions=(_SCOPE,),
+        mode=cluster.mode,
         # For `topic_fixes`: whether the release may be older than 2.1.
         context=given.get("version", rules[-1]) in UNFENCED,
         diagnostics=tuple(warnings.of_storage(parameters.get("ephemeral"))),

@@ -54,6 +54,12 @@ class Topology:
         return any(literal(node, ROLES) for node in self.servers)
 
     @property
+    def mode(self) -> str:
+        """What elects the controller; empty if the files do not say."""
+        connected = any(SCHEMA.find(node, ZOOKEEPER) for node in self.servers)
+        return "KRaft" if self.kraft else "ZooKeeper" if connected else ""
+
+    @property
     def complete(self) -> bool:
         """Whether the files run every server, as opposed to those of one host."""
         return bool(self.servers) and all(

@@ -11,7 +11,7 @@ from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic, UnknownValueError
 from splitbrain.configuration.quorum import is_local
 from splitbrain.configuration.schema import Value, assumed, derived
-from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.redis import access, data
 from splitbrain.models.systems.redis.cluster.mentions import require_all_members
@@ -135,7 +135,11 @@ def _cluster(
         sizes,
         choices,
         size=_total(shape, sizes, given),
-        assumptions=(*shape.assumptions, *access.assumptions(servers)),
+        assumptions=(
+            *shape.assumptions,
+            *_guessed_replicas(shape, sizes, servers, given),
+            *access.assumptions(servers),
+        ),
     )
     spare = [node for node in servers if node not in known.values()] or servers
     kinds: dict[object, CheckSpec] = {}
@@ -153,6 +157,16 @@ def _cluster(
         subject = f"shard of {spec.hosts[0]}" if len(kinds) > 1 else ""
         warnings = () if number else tuple(_warnings(shape, spec, servers))
         yield evolve(spec, subject=subject, diagnostics=warnings)
+
+
+def _guessed_replicas(
+    shape: Topology, sizes: dict[str, Value], servers: Sequence[Node], given: Values
+) -> Iterator[Guess]:
+    """Only six deployed nodes, the documented minimum, imply one replica for each master."""
+    unstated = sizes["replicas"].origin.kind == "assumed" and not shape.shards
+    usual = "nodes" in sizes and len(servers) == 6
+    if unstated and not usual and "replicas" not in given and any(n.process for n in servers):
+        yield Guess("each master has one replica")
 
 
 def _total(shape: Topology, sizes: dict[str, Value], given: Values) -> int | str:
