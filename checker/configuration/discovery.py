@@ -105,13 +105,13 @@ class Discovery:
                 others.append(source)
         self._scripts.run(others)
         self._builds.read(command.source for command in self._scripts.commands)
-        load = partial(compose.load, projects, self.workspace, merge, self._scripts.commands)
+        readmes = [source for source in self._commands if source.file.endswith(PROSE)]
+        commands = self._scripts.commands
+        load = partial(compose.load, projects, self.workspace, merge, commands, readmes)
         found = with_samples(projects, self.workspace, lambda: self.resolve(load()))
         found.add(self.resolve(kubernetes.load(manifests, self.workspace, self._commands)))
         samples = list(self._without_original(samples, found))
-        found.add(
-            self.resolve(compose.load(samples, self.workspace, merge, self._scripts.commands))
-        )
+        found.add(self.resolve(compose.load(samples, self.workspace, merge, commands)))
         copies = {source.file: source for source in others if _COPY.search(source.basename)}
         found.add(self._standalone([source for source in others if source.file not in copies]))
         found.add(self._standalone(list(self._without_original(copies.values(), found))))

@@ -87,7 +87,8 @@ class Workspace:
         """Return the file or folder of the tree that a path on another machine stands for.
 
         Its last components lead there from the referring file's folder, or two or more of them from
-        a folder above. A numbered name, such as redis-7001.conf, only has to be unique.
+        a folder above. It may also end in the name of the referring file's folder. A numbered name,
+        such as redis-7001.conf, only has to be unique.
         """
         parts, folders = Path(path.replace("\\", "/")).parts[1:], Path(reference.file).parents
         if isinstance(self.generated.get(Path(path)), Source):
@@ -98,6 +99,8 @@ class Workspace:
                 with suppress(InputError):
                     if self.find(candidate, reference) or candidate in self.generated:
                         return candidate
+        if parts and folders[0].name == parts[-1] and len(parts) > 1:
+            return folders[0]
         named = self.by_name.get(parts[-1], []) if parts else []
         return named[0] if len(named) == 1 and re.search(r"\d", parts[-1]) else None
 

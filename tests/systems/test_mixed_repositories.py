@@ -44,3 +44,58 @@ def test_a_zookeeper_mode_file_is_no_copy_of_a_kraft_cluster(tmp_path):
     old = "broker.id=1\nzookeeper.connect=zk:2181\ndefault.replication.factor=3\n"
     rows = rows_in(tmp_path, {"compose.yml": compose(**services), "config/server.properties": old})
     assert sorted(row.checks[0].spec.mode for row in rows) == ["KRaft", "ZooKeeper"]
+
+
+SENTINEL = {
+    "sentinel/Dockerfile": 'FROM redis:7.2\nCOPY s.conf /s.conf\nCMD ["redis-sentinel", "/s.conf"]',
+    "sentinel/s.conf": "sentinel monitor m master 6379 2\n",
+}
+INSTANCES = {
+    "master": {"image": "redis:7.2"},
+    "replica": {"image": "redis:7.2", "command": "redis-server --replicaof master 6379"},
+}
+
+
+@pytest.mark.parametrize(
+    ("readme", "sentinels", "guessed"),
+    [
+        ("Run `docker compose up -d --scale sentinel=3`.", 3, True),
+        (
+            "docker-compose up\ndocker-compose scale sentinel=5\ndocker-compose scale sentinel=7",
+            5,
+            True,
+        ),
+        ("docker compose up --scale web=3", 1, False),
+        ("docker compose -f other.yml up --scale sentinel=3", 1, False),
+    ],
+)
+def test_counts_in_a_readme_are_a_guess(tmp_path, readme, sentinels, guessed):
+    project = compose(**INSTANCES, sentinel={"build": "sentinel"}, web={"image": "nginx"})
+    (row,) = rows_in(tmp_path, SENTINEL | {"compose.yml": project, "README.md": readme})
+    assert row.checks[0].values["nodes"] == sentinels
+    assert bool(row.target.cluster.guesses) is guessed
+
+
+@pytest.mark.parametrize(
+    ("image", "guessed"), [("shop_watch", False), ("shop-watch", False), ("old_watch", True)]
+)
+def test_a_service_runs_the_image_that_compose_names_after_another(tmp_path, image, guessed):
+    project = compose(**INSTANCES, watch={"build": "sentinel"}, second={"image": image})
+    (row,) = rows_in(tmp_path / "shop", SENTINEL | {"compose.yml": project})
+    assert row.checks[0].values["nodes"] == 2
+    assert bool(row.target.cluster.guesses) is guessed
+
+
+def test_a_private_image_is_built_from_the_nearest_dockerfile(tmp_path):
+    files = {f"{top}/{name}": text for top in "ab" for name, text in SENTINEL.items()}
+    files["b/sentinel/s.conf"] = "sentinel monitor m master 6379 1\n"
+    files["b/run/compose.yml"] = compose(**INSTANCES, watch={"image": "acme/sentinel"})
+    (row,) = (row for row in rows_in(tmp_path, files) if row.target.cluster.guesses)
+    assert row.checks[0].values["quorum"] == 1
+
+
+def test_a_host_folder_named_like_the_project_is_a_copy_of_it(tmp_path):
+    watch = {"image": "redis:7.2", "command": "redis-sentinel /c/s.conf", "volumes": ["/opt/ha:/c"]}
+    files = {"ha/compose.yml": compose(**INSTANCES, watch=watch)}
+    (row,) = rows_in(tmp_path, files | {"ha/s.conf": SENTINEL["sentinel/s.conf"]})
+    assert size(row) == "1" and row.target.cluster.guesses

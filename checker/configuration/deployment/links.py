@@ -216,7 +216,11 @@ class Builds:
 
 
 def _preferably_below(folder: Path, builds: list[Build]) -> list[Build]:
-    return [build for build in builds if Path(build.place.file).is_relative_to(folder)] or builds
+    """Return the builds below a folder, or else below the nearest one above it that has any."""
+    for above in (folder, *folder.parents):
+        if below := [build for build in builds if Path(build.place.file).is_relative_to(above)]:
+            return below
+    return builds
 
 
 def _may_be(reference: str, image: str) -> bool:
@@ -273,11 +277,24 @@ def without_builders(containers: Sequence[Container]) -> list[Container]:
 def with_shared_builds(containers: Sequence[Container]) -> Iterator[Container]:
     """Give each container the build that produces its image in the same project."""
     builds = {(c.workload.scope, c.image.text): c.build for c in containers if c.image and c.build}
+    unnamed = defaultdict(list)
+    for container in (c for c in containers if c.build and not c.image):
+        unnamed[container.workload.scope].append(container)
     for container in containers:
-        image = container.image.text if container.image else ""
-        yield evolve(
-            container, build=container.build or builds.get((container.workload.scope, image))
-        )
+        image, scope = container.image.text if container.image else "", container.workload.scope
+        shared = evolve(container, build=container.build or builds.get((scope, image)))
+        yield shared if shared.build else _with_implicit_build(shared, image, unnamed[scope])
+
+
+def _with_implicit_build(container: Container, image: str, built: Sequence[Container]) -> Container:
+    """Compose names the image of a service PROJECT_SERVICE, or PROJECT-SERVICE since version 2."""
+    name = image.removesuffix(":latest")
+    fits = [c for c in built if re.fullmatch(rf"[\w-]+[-_]{re.escape(c.workload.name)}", name)]
+    if not (owner := max(fits, key=lambda c: len(c.workload.name), default=None)):
+        return container
+    note = printable(f"{image} is built from the service {owner.workload.name}")
+    exact = any(f"{name}{sign}1" in owner.workload.aliases for sign in "-_")
+    return _noted(evolve(container, build=owner.build), note if exact else Guess(note))
 
 
 def with_local_mounts(containers: Sequence[Container], workspace: Workspace) -> Iterator[Container]:

@@ -8,6 +8,7 @@ from attrs import evolve
 from splitbrain.configuration.deployment.compose.invocation import (
     completes,
     invoked,
+    quoted_counts,
     with_later_counts,
 )
 from splitbrain.configuration.deployment.compose.project import Project
@@ -15,7 +16,8 @@ from splitbrain.configuration.deployment.compose.selection import select
 from splitbrain.configuration.deployment.compose.services import containers_of
 from splitbrain.configuration.deployment.container import Command, Deployment
 from splitbrain.configuration.deployment.declarations import MAX_CONTAINERS
-from splitbrain.configuration.diagnostics import unknown
+from splitbrain.configuration.diagnostics import Place, unknown
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
@@ -70,6 +72,7 @@ def load(
     workspace: Workspace,
     merge: bool = False,
     commands: Sequence[Command] = (),
+    readmes: Sequence[Source] = (),
 ) -> Deployment:
     """Resolve all Compose files of a tree. With `merge` they form one project, as with `-f`."""
     deployment = Deployment()
@@ -79,8 +82,19 @@ def load(
         for command in with_later_counts(commands)
         if " build " not in command.source.text and (pair := invoked(command, projects, workspace))
     ]
+    quoted = [
+        (command.source.place(), *pair)
+        for readme in readmes
+        for command in quoted_counts(readme)
+        if (pair := invoked(command, projects, workspace))
+    ]
     for project in projects:
-        if not any(plain is project and completes(own, plain) for _, plain, own in started):
+        if any(plain is project and completes(own, plain) for _, plain, own in started):
+            continue
+        scaled = ((at, own) for at, plain, own in quoted if plain is project)
+        if found := next((pair for pair in scaled if completes(pair[1], project)), None):
+            _add(deployment, found[1], workspace, quote=found[0])
+        else:
             _add(deployment, project, workspace)
     for number, (place, _, project) in enumerate(started, 1):
         _add(deployment, project, workspace, (f" (start {number})", f"started by {place}"))
@@ -88,10 +102,22 @@ def load(
 
 
 def _add(
-    deployment: Deployment, project: Project, workspace: Workspace, start: tuple[str, ...] = ("",)
+    deployment: Deployment,
+    project: Project,
+    workspace: Workspace,
+    start: tuple[str, ...] = ("",),
+    quote: Place | None = None,
 ) -> None:
-    """start: a suffix for the scope, and then notes, if a script starts the project."""
+    """start: a suffix for the scope, and then notes, if a script starts the project.
+
+    quote: where a README gives counts, which are a guess.
+    """
     containers = containers_of(project, workspace)
+    guesses = {
+        name: [Guess(f"the services are scaled as at {quote}")]
+        for name, service in project.services.items()
+        if quote and service.tree.get("scale") and service.tree.get("scale").place == quote
+    }
     sets = _service_sets(project, only_active="COMPOSE_PROFILES" in workspace.environ)
     first, *rest = project.sources
     if sum(len(containers[name]) for names in sets for name in names) > MAX_CONTAINERS:
@@ -119,7 +145,9 @@ def _add(
             evolve(
                 replica,
                 workload=evolve(
-                    replica.workload, scope=scope + start[0], notes=(*notes, *start[1:])
+                    replica.workload,
+                    scope=scope + start[0],
+                    notes=(*notes, *start[1:], *guesses.get(name, ())),
                 ),
             )
             for name in names

@@ -14,7 +14,10 @@ from splitbrain.configuration.deployment.declarations import collecting, path_of
 from splitbrain.configuration.deployment.dotenv import read_dotenv
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.formats.tree import Tree
+from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+
+_QUOTED = re.compile(r"\bdocker[- ]compose +(?:scale |up\b[^\n`]{0,200}?--scale[ =])[^\n`#]*")
 
 
 def with_later_counts(commands: Iterable[Command]) -> list[Command]:
@@ -32,6 +35,20 @@ def with_later_counts(commands: Iterable[Command]) -> list[Command]:
         else:
             result.append(command)
     return result
+
+
+def quoted_counts(readme: Source) -> list[Command]:
+    """Return a command with the first count that a README gives each service of its folder."""
+    counts: dict[str, str] = {}
+    matches = list(_QUOTED.finditer(readme.text))
+    for match in matches:
+        for name, count in re.findall(r"([\w.-]+)=(\d+)\b", match[0]):
+            counts.setdefault(name, count)
+    if not counts:
+        return []
+    text = "docker compose up" + "".join(f" --scale {n}={c}" for n, c in counts.items())
+    place = readme.place_at(matches[0].start())
+    return [Command(evolve(readme, text=text, places=(place,)), {})]
 
 
 def invoked(
