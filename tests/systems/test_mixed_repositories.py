@@ -65,6 +65,7 @@ INSTANCES = {
             5,
             True,
         ),
+        ("Optionally: docker-compose scale sentinel=3", 1, False),
         ("docker compose up --scale web=3", 1, False),
         ("docker compose -f other.yml up --scale sentinel=3", 1, False),
     ],

@@ -18,6 +18,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 
 _QUOTED = re.compile(r"\bdocker[- ]compose +(?:scale |up\b[^\n`]{0,200}?--scale[ =])[^\n`#]*")
+_OPTIONAL = re.compile(r"(?i)optional|if you|add more")
 
 
 def with_later_counts(commands: Iterable[Command]) -> list[Command]:
@@ -40,7 +41,11 @@ def with_later_counts(commands: Iterable[Command]) -> list[Command]:
 def quoted_counts(readme: Source) -> list[Command]:
     """Return a command with the first count that a README gives each service of its folder."""
     counts: dict[str, str] = {}
-    matches = list(_QUOTED.finditer(readme.text))
+    matches = [
+        match
+        for match in _QUOTED.finditer(readme.text)
+        if not _OPTIONAL.search(readme.text, max(0, match.start() - 100), match.end() + 40)
+    ]
     for match in matches:
         for name, count in re.findall(r"([\w.-]+)=(\d+)\b", match[0]):
             counts.setdefault(name, count)
