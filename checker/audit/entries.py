@@ -79,6 +79,13 @@ class Entry:
         return bool(_TEMPLATE.search(self.place.file))
 
     @property
+    def is_generated(self) -> bool:
+        """Whether it is a manifest or a Compose file that a script writes."""
+        servers = self.row.target.cluster.servers if self.row else ()
+        written = self.kind is Kind.DEPLOYMENT and self.place.file.endswith(".sh")
+        return written and bool(servers) and servers[0].workload.wrapping not in _LAUNCHERS
+
+    @property
     def rendered_name(self) -> str:
         """The name of its file without the mark of a template."""
         return _TEMPLATE.sub("", os.path.basename(self.place.file))

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from attrs import evolve
 
 from splitbrain.audit.entries import Entry, Kind, nearest
-from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.diagnostics import UNKNOWN, Diagnostic
 from splitbrain.failures.preparation import Check, Prepared
 
 _ARCHIVE = re.compile(r"(?i)[._]?(?:archived?|deprecated|obsolete|unused|old)")
@@ -17,11 +17,15 @@ _STANDALONE = re.compile(r"(?i)single|stand.?alone")
 def merge_variants(entries: Sequence[Entry]) -> None:
     """Merge the profiles and overlays of the same servers that have the same result.
 
-    So are the unread files of one project that have the same problem.
+    So are the unread files of one project that have the same problem, and the manifests that a
+    script writes beside copies of them.
     """
     first: dict[object, Entry] = {}
-    for entry in entries:
+    for entry in sorted(entries, key=lambda entry: entry.is_generated):
         owner = first.setdefault(_variant_key(entry), entry)
+        if entry.row and not entry.problems:
+            original = first.setdefault(_content_key(entry.project, entry.row), owner)
+            owner = original if entry.is_generated and owner is entry else owner
         if owner is not entry and entry.problems:
             owner.take(entry)
         elif owner is not entry and owner.row and entry.row:
@@ -37,10 +41,17 @@ def _variant_key(entry: Entry) -> object:
     nodes = tuple((str(n.place), n.workload.name) for n in cluster.servers or cluster.nodes)
     if entry.problems:
         return cluster.name, frozenset(nodes)
-    specs = ((check.spec, check.values) for check in entry.row.checks)
-    checks = [(s.model, s.name, s.subject, s.single, s.unspecified, values) for s, values in specs]
     # A profile may add spare nodes, which follow the others.
-    return nodes[:3], repr(checks)
+    return nodes[:3], _results(entry.row)
+
+
+def _content_key(project: tuple[str, ...], row: Prepared) -> object:
+    return project, tuple(node.workload.name for node in row.target.cluster.servers), _results(row)
+
+
+def _results(row: Prepared) -> str:
+    specs = ((check.spec, check.values) for check in row.checks)
+    return repr([(s.model, s.name, s.subject, s.single, s.unspecified, v) for s, v in specs])
 
 
 def _with_findings(row: Prepared, variant: Prepared) -> Prepared:
@@ -73,10 +84,14 @@ def merge_copies(entries: Sequence[Entry]) -> None:
 
 
 def merge_originals(entries: Sequence[Entry]) -> None:
-    """Give an unread template or an archived file to the row that may have taken its place."""
+    """Give an unread template, archived file or image to the row that may have replaced it."""
     rows = [entry for entry in entries if not (entry.problems or entry.merged)]
     for part in (entry for entry in entries if entry.problems):
-        if owner := nearest(part, rows, _is_made_from) or nearest(part, rows, _supersedes):
+        if owner := (
+            nearest(part, rows, _is_made_from)
+            or nearest(part, rows, _supersedes)
+            or nearest(part, rows, _does_without)
+        ):
             owner.take(part)
 
 
@@ -97,6 +112,20 @@ def _supersedes(owner: Entry, part: Entry) -> bool:
         for entry in (part, *part.parts)
     )
     return retired and owner.kind is Kind.DEPLOYMENT and not owner.is_single
+
+
+def _does_without(owner: Entry, part: Entry) -> bool:
+    """Whether a Dockerfile or unit that shows no settings lies in a deployed cluster's project."""
+    unused = all(
+        entry.row
+        and entry.kind is Kind.LAUNCHER
+        and entry.is_passive
+        and not entry.is_template
+        and not any(node.document.settings for node in entry.row.target.cluster.nodes)
+        and all(problem.rule == UNKNOWN for problem in entry.problems)
+        for entry in (part, *part.parts)
+    )
+    return unused and owner.kind is Kind.DEPLOYMENT and not owner.is_single and owner.contains(part)
 
 
 def with_copies(row: Prepared, copies: Sequence[Entry]) -> Prepared:

@@ -109,7 +109,7 @@ def _merge_decided(entries: Sequence[Entry]) -> None:
     supplies = defaultdict(list)
     for entry in (entry for entry in entries if entry.is_passive and not entry.problems):
         if user := nearest(entry, users, _may_use):
-            if entry.is_single or (_lacks_file(user) and not entry.is_sized):
+            if entry.is_single or (_may_read(user, entry) and not entry.is_sized):
                 user.take(entry)
             else:
                 supplies[user].append(entry)
@@ -128,9 +128,10 @@ def _adds_nothing(user: Entry, supply: Entry) -> bool:
     return user.kind is Kind.LAUNCHER and not any(node.document.settings for node in nodes)
 
 
-def _lacks_file(entry: Entry) -> bool:
-    deployed = entry.kind is Kind.DEPLOYMENT and entry.row is not None
-    return deployed and any(_LACKS_FILE.search(problem.message) for problem in entry.problems)
+def _may_read(user: Entry, part: Entry) -> bool:
+    """Whether a deployment lacks its settings file, or may make it from a template."""
+    lacks = any(_LACKS_FILE.search(problem.message) for problem in user.problems)
+    return user.kind is Kind.DEPLOYMENT and user.row is not None and (lacks or part.is_template)
 
 
 def _merge_edits(entries: Sequence[Entry]) -> None:

@@ -34,7 +34,8 @@ def with_only_build(
         built = run(candidate)
         servers = _cluster(system, built).servers
         # A server that keeps the container's image was only recognised by that name.
-        if any(not node.process or node.process.image != container.image for node in servers):
+        own = any(not node.process or node.process.image != container.image for node in servers)
+        if own and _named_files(nodes, container) <= _named_files(built, container):
             results.append((built, workspace.used))
     workspace.used = used
     if len(results) != 1:
@@ -47,6 +48,12 @@ def with_only_build(
         return nodes
     workspace.used |= files
     return built
+
+
+def _named_files(nodes: _Nodes, container: Container) -> set[str]:
+    """Return the paths in a container's command that reach its servers."""
+    words = {word.text for _, node in nodes if node.process for word in node.process.argv[1:]}
+    return {word.text for word in container.command or () if "/" in word.text} & words
 
 
 def _cluster(system: SystemSpec, nodes: _Nodes) -> Cluster:

@@ -100,3 +100,38 @@ def test_a_host_folder_named_like_the_project_is_a_copy_of_it(tmp_path):
     files = {"ha/compose.yml": compose(**INSTANCES, watch=watch)}
     (row,) = rows_in(tmp_path, files | {"ha/s.conf": SENTINEL["sentinel/s.conf"]})
     assert size(row) == "1" and row.target.cluster.guesses
+
+
+SIX = compose(**{f"n{n}": SHARDED for n in range(6)})
+
+
+def test_an_unused_image_without_its_settings_puts_the_deployment_in_doubt(tmp_path):
+    image = 'FROM redis:7.2\nCOPY gone.conf /r.conf\nCMD ["redis-server", "/r.conf"]\n'
+    (row,) = rows_in(tmp_path, {"compose.yml": SIX, "cluster/Dockerfile": image})
+    assert size(row) == "6" and row.target.cluster.guesses
+
+
+def test_a_template_goes_with_the_deployment_that_may_render_it(tmp_path):
+    unread = {"image": "redis:7.2", "command": "/start-cluster.sh"}
+    files = {"compose.yml": compose(**{f"n{n}": unread for n in range(6)})}
+    (row,) = rows_in(tmp_path, files | {"redis.conf.tmpl": "port 7000\ncluster-enabled yes\n"})
+    assert row.problems
+
+
+@pytest.mark.parametrize(
+    ("written", "rows"), [(SIX, 1), (SIX.replace("yes", "yes --appendonly yes"), 2)]
+)
+def test_a_script_that_writes_the_committed_project_adds_no_row(tmp_path, written, rows):
+    script = f"#!/bin/sh\ncat > compose.yml <<EOF\n{written}\nEOF\n"
+    assert len(rows_in(tmp_path, {"compose.yml": SIX, "write.sh": script})) == rows
+
+
+def test_a_guessed_image_must_use_the_file_that_the_command_names(tmp_path):
+    master = {"image": "acme/redis", "command": "redis-server /config/master.conf"}
+    files = {
+        "sentinel/Dockerfile": 'FROM redis:7.2\nCOPY . /\nENTRYPOINT ["sh", "/go.sh"]',
+        "sentinel/go.sh": "exec redis-sentinel /s.conf",
+        "compose.yml": compose(master=master, watch={"build": "sentinel"}),
+    }
+    (row,) = rows_in(tmp_path, SENTINEL | files)
+    assert "/config/master.conf" in row.problems[0].message

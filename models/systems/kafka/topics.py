@@ -161,7 +161,7 @@ def _check(
 ) -> CheckSpec:
     place, factor = cluster.cluster.place, parameters["nodes"].value
     count = len(cluster.brokers) if cluster.complete else 0
-    rules = cluster.releases.rules(VERSIONS)
+    least, rules = max(cluster.size, factor), cluster.releases.rules(VERSIONS)
     parameters |= {
         "version": cluster.releases.value(rules[0]),
         ELR: assumed(1, "eligible leader replicas are on, as in clusters created with 4.1 or later")
@@ -187,7 +187,7 @@ def _check(
         {name: value for name, value in parameters.items() if name not in unspecified},
         tuple(unspecified.values()),
         subject=_subject(topics),
-        size=count or max(cluster.size, factor),
+        size=count or (least if least > 1 else "1 or more"),
         assumptions=(_SCOPE,),
         mode=cluster.mode,
         # For `topic_fixes`: whether the release may be older than 2.1.
