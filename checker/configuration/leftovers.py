@@ -190,7 +190,9 @@ def _same_checks(
 
     def agrees(ours: CheckSpec, theirs: CheckSpec) -> bool:
         # Files that do not even give the size are a part of a deployment, so unset means nothing.
-        open_kinds = ("assumed", "default") if ours.unspecified and not whole else ("assumed",)
+        replicas = ours.parameters.get("replicas")
+        partial = ours.unspecified or (replicas and replicas.origin.kind == "assumed")
+        open_kinds = ("assumed", "default") if partial and not whole else ("assumed",)
         return ours.may_repeat(theirs) and all(
             name in theirs.parameters and theirs.parameters[name].value == parameter.value
             for name, parameter in ours.parameters.items()

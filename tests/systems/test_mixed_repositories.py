@@ -135,3 +135,53 @@ def test_a_guessed_image_must_use_the_file_that_the_command_names(tmp_path):
     }
     (row,) = rows_in(tmp_path, SENTINEL | files)
     assert "/config/master.conf" in row.problems[0].message
+
+
+def test_peers_in_a_misspelt_zone_are_members_without_replication(tmp_path):
+    files = {
+        f"application-peer{own}.properties": f"server.port=111{own}\n"
+        f"eureka.instance.hostname=peer{own}\nspring.application.name=eureka-server\n"
+        f"eureka.client.service-url.default-zone=http://peer{other}:111{other}/eureka\n"
+        for own, other in ((1, 2), (2, 1))
+    }
+    (row,) = rows_in(tmp_path, files)
+    assert size(row) == "2" and row.checks[0].values["peers"] == "/"
+
+
+def test_su_runs_the_script_that_follows_the_user(tmp_path):
+    node = {
+        "image": "elasticsearch:7.2.0",
+        "command": ["bash", "-c", "exec su elasticsearch docker-entrypoint.sh"],
+        "environment": ["discovery.type=single-node"],
+    }
+    (row,) = rows_in(tmp_path, {"compose.yml": compose(es=node)})
+    assert size(row) == "1"
+
+
+@pytest.mark.parametrize(
+    "app",
+    [
+        {"image": "redis-sentinel:0.0.1-SNAPSHOT"},
+        {"image": "acme/demo-redis-sentinel", "environment": ["SPRING_PROFILES_ACTIVE=ha"]},
+    ],
+)
+def test_an_application_named_after_redis_is_no_server(tmp_path, app):
+    project = compose(**INSTANCES, sentinel={"build": "sentinel"}, app=app)
+    (row,) = rows_in(tmp_path, SENTINEL | {"compose.yml": project})
+    assert size(row) == "1"
+
+
+def test_a_file_that_nothing_starts_is_no_replica_of_a_deployed_master(tmp_path):
+    project = compose(master=INSTANCES["master"], sentinel={"build": "sentinel", "scale": 3})
+    files = {"compose.yml": project, "conf/replica.conf": "port 6379\nreplicaof master 6379\n"}
+    (row,) = rows_in(tmp_path, SENTINEL | files)
+    assert row.checks[0].values["replicas"] == 0
+
+
+def test_unused_files_of_sentinels_that_take_variables_get_no_row(tmp_path):
+    sentinel = {"image": "bitnami/redis-sentinel:7.2", "environment": ["REDIS_MASTER_HOST=master"]}
+    master = {"image": "redis:7.2", "command": "redis-server --appendonly yes"}
+    files = {f"conf/s{n}/sentinel.conf": "sentinel monitor mymaster master 6379 2\n" for n in "123"}
+    project = compose(**INSTANCES | {"master": master}, **{f"s{n}": sentinel for n in "123"})
+    (row,) = rows_in(tmp_path, files | {"compose.yml": project})
+    assert size(row) == "3"

@@ -57,6 +57,8 @@ def unwrap(words: Sequence[str]) -> list[str] | None:
     name, rest = basename(words[0]), list(words[1:])
     if name in ("su", "runuser") and "-c" in rest[:-1]:
         return ["bash", "-c", rest[rest.index("-c") + 1]]
+    if name == "su" and rest[1:] and not any(word.startswith("-") for word in rest[:2]):
+        return rest[1:]  # The user's shell runs it as a script.
     if (
         name == "tmux"
         and rest[:1] in (["new"], ["new-session"], ["new-window"])

@@ -132,9 +132,14 @@ class Server:
         return next((setting.place for setting in self.lists()), self.node.place)
 
     def listed(self) -> list[Address]:
-        """Return the addresses that it lists. Raises InputError, which never quotes a URL."""
+        """Return the addresses that it lists, or is meant to by a misspelt zone.
+
+        Raises InputError, which never quotes a URL.
+        """
         addresses = []
-        for setting in self.lists():
+        for setting in self.lists() or filter(
+            is_misspelt_zone, self.node.document.settings.values()
+        ):
             text = _without_open_ports(_OWN_HOST.sub("localhost", setting.text))
             for own in (self.find(names.HOST), self.find(names.PORT)):
                 if own and own.missing:

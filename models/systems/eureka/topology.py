@@ -151,7 +151,8 @@ def topology(servers: Sequence[Server]) -> Topology:
         index = servers.index(server) if server else addresses.index(_key(address), len(servers))
         if server is not caller or not addresses[index].host or _key(address) in guessed:
             addresses[index] = address
-        if server is not caller:
+        # A misspelt zone shows the members, but replicates to none.
+        if server is not caller and (caller.lists() or address is _DEFAULT_URL):
             targets.append((servers.index(caller), address, index + 1))
     peers: list[set[int]] = [set() for _ in servers]
     skipped: list[set[int]] = [set() for _ in servers]

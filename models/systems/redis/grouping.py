@@ -236,6 +236,9 @@ def _instances(sentinels: Group, unwatched: Sequence[Group], role: str) -> Group
     nearest = ranked[min(ranked)] if ranked else []
     if sentinels[0].process and any(group[0].image for group in nearest):
         nearest = [group for group in nearest if group[0].process]
+    # A project that runs its own master does not get replicas from files that nothing starts.
+    if any(node.image and _role(node) == "master" for node in sentinels if not node.fragment):
+        nearest = [group for group in nearest if group[0].process]
     if len(nearest) > 1 and (role == "master" or any(len(group) > 1 for group in nearest)):
         return []
     return [node for group in nearest for node in group]

@@ -118,7 +118,8 @@ def test_invalid_or_unknown_input_gives_no_verdict(tmp_path, text, message):
 
 def test_a_misspelt_zone_has_no_effect(tmp_path):
     check = read(tmp_path, listing(TWO).replace("defaultZone", "default-zone"))
-    assert (check.values["nodes"], check.spec.diagnostics[0].rule) == (1, "eureka/zone-spelling")
+    assert (check.values["nodes"], check.spec.diagnostics[0].rule) == (2, "eureka/zone-spelling")
+    assert check.values["peers"].startswith("/")
 
 
 @pytest.mark.parametrize(
