@@ -61,6 +61,7 @@ class BaseImage:
     directory: the working directory; "" if it is unknown.
     stock: settings files that a script may copy or edit. absent: matches paths that do not exist.
     entrypoint, command: what runs by default, for a deployment that replaces the entry point's file.
+    inherited: matches the further variables that it, or Kubernetes, may set.
     """
 
     directory: str = ""
@@ -69,6 +70,7 @@ class BaseImage:
     absent: str = ""
     entrypoint: str = ""
     command: str = ""
+    inherited: str = r"\w*_(?:HOME|DIR|VERSION|CONF|CONFIG|CONF_FILE|SERVICE_HOST)"
 
 
 _OPERATING_SYSTEM = re.compile(
@@ -82,4 +84,5 @@ def general_image(reference: str) -> BaseImage:
     """Describe an image that belongs to no system. Only those of operating systems are known."""
     known = _OPERATING_SYSTEM.fullmatch(reference)
     absent = r"/conf(?:ig)?/.*|(?!/etc|/var).*/myid|/[a-z][^/]*\.sh"
-    return BaseImage("/", absent=absent) if known else BaseImage()
+    inherited = r"J(?:AVA|RE|DK)_\w*(?:HOME|VERSION)|GLIBC_VERSION|\w*_SERVICE_HOST"
+    return BaseImage("/", absent=absent, inherited=inherited) if known else BaseImage()

@@ -9,6 +9,7 @@ from splitbrain.configuration.shell import lists, patterns
 from splitbrain.configuration.shell.arithmetic import calculate
 from splitbrain.configuration.shell.awk import awk
 from splitbrain.configuration.shell.call import Call
+from splitbrain.configuration.shell.jq import jq
 from splitbrain.configuration.shell.text import (
     MAX_WORDS,
     UNKNOWN,
@@ -335,6 +336,7 @@ FILTERS: dict[str, Callable[[Call], None]] = {
     "head": _head_or_tail,
     "hostname": _hostname,
     "id": _id,
+    "jq": jq,
     "ls": _ls,
     "paste": lists.paste,
     "printf": _printf,

@@ -22,8 +22,6 @@ from splitbrain.configuration.shell.text import (
 
 #: Variables that the shell or the machine sets. The values of the user who runs the check differ.
 _DYNAMIC = re.compile(r"HOME|HOSTNAME|PATH|USER|E?UID|PPID|RANDOM|SECONDS|OSTYPE|PIPESTATUS|[$!_-]")
-#: Variables that images and Kubernetes commonly set.
-_INHERITED = re.compile(r"\w*_(?:HOME|DIR|VERSION|CONF|CONFIG|CONF_FILE|SERVICE_HOST)")
 
 
 @frozen
@@ -148,7 +146,8 @@ class State:
             return value
         if name in self.variables or (name.isdecimal() and self.arguments is not None):
             return ""
-        return placeholder(name) if self.host or _INHERITED.fullmatch(name) else unset(name)
+        inherited = re.fullmatch(self.files.provided.image.inherited, name)
+        return placeholder(name) if self.host or inherited else unset(name)
 
     def variable(self, name: str) -> Variable:
         """Return a variable, which has no items if it is unset."""

@@ -9,6 +9,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError, unknown
+from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.downloads import versioned
 from splitbrain.configuration.images import ImageSpec, split_reference, tag_version
 from splitbrain.configuration.process import Process
@@ -40,6 +41,9 @@ OFFICIAL = ImageSpec(
     r"(?:(?:.*/)?(?:hashicorp(?:preview)?|library|amd64|i386|arm\d\dv\d)/)?consul(?:-enterprise)?",
     complete=True,
     scripts=_START,
+    base=lambda release: BaseImage(
+        inherited=r"(?:CONSUL|PRODUCT|\w*BASE)_VERSION|\w*_SERVICE_HOST"
+    ),
 )
 #: Their entry point runs `consul agent -config-dir=/config`.
 PROGRIUM = ImageSpec(
@@ -105,7 +109,11 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         )
     workload = versioned(process, workspace, "consul")
     node = Node(workload, document, files=process.files, process=process, unknown=problems)
-    return [node.assuming(*guesses)] if is_server(document) or problems or process.unknown else []
+    if is_server(document) or problems or process.unknown:
+        return [node.assuming(*guesses)]
+    # The fragment accounts for the start script, which would otherwise be checked on its own.
+    scripted = process.image and any(w.place.file != workload.place.file for w in process.argv)
+    return [Node(workload, merged(workload.place.file, ()), "a client agent")] if scripted else []
 
 
 def _states_role(flags: Sequence[Setting]) -> bool:

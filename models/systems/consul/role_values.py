@@ -13,14 +13,15 @@ from splitbrain.configuration.workspace import Siblings
 #: A setting that decides a verdict, whose whole value is a variable.
 _SETTING = re.compile(
     r"""((?:bootstrap_expect|datacenter|\w*leave_on_\w+)"?[ \t]*[:=][ \t]*"?)"""
-    r"\{\{ *(\w+) *(?:\| *(?:int|bool|lower|string|to_json) *)*\}\}"
+    r"""\{\{ *(\w+) *(?:\| *d(?:efault)?\( *["']?([\w-]+)["']? *\) *)?"""
+    r"(?:\| *(?:int|bool|lower|string|to_json) *)*\}\}"
 )
 _STATEMENT = re.compile(r"\{%[^%]*%\}")
 _CONSTANT = r""": +["']?(\d+|true|false|[a-z][a-z-]*[-\d][\w-]*)["']? *(?:#.*)?"""
 
 
 def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, ...]]:
-    """Fill in the variables that only the role sets, and only once. Also return the guesses."""
+    """Fill in the role's constants, unless a file gives another value. Also return the guesses."""
     role = next((p.parent for p in Path(source.file).parents if p.name == "templates"), None)
     if not (role and isinstance(files, Siblings) and _SETTING.search(source.text)):
         return source, ()
@@ -33,10 +34,14 @@ def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, .
         assignment = re.compile(rf"""\b{use[2]}["']? *(?::|=(?!=))""")
         lines = ((p, x) for p, text in texts.items() if use[2] in text for x in text.splitlines())
         found = [(path, line) for path, line in lines if assignment.search(line)]
-        value = len(found) == 1 and re.fullmatch(use[2] + _CONSTANT, found[0][1])
-        if not (value and found[0][0] in own):
+        if use[3] and not found and re.fullmatch(_CONSTANT, f": {use[3]}"):
+            notes.append(Guess(f"no inventory or command line sets {use[2]}"))
+            return use[1] + use[3]
+        constants = (re.fullmatch(rf"\s*{use[2]}{_CONSTANT}", line) for _, line in found)
+        value, *others = {constant[1] if constant else "" for constant in constants} or {""}
+        if others or not value or own.isdisjoint(path for path, _ in found):
             return use[0]
         notes.append(Guess(f"no inventory or command line overrides the role's {use[2]}"))
-        return use[1] + value[1]
+        return use[1] + value
 
     return evolve(source, text=_SETTING.sub(filled, source.text)), tuple(dict.fromkeys(notes))

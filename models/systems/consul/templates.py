@@ -24,6 +24,8 @@ _ROLE_TEST = re.compile(r"(?i)\W+if [^=<>!]*(?:server|master)(?:(?! and | or |no
 _JOINS = re.compile(
     r"""(_join(?:_wan)?"?\s*[:=]\s*)\[((?:\{\{[^{}]*\}\}|\{%[^%]*%\}|<%[^%]*%>|[^\]{<])*)\]"""
 )
+#: A line that Ansible's `comment` filter prints.
+_COMMENT = re.compile(r"(?m)^[ \t]*\{\{[^{}\n]*\| *(?:[\w.]+\.)?comment\b[^{}|\n]*\}\}")
 #: Marks the lines that may be absent.
 _CONDITIONAL = "\0"
 
@@ -32,7 +34,8 @@ def for_server(source: Source) -> Source:
     """Resolve the tags of a template. Raises UnknownValueError if one may do anything."""
     if not (_STATEMENT.search(source.text) or source.basename.endswith((".j2", ".erb"))):
         return source
-    text, closing = _branch(iter(_STATEMENT.split(_JOINS.sub(_joins, source.text))), source)
+    text = _JOINS.sub(_joins, _COMMENT.sub("", source.text))
+    text, closing = _branch(iter(_STATEMENT.split(text)), source)
     if closing:
         raise UnknownValueError(source.place(), "the template closes a block that is not open")
     lines, missing = [], dict(source.missing)

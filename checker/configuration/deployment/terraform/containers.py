@@ -10,7 +10,7 @@ from splitbrain.configuration.deployment.container import Mount, Programs
 from splitbrain.configuration.deployment.machine import TERRAFORM, Machine
 from splitbrain.configuration.deployment.terraform.evaluation import Instance
 from splitbrain.configuration.deployment.terraform.functions import collection
-from splitbrain.configuration.formats.expressions import FAILURES, to_text
+from splitbrain.configuration.formats.expressions import FAILURES, certain, to_text
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.shell.text import split_lines
 
@@ -20,7 +20,8 @@ _UNDERSTOOD = re.compile(
     r"name|image|hostname|env|command|entrypoint|volumes|networks_advanced|network_mode|ports|count"
     r"|for_each|depends_on|lifecycle|restart|must_run|capabilities|privileged|labels|healthcheck|user"
     r"|memory\w*|cpu\w*|ulimit|log\w+|dns\w*|wait\w*|rm|tty|stdin_open|domainname|publish_all_ports|links"
-    r"|destroy_grace_seconds|stop_\w+|remove_volumes|max_retry_count|security_opts|init"
+    r"|destroy_grace_seconds|stop_\w+|remove_volumes|max_retry_count|security_opts|init|upload|mounts"
+    r"|attach|start|read_only|shm_size|sysctls|group_add"
 )
 
 
@@ -43,13 +44,24 @@ def docker_hosts(
         given = (*block.attributes, *(inner.labels[-1] for inner in block.blocks))
         understood = instance.counted and all(map(_UNDERSTOOD.fullmatch, given))
         try:
-            words[2:] = list(_arguments(instance))
+            words[2:] = [*_uploads(instance, host), *_arguments(instance)]
         except FAILURES:
             understood = False
         if not understood:
             host.distrust(block.place, "this container is not fully evaluated")
         host.run(split_lines(shlex.join(words), (block.place,)))
     yield host
+
+
+def _uploads(instance: Instance, host: Machine) -> Iterator[str]:
+    """Put each uploaded file on the host, and mount it."""
+    for place, upload in instance.blocks("upload"):
+        path = f"/uploads/{len(host.state.files.changes)}"
+        if upload.get("content") is not None:
+            host.write(path, upload["content"], place)
+        else:
+            host.upload(instance.module.configuration.folder / upload["source"], path, place)
+        yield f"--volume={path}:{upload['file']}"
 
 
 def _arguments(instance: Instance) -> Iterator[str]:
@@ -65,6 +77,9 @@ def _arguments(instance: Instance) -> Iterator[str]:
         yield from [f"--ip={network['ipv4_address']}"] if network.get("ipv4_address") else ()
     for _, volume in instance.blocks("volumes"):
         yield f"--volume={volume.get('host_path') or volume['volume_name']}:{volume['container_path']}"
+    for _, mount in instance.blocks("mounts"):
+        given = (key for key in ("type", "source", "target") if mount.get(key))
+        yield "--mount=" + ",".join(f"{key}={certain(mount[key])}" for key in given)
     entrypoint = listed("entrypoint")
     yield from (f"--entrypoint={word}" for word in entrypoint[:1])
     yield from (to_text(instance.argument("image")), *entrypoint[1:], *listed("command"))

@@ -1,0 +1,96 @@
+"""Settings that jq, a copy of the image's entry point, a role or Terraform's uploads provide."""
+
+import pytest
+
+from splitbrain.configuration.settings import Guess
+from tests.support.systems import audited, inventory, write
+
+FLAGS = "-server -bootstrap-expect=3 -retry-join=c1"
+
+
+def values(tmp_path, files):
+    assert not inventory(write(tmp_path, files)).found.problems
+    (cluster,) = audited(tmp_path)
+    if cluster.problems:
+        return None
+    return [cluster.checks[0].values[name] for name in ("nodes", "bootstrap_expect")]
+
+
+def compose(service, more=""):
+    return "services:\n" + "".join(f"  c{n}: {service}\n" for n in (1, 2, 3)) + more
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        ("--arg k $KEY '.encrypt = $k'", [3, "2"]),
+        ("'.bootstrap_expect = 3 | .ports.http = -1'", [3, "3"]),
+        ("--argjson n 1 '.bootstrap_expect=$n'", [3, "1"]),
+        ("'.bootstrap_expect = 2 + 1'", None),
+        ("'.bootstrap_expect += 1'", None),
+        ("'del(.bootstrap_expect)'", None),
+        ("-n '.server = true'", None),
+    ],
+)
+def test_jq_assigns_keys(tmp_path, arguments, expected):
+    files = {
+        "compose.yaml": compose("{build: ., command: agent}"),
+        "base": '{"server": true, "bootstrap_expect": 2, "retry_join": ["c1"]}',
+        "Dockerfile": "FROM consul\nENV KEY=k\nCOPY base /base\n"
+        f"RUN cat /base | jq {arguments} > /consul/config/a.json\n",
+    }
+    assert values(tmp_path, files) == expected
+
+
+@pytest.mark.parametrize("base", ["alpine:3.18", "consul:1.15"])
+def test_a_client_with_its_own_entry_point_adds_nothing(tmp_path, base):
+    client = "  client: {build: ., command: -retry-join=c1}\n"
+    files = {
+        "compose.yaml": compose(f"{{image: consul, command: agent {FLAGS}}}", client),
+        "Dockerfile": f'FROM {base}\nCOPY go.sh /go.sh\nRUN mkdir /c\nENTRYPOINT ["/go.sh"]\n',
+        "go.sh": '#!/bin/sh\n[ -n "$EXTRA_CONFIG" ] && echo "$EXTRA_CONFIG" > /c/x.json\n'
+        'exec consul agent -config-dir=/c $BIND "$@"\n',
+    }
+    assert values(tmp_path, files) == [3, "3"]
+
+
+@pytest.mark.parametrize(
+    ("more", "expected"),
+    [
+        ({}, [5, "5"]),
+        ({"roles/c/defaults/main.yml": "consul_size: 3"}, [3, "3"]),
+        ({"roles/c/defaults/main.yml": "consul_size: 3", "README.md": "consul_size: 3"}, [3, "3"]),
+        ({"roles/c/defaults/main.yml": "consul_size: 3", "README.md": "consul_size: 7"}, None),
+        ({"group_vars/all.yml": "consul_size: 3"}, None),
+    ],
+)
+def test_a_role_default_is_a_guess(tmp_path, more, expected):
+    template = (
+        "{{ ansible_managed | comment }}\nserver = true\n"
+        'bootstrap_expect = {{ consul_size | default(5) }}\nretry_join = ["a"]\n'
+    )
+    assert values(tmp_path, {"roles/c/templates/consul.hcl.j2": template} | more) == expected
+    notes = audited(tmp_path)[0].target.cluster.servers[0].workload.notes
+    assert any(isinstance(note, Guess) for note in notes) == bool(expected)
+
+
+@pytest.mark.parametrize(
+    ("block", "expected"),
+    [
+        ('upload {\nfile = "/consul/config/a.hcl"\ncontent = "bootstrap_expect = 2"\n}', [3, "2"]),
+        ('upload {\nfile = "/consul/config/a.hcl"\nsource = trim("-part-", "-")\n}', [3, "3"]),
+        ('upload {\nfile = "/consul/config/a.hcl"\ncontent = var.text\n}', None),
+        ('upload {\nfile = "/consul/config/a.hcl"\ncontent_base64 = "e30="\n}', None),
+        (
+            'mounts {\ntype = "bind"\nsource = "${path.cwd}/part"\ntarget = "/consul/config/a.hcl"\n}',
+            [3, "3"],
+        ),
+    ],
+)
+def test_terraform_puts_files_into_containers(tmp_path, block, expected):
+    resource = (
+        'variable "text" {}\nresource "docker_container" "c" {\ncount = 3\nimage = "consul"\n'
+        'name = "c${count.index}"\ncommand = ["agent", "-server", "-retry-join=c0"]\n'
+    )
+    files = {"main.tf": f"{resource}{block}\n}}\n", "part": "bootstrap_expect = 3"}
+    assert values(tmp_path, files) == expected
