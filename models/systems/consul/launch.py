@@ -24,6 +24,7 @@ from splitbrain.models.systems.consul.files import (
     directory,
     inline,
     is_server,
+    join_targets,
     local_config,
     merged,
     read,
@@ -87,6 +88,12 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     image = split_reference(process.image.text)[0] if process.image else ""
     problems = process.unknown_environment
     guesses: list[Guess] = []
+    empty: list[Guess] = []
+    if process.image and _is_mirror(process, process.image.text):
+        guesses.append(Guess(f"{image} is a copy of the official image"))
+        version = evolve(process.image, value=tag_version(split_reference(process.image.text)[1]))
+        process = evolve(process, workload=evolve(process.workload, version=version))
+        image = "consul"
     scripts = (re.fullmatch(bitnami.IMAGE.scripts, word.text) for word in process.argv)
     if bitnami.IMAGE.matches(image) and all(scripts):
         process = emptied(process, [bitnami.DIRECTORY], workspace)
@@ -100,9 +107,9 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         if absent := [*_absent(process, flags, built_in)]:
             flags, problems = [f for f in flags if f.name not in _PATHS], (*absent[:1], *problems)
         settings = _settings(process, flags, built_in)
-        guesses += _left_empty(process, flags)
+        empty = [*_left_empty(process, flags)]
     document = merged(process.workload.place.file, settings)
-    if guesses and not is_server(document) and all(s.form for s in document.settings.values()):
+    if empty and not is_server(document) and all(s.form for s in document.settings.values()):
         problems = (
             *problems,
             unknown(process.workload.place, "no file gives the agent's role", ABSENT),
@@ -110,10 +117,21 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     workload = versioned(process, workspace, "consul")
     node = Node(workload, document, files=process.files, process=process, unknown=problems)
     if is_server(document) or problems or process.unknown:
-        return [node.assuming(*guesses)]
-    # The fragment accounts for the start script, which would otherwise be checked on its own.
+        return [node.assuming(*guesses, *empty)]
+    # A client's fragment carries its guess, and keeps its start script from a check of its own.
     scripted = process.image and any(w.place.file != workload.place.file for w in process.argv)
-    return [Node(workload, merged(workload.place.file, ()), "a client agent")] if scripted else []
+    hosts = (Setting(host, host, workload.place) for host in sorted(join_targets(document)))
+    client = Node(workload, merged(workload.place.file, hosts if guesses else ()), "a client agent")
+    return [client.assuming(*guesses)] if scripted or guesses else []
+
+
+def _is_mirror(process: Process, reference: str) -> bool:
+    """Whether another registry's consul:VERSION is given the arguments of the official image."""
+    name, tag = split_reference(reference)
+    if OFFICIAL.matches(name) or bitnami.IMAGE.matches(name) or PROGRIUM.matches(name):
+        return False
+    given = process.program == "agent" and not process.overrides_entrypoint
+    return given and bool(re.fullmatch(r"[^/]*[.:].*/consul", name) and tag_version(tag))
 
 
 def _states_role(flags: Sequence[Setting]) -> bool:

@@ -94,3 +94,30 @@ def test_terraform_puts_files_into_containers(tmp_path, block, expected):
     )
     files = {"main.tf": f"{resource}{block}\n}}\n", "part": "bootstrap_expect = 3"}
     assert values(tmp_path, files) == expected
+
+
+@pytest.mark.parametrize("server", ["consul", "hub.example:5000/team/consul:1.12.3"])
+def test_a_mirror_is_the_official_image_by_a_guess(tmp_path, server):
+    client = "  client: {image: hub.example:5000/team/consul:1.12.3, command: agent -join=c1}\n"
+    files = {"compose.yaml": compose(f"{{image: {server}, command: agent {FLAGS}}}", client)}
+    assert values(tmp_path, files) == [3, "3"]
+    assert "copy of the official image" in audited(tmp_path)[0].target.cluster.doubt
+
+
+@pytest.mark.parametrize("image", ["team/consul:1.12.3", "hub.example/team/consul:mine"])
+def test_another_image_has_an_unknown_start_script(tmp_path, image):
+    files = {"compose.yaml": compose(f"{{image: {image}, command: agent {FLAGS}}}")}
+    assert values(tmp_path, files) is None
+
+
+@pytest.mark.parametrize(("size", "expected"), [("5", [5, "5"]), ("count.index", None)])
+def test_an_optional_release_is_checked(tmp_path, size, expected):
+    release = (
+        'variable "on" {}\nresource "helm_release" "r" {\ncount = var.on ? 1 : 0\n'
+        f'chart = "hashicorp/consul"\nset {{\nname = "server.replicas"\nvalue = {size}\n}}\n}}\n'
+    )
+    write(tmp_path, {"main.tf": release})
+    if expected:
+        assert values(tmp_path, {}) == expected
+    else:
+        assert inventory(tmp_path).found.problems

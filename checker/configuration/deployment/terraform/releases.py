@@ -61,7 +61,7 @@ def _release(instance: Instance) -> Release:
         for text in collection(instance.argument("values") or []):
             layers += _values(text, block.place)
         layers += _assigned(instance)
-        if instance.counted and not any(instance.blocks("postrender")):
+        if not any(instance.blocks("postrender")):
             return Release(chart, tuple(layers), (), version)
     return Release(chart, tuple(layers), (chart,), version)
 
