@@ -17,7 +17,6 @@ from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import (
     LimitError,
-    flatten,
     is_known,
     limit,
     placeholder,
@@ -48,6 +47,10 @@ EnvironmentFile=-/etc/{0}/{0}.conf
 ExecStart={0}"""
 #: A line that may be part of a command or of its variables.
 _DECIDING = re.compile(r"\s*(?:Exec|Environment|(?!\w+=)[^\s#;\[])")
+#: One whole assignment, or a comment that hides none.
+_ASSIGNMENT = re.compile(
+    r"""\s*(?:#[^\\=]*|\w+=(?!.*[A-Z_]{3}=)(?:"[^"\\]*"|'[^'\\]*'|[^"'\\]*))?\s*"""
+)
 _Service = dict[str, list[Setting]]
 
 
@@ -269,19 +272,26 @@ def _environment_file(setting: Setting, state: State) -> None:
     file = state.files.get(path.removeprefix("-"))
     if not file and path.startswith("-") and is_known(path) and "*" not in path:
         return
-    if not file or file.defect or any(line.conditions for line in file.lines):
+    # A whole assignment under an undecided condition makes only its variable unknown.
+    undecided = [line.text for line in (file.lines if file else ()) if line.conditions]
+    if not file or file.defect or not all(map(_ASSIGNMENT.fullmatch, undecided)):
         message = "this EnvironmentFile is not among the checked files, and may set any variable"
         state.unknown_environment += (unknown(setting.place, message, "Put it beside the unit."),)
         for name in state.variables:
             state.assign(name, placeholder(name))
         return
     state.files.read(path.removeprefix("-"))
-    text = flatten(file.lines)
+    text = "".join(line.text for line in file.lines)
     for match in re.finditer(
         rf"(?ms)^[ \t]*(\w+)[ \t]*=[ \t]*((?:{_QUOTED})?(?:\\.|[^\n])*)", text
     ):
-        state.place = file.lines[text.count("\n", 0, match.start())].place
+        lines = file.lines[
+            text.count("\n", 0, match.start()) : text.count("\n", 0, match.end()) + 1
+        ]
+        state.place = lines[0].place
         value = match[2].replace("\\\n", "").strip()
+        if any(line.conditions for line in lines):
+            value = placeholder(match[1])
         value = _unquote(value) if value.startswith(("'", '"')) else re.sub(r"\\(.)", r"\1", value)
         state.assign(match[1], value, export=True)
 

@@ -8,11 +8,12 @@ from pathlib import Path
 
 from attrs import evolve
 
-from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import dockerfile, scripts, systemd
 from splitbrain.configuration.diagnostics import unknown
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
+from splitbrain.configuration.validation import blockers
 from splitbrain.configuration.walking import variant_of
 from splitbrain.errors import ConfigurationError
 from splitbrain.models.systems.etcd.embedded import SIGNS
@@ -215,4 +216,6 @@ def _is_open(node: Node) -> bool:
         listed = read_server(node).peers
     except ConfigurationError:
         return True
-    return bool(node.unknown) or (lacks_environment_file(node) and not listed)
+    problems = () if listed else blockers(Cluster((node,)), SCHEMA, frozenset())
+    misspelt = any(problem.rule == "input/misspelt-setting" for problem in problems)
+    return bool(node.unknown) or misspelt or (lacks_environment_file(node) and not listed)

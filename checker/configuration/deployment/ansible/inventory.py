@@ -1,4 +1,4 @@
-"""Static inventories in INI and YAML, host patterns, and the precedence of their variables."""
+"""Static inventories in INI, YAML and JSON, host patterns, and the precedence of their variables."""
 
 import ast
 import re
@@ -23,7 +23,7 @@ _NAME = re.compile(
 )
 _EXAMPLES = re.compile(r"examples?|samples?|conf(?:igs?)?")
 _EXCLUDED = re.compile(
-    r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|json|ORIG)"
+    r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|ORIG)|(?!(?:hosts|inventory)\.json).*\.json"
 )
 _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|children|vars):)")
 #: What a person is meant to replace with a host's name or address.
@@ -192,7 +192,7 @@ def read(path: Path, project: Project) -> Inventory:
         source = project.read(file)
         if re.search(r"(?m)^- ", source.text):
             continue  # A playbook may have an inventory's name.
-        if re.search(r"(?m)^[\w-]+:\s*$", source.text):
+        if file.suffix == ".json" or re.search(r"(?m)^[\w-]+:\s*$", source.text):
             for name, tree in project.tree(file).entries.items():
                 _yaml_group(inventory, name, tree)
         else:

@@ -25,6 +25,7 @@ from splitbrain.configuration.deployment.ansible.values import (
 )
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.shell.text import (
+    UNKNOWN,
     Argument,
     Line,
     Text,
@@ -211,7 +212,7 @@ class Template:
                 raise self._unsupported(node) from None
             # What is computed from the facts of different hosts must stay distinct.
             value = next(iter(self.operands[start:]), None) or self._unknown(node)
-        self.operands[start:] = [value] if isinstance(value, str) and is_opaque(value) else []
+        self.operands[start:] = UNKNOWN.findall(value)[:1] if isinstance(value, str) else []
         return value
 
     def _expression(self, node: nodes.Node) -> Any:

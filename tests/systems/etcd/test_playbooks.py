@@ -1,0 +1,61 @@
+"""Members that a playbook installs with a unit and an environment file."""
+
+import json
+
+import pytest
+
+from tests.support.systems import audited, write
+from tests.systems.etcd.deployments import unusual
+
+LIST = (
+    "ETCD_NAME={{ inventory_hostname }}\nETCD_INITIAL_CLUSTER={% for h in groups.etcd %}"
+    "{{ h }}=http://{{ hostvars[h].address | default(h) }}:2380,{% endfor %}\n\n"
+)
+
+
+def play(variables=LIST, tasks="", inventory=None):
+    return {
+        **(inventory or {"hosts": "[etcd]\n10.0.0.[1:3]\n"}),
+        "site.yml": f"- hosts: etcd\n  tasks:\n{tasks}"
+        "  - template: {src: etcd.conf.j2, dest: /etc/etcd/etcd.conf}\n"
+        "  - template: {src: etcd.service.j2, dest: /etc/systemd/system/etcd.service}\n",
+        "templates/etcd.service.j2": "[Service]\nEnvironmentFile=/etc/etcd/etcd.conf\n"
+        "ExecStart=/usr/bin/etcd --listen-peer-urls http://0.0.0.0:2380\n",
+        "templates/etcd.conf.j2": variables,
+    }
+
+
+def test_an_inventory_in_json(tmp_path):
+    hosts = json.dumps({"etcd": {"hosts": {f"e{n}": {} for n in "123"}}})
+    (prepared,) = audited(write(tmp_path, play(inventory={"inventory.json": hosts})))
+    assert unusual(prepared) == {}
+
+
+def test_facts_with_a_computed_name_differ_between_hosts(tmp_path):
+    fact = "hostvars[inventory_hostname]['ansible_' + ansible_default_ipv4.interface].ipv4.address"
+    tasks = f'  - set_fact: {{address: "{{{{ {fact} }}}}"}}\n'
+    (prepared,) = audited(write(tmp_path, play(tasks=tasks)))
+    assert unusual(prepared) == {}
+
+
+@pytest.mark.parametrize(
+    ("line", "decides"),
+    [
+        ("ETCD_CERT_FILE=/a", False),
+        ("ETCD_FORCE_NEW_CLUSTER=false", True),
+        ("ETCD_INITIAL_CLUSTER=a=http://a:2380", True),
+        ("ETCD_CERT_FILE=\\", True),
+        ("#{% endif %}ETCD_FORCE_NEW_CLUSTER=true{% if true %}\n", True),
+        ("ETCD_CERT_FILE=/a{% else %}ETCD_FORCE_NEW_CLUSTER=true", True),
+    ],
+)
+def test_a_conditional_line_of_an_environment_file(tmp_path, line, decides):
+    files = play(f"{LIST}{{% if ansible_kernel %}}\n{line}\n{{% endif %}}\n")
+    rows = audited(write(tmp_path, files))
+    assert all(row.problems for row in rows) if decides else [*map(unusual, rows)] == [{}]
+
+
+def test_hosts_with_a_misspelt_list_have_one_row(tmp_path):
+    (prepared,) = audited(write(tmp_path, play(LIST.replace("INITIAL", "INITAL"))))
+    assert prepared.target.cluster.size == 3
+    assert prepared.problems[0].rule == "input/misspelt-setting"
