@@ -112,7 +112,8 @@ def ssh_command(words: Sequence[str]) -> str:
 def is_script(words: Sequence[str], image: str = "") -> bool:
     """Whether a command looks like the user's own code, which could do anything."""
     path, name = words[0], basename(words[0])
-    if TOOLS.fullmatch(name) or (name.startswith("python") and [*words[1:3]] == ["-m", "pip"]):
+    pip = re.match(r"(?:-m pip|(?:\S*/)?get-pip\.py)(?: |$)", " ".join(words[1:3]))
+    if TOOLS.fullmatch(name) or (name.startswith("python") and pip):
         return False
     if _INTERPRETERS.fullmatch(name):
         return len(words) > 1 and not any(

@@ -59,3 +59,10 @@ def test_hosts_with_a_misspelt_list_have_one_row(tmp_path):
     (prepared,) = audited(write(tmp_path, play(LIST.replace("INITIAL", "INITAL"))))
     assert prepared.target.cluster.size == 3
     assert prepared.problems[0].rule == "input/misspelt-setting"
+
+
+@pytest.mark.parametrize(("program", "known"), [("get-pip.py", True), ("get-all.py", False)])
+def test_the_installer_of_pip_changes_no_settings(tmp_path, program, known):
+    files = play()
+    files["site.yml"] += f"  - command: python3 /tmp/{program}\n"
+    assert any(row.checks for row in audited(write(tmp_path, files))) == known
