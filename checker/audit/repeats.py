@@ -78,7 +78,11 @@ def merge_copies(entries: Sequence[Entry]) -> None:
         owners = (entry for entry in rows[:at] if not (entry.merged or entry.is_single))
         if part.kind is Kind.DEPLOYMENT or not part.row or any(_errors(part.row)):
             continue
-        if owner := nearest(part, owners, _is_spare if part.is_single else _repeats):
+        owner = nearest(part, owners, _is_spare if part.is_single else _repeats)
+        # With further single nodes, the files may be those of the members of a cluster.
+        if not owner and len(rows) == 2 and at and _is_unused_by(rows[0], part):
+            owner = rows[0]
+        if owner:
             owner.copies.append(part)
             part.merged = True
 
@@ -150,6 +154,12 @@ def _is_spare(owner: Entry, part: Entry) -> bool:
     path = "/".join((*part.project[len(owner.project) :], part.place.file.rpartition("/")[2]))
     spare = part.is_passive and not _STANDALONE.search(path)
     return spare and owner.kind is Kind.DEPLOYMENT and owner.contains(part)
+
+
+def _is_unused_by(owner: Entry, part: Entry) -> bool:
+    """Whether a single node's settings file lies in the project of a single node's image."""
+    singles = owner.is_single and part.is_single
+    return singles and owner.is_image and part.kind is Kind.SETTINGS and owner.contains(part)
 
 
 def _repeats(owner: Entry, part: Entry) -> bool:

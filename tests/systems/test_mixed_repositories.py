@@ -185,3 +185,49 @@ def test_unused_files_of_sentinels_that_take_variables_get_no_row(tmp_path):
     project = compose(**INSTANCES | {"master": master}, **{f"s{n}": sentinel for n in "123"})
     (row,) = rows_in(tmp_path, files | {"compose.yml": project})
     assert size(row) == "3"
+
+
+UNPACKED = """FROM openjdk:8
+RUN tar -xzf zookeeper-3.4.14.tar.gz -C /opt && mv /opt/zookeeper-3.4.14 /opt/zk \\
+ && cp /opt/zk/conf/zoo_sample.cfg /opt/zk/conf/zoo.cfg && sed -i '{}' /opt/zk/conf/zoo.cfg
+CMD /opt/zk/bin/zkServer.sh start-foreground
+"""
+
+
+@pytest.mark.parametrize(
+    ("edit", "known"), [("s|/tmp/zk|/data|", True), (r"s|/tmp/zk|\nx=1|", False)]
+)
+def test_replacing_an_absent_path_in_a_stock_file(tmp_path, edit, known):
+    (row,) = rows_in(tmp_path, {"Dockerfile": UNPACKED.format(edit)})
+    assert (not row.problems) is known
+
+
+def test_an_unused_file_beside_a_single_nodes_image_gets_no_row(tmp_path):
+    files = {"Dockerfile": UNPACKED.format("s/2181/2182/"), "conf/zoo.cfg": "clientPort=2181\n"}
+    (row,) = rows_in(tmp_path, files)
+    assert "zoo.cfg is no further cluster" in row.target.cluster.notes[-1]
+
+
+def test_state_files_belong_to_the_nearest_project(tmp_path):
+    state = (
+        f"{'a' * 40} :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
+    )
+    files = {"compose.yml": SIX, "b/compose.yml": SIX, "b/data/n0/nodes.conf": state}
+    assert [size(row) for row in rows_in(tmp_path, files)] == ["6", "6"]
+
+
+@pytest.mark.parametrize("needed", [False, True])
+def test_absent_secrets_of_a_kustomization_matter_only_if_they_are_used(tmp_path, needed):
+    container = {
+        "name": "es",
+        "image": "elasticsearch:8.9.1",
+        "env": [{"name": "discovery.type", "value": "single-node"}],
+        "envFrom": [{"secretRef": {"name": "es", "optional": True}}] * needed,
+    }
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "es"}}
+    files = {
+        "es.yaml": json.dumps(pod | {"spec": {"containers": [container]}}),
+        "kustomization.yaml": "resources: [es.yaml, secrets.yaml]\n",
+    }
+    (row,) = rows_in(tmp_path, files)
+    assert bool(row.problems) is needed

@@ -160,15 +160,15 @@ def _with_creation(groups: list[Group]) -> list[Group]:
 
 
 def _with_state(groups: list[Group]) -> list[Group]:
-    """Join the nodes.conf files in data folders to the only cluster above that has their ports."""
+    """Join the nodes.conf files in data folders to the nearest cluster above that has their ports."""
     sharded = defaultdict(list)
     for group in (group for group in groups if "cluster" in _roles(group)):
         sharded[Path(group[0].place.file).parent].append(group)
     for state in (group for group in groups if not _roles(group)):
         used = {member.address[1] for node in state for member in members(node)} - {"0"}
-        above = (g for folder in Path(state[0].place.file).parents[:4] for g in sharded[folder])
-        owners = [group for group in above if used and _may_listen(group, used)]
-        if len(owners) == 1:
+        folders = Path(state[0].place.file).parents[:4] if members(state[0]) else ()
+        above = ([g for g in sharded[folder] if _may_listen(g, used)] for folder in folders)
+        if len(owners := next(filter(None, above), [])) == 1:
             owners[0] += state
             state.clear()
     return [group for group in groups if group]

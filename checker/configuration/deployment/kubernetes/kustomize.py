@@ -1,5 +1,6 @@
 """Builds a kustomization without running kustomize. Generated names get no hash suffix."""
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -31,6 +32,7 @@ RENDER = "Use audit --render to run kustomize."
 #: Limits on the kustomizations in one build, and on their nesting.
 MAX_KUSTOMIZATIONS = 1_000
 MAX_NESTING = 20
+_SECRETS = re.compile(r"(?:[\w.-]+/)*(?:[\w-]+[._-])?secrets?\.ya?ml")
 
 
 @define
@@ -81,6 +83,10 @@ class Builder:
         chain: tuple[Path, ...],
         errors: list[Diagnostic],
     ) -> list[Object]:
+        # Such a file is rarely committed. Each reference to one of its Secrets stays unresolved.
+        secrets = not inherited and _SECRETS.fullmatch(entry.text)
+        if secrets and not self.workspace.find(chain[-1] / entry.text, entry.place):
+            return []
         path = kustomization.locate(entry, chain[-1], self.workspace)
         if path.is_file():
             source = self.workspace.read(path)
