@@ -26,6 +26,7 @@ from splitbrain.configuration.formats.expressions import FAILURES
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.shell.text import LimitError
 from splitbrain.configuration.sources import Source
+from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Workspace
 
 _Evaluation = Callable[[Workspace, Programs], list[Machine]]
@@ -76,9 +77,20 @@ def _evaluate(
         if reasons and not hidden:
             return _refused(reasons[0], sources, discovery)
         return Found(problems=hidden), set()
+    # The scripts get no check of their own, so a server that was not reached must be reported here.
+    absent = {*discovery.systems} - {system for system, node in found.nodes if not node.fragment}
+    doubts = {problem: text for host in hosts for problem, text in host.doubts.items()}
+    for system in (system for system in discovery.systems if system in absent):
+        for problem in [p for p, text in doubts.items() if _may_deploy(system, text)][:1]:
+            message = f"this deployment of {system.title} is not evaluated: {problem.message}"
+            found.problems.append(unknown(problem.location, message, provisioning.UNREAD_FIX))
     texts = (text for host in hosts for text in machines.written(host.state))
     places = (*(host.workload.place for host in hosts), *(p for t in texts for p in t.places))
     return found, workspace.used | {place.file for place in places}
+
+
+def _may_deploy(system: SystemSpec, script: str) -> bool:
+    return system.is_started_by(script) and system.may_be_cluster(script)
 
 
 def _refused(

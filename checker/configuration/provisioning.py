@@ -55,6 +55,8 @@ _KAFKA = re.compile(r"(?i)(?<![a-z])msk|confluent\.platform\.all")
 _COMMENT = re.compile(r"(?mi)^[ \t]*(?:#|//|rem |::).*")
 #: An Ansible task that only fetches an image.
 _PULL = re.compile(r"docker_image:\s+name[:=].*")
+#: Terraform's providers are clients, whatever they are named after.
+_PROVIDERS = re.compile(r"\brequired_providers\s*\{(?:[^{}]|\{[^{}]*\})*\}")
 #: Patterns for the name of what a line deploys by itself.
 _WORKLOAD = re.compile(
     r"""(?mi)(?<![a-z])(?:image|chart|chart_ref)"?[ \t]*[:=][ \t]*["']?([\w./:@-]+)"""
@@ -134,7 +136,7 @@ def _provides(sources: Sequence[Source], files: set[str]) -> bool:
 
 def _signs(system: SystemSpec, source: Source, format: str) -> Iterator[_Sign]:
     code = _COMMENT.sub(lambda comment: " " * len(comment[0]), source.text)
-    for accounted in (helm.TERRAFORM, _PULL):
+    for accounted in (helm.TERRAFORM, _PULL, _PROVIDERS):
         code = accounted.sub(lambda match: " " * len(match[0]), code)
     if format.startswith("Ansible"):
         code = _TASK.sub(

@@ -121,3 +121,32 @@ def test_an_optional_release_is_checked(tmp_path, size, expected):
         assert values(tmp_path, {}) == expected
     else:
         assert inventory(tmp_path).found.problems
+
+
+def test_a_provider_deploys_nothing(tmp_path):
+    providers = (
+        'terraform {\nrequired_providers {\nconsul = {\nsource = "hashicorp/consul"\n}\n}\n}\n'
+    )
+    assert not inventory(write(tmp_path, {"main.tf": providers})).found.problems
+    module = 'module "m" {\nsource = "hashicorp/consul/aws"\n}\n'
+    assert inventory(write(tmp_path, {"main.tf": providers + module})).found.problems
+
+
+def test_a_server_that_its_script_does_not_reach_is_reported(tmp_path):
+    machine = 'resource "aws_instance" "{0}" {{\nuser_data = file("{0}.sh")\n}}\n'
+    files = {
+        "main.tf": machine.format("a") + machine.format("b"),
+        "a.sh": "#!/bin/sh\netcd --name a\n",
+        "b.sh": f"#!/bin/sh\nfi\nconsul agent {FLAGS}\n",
+    }
+    (problem,) = inventory(write(tmp_path, files)).found.problems
+    assert problem.location.file.endswith("b.sh")
+
+
+def test_quoted_merging_of_variables_is_refused(tmp_path):
+    files = {
+        "ansible.cfg": '[defaults]\nhash_behaviour="merge"\n',
+        "hosts": "[g]\nn[1:3]\n",
+        "site.yml": f"- hosts: all\n  tasks:\n  - shell: consul agent {FLAGS}\n",
+    }
+    assert not any(cluster.checks for cluster in audited(write(tmp_path, files)))

@@ -82,7 +82,7 @@ class Project:
             source, parser = self.read(path), configparser.RawConfigParser(strict=False)
             with suppress(configparser.Error):
                 parser.read_string(source.text)
-            if parser.get("defaults", "hash_behaviour", fallback="") == "merge":
+            if "merge" in parser.get("defaults", "hash_behaviour", fallback=""):
                 raise InputError(source.place(), "hash_behaviour = merge is not supported")
             value = parser.get("defaults", name, fallback="")
             return [path.parent / part for part in re.findall(r"[^\s:,]+", value)]
