@@ -66,3 +66,10 @@ def test_the_installer_of_pip_changes_no_settings(tmp_path, program, known):
     files = play()
     files["site.yml"] += f"  - command: python3 /tmp/{program}\n"
     assert any(row.checks for row in audited(write(tmp_path, files))) == known
+
+
+def test_a_continued_command_that_yaml_folds(tmp_path):
+    files = play()
+    files["site.yml"] += "  - shell: cd /tmp && \\\n      for a in b; do date; done\n"
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {}

@@ -42,6 +42,8 @@ _VARIABLE = re.compile(r"(?<![\w.])[A-Za-z_]\w*")
 _OPERATORS = {"and", "or", "not", "in", "true", "false", "True", "False"}
 #: One command whose output is interpreted. In a list, a command that fails would be overlooked.
 _PRINTS = re.compile(r"(?:sudo )?(?:\S*/)?(?:echo|printf|kubeadm) [^;&|\n]*\n?")
+#: Ansible drops a lone backslash outside quotes, which YAML leaves of a continued line.
+_FOLDED = re.compile(r"""("(?:\\.|[^"\\])*"|'[^']*')| \\(?= )""")
 _COMMAND_OPTIONS = "chdir|creates|removes|executable|warn"
 
 
@@ -119,7 +121,8 @@ def parse(tree: Tree) -> Task:
         for name, value in pair.findall(given.text):
             text = value[1:-1].replace('\\"', '"') if value.startswith(("'", '"')) else value
             arguments[name] = Argument(text.replace("\\n", "\n"), places)
-        arguments[FREE] = Argument(pair.sub("", given.text).strip(), places)
+        free = _FOLDED.sub(lambda match: match[1] or "", pair.sub("", given.text))
+        arguments[FREE] = Argument(free.strip(), places)
     return Task(tree, module, arguments)
 
 
