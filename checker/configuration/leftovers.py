@@ -161,10 +161,18 @@ def _is_spare(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
     undecided = any(node.unknown for node in servers)
     if hosts and hosts <= {name for node in servers for name in node.workload.names}:
         return not finished or undecided
+    if not (peers or finished) and all(_has_copy(servers[0], node) for node in unused.nodes):
+        return True  # The template serves an option that the containers do not use.
     local = not hosts or (len(peers) == 1 and all(map(is_local, hosts)))
     few = local and finished < (2 if peers else 3)
     # Files that name no host may be deployed anywhere, so the project's check must cover them.
     return few and (undecided or _same_checks(system, unused, deployed, whole=True))
+
+
+def _has_copy(container: Node, node: Node) -> bool:
+    with suppress(ConfigurationError):
+        return bool(container.files and container.files.find(Path(node.place.file).name))
+    return False
 
 
 def _is_template(system: SystemSpec, node: Node) -> bool:

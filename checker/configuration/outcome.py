@@ -8,6 +8,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment.compose import samples
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.grouping import group, membership
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.validation import blockers
@@ -48,9 +49,36 @@ def with_samples(
     for key, entries in _by_project(found.nodes).items():
         guesses = notes[dirname(entries[0][1].workload.place.file)]
         if guesses and _is_better(sampled.get(key, []), entries):
-            found.nodes = [entry for entry in found.nodes if entry not in entries]
-            found.nodes += ((system, node.assuming(*guesses)) for system, node in sampled[key])
+            _replace(found, entries, sampled[key], guesses)
+    _without_options(found, projects, workspace, search)
     return found
+
+
+def _replace(found: Found, old: _Entries, new: _Entries, guesses: Sequence[str]) -> None:
+    found.nodes = [entry for entry in found.nodes if entry not in old]
+    found.nodes += ((system, node.assuming(*guesses)) for system, node in new)
+
+
+def _without_options(
+    found: Found, projects: Sequence[Source], workspace: Workspace, search: Callable[[], Found]
+) -> None:
+    """Leave the optional variables of a start script empty, as Compose does, if that settles it."""
+    unread = {node.place.file for _, node in found.nodes if node.unknown}
+    options = {
+        source.file: names
+        for source in projects
+        if source.file in unread and (names := samples.options(source, workspace))
+    }
+    if not options:
+        return
+    environ = workspace.environ
+    workspace.environ = {**{n: "" for names in options.values() for n in names}, **environ}
+    emptied = _by_project(search().nodes)
+    workspace.environ = environ
+    for key, entries in _by_project(found.nodes).items():
+        names = options.get(entries[0][1].place.file)
+        if names and outcome(entries) is None and outcome(emptied.get(key, [])):
+            _replace(found, entries, emptied[key], [Guess(f"{', '.join(names)} is unset")])
 
 
 def _is_better(sampled: _Entries, plain: _Entries) -> bool:

@@ -233,7 +233,7 @@ class SystemSpec:
 
     def is_started_by(self, script: str) -> bool:
         """Whether a script names the system's server or its settings file, or runs its image."""
-        code = re.sub(r"(?m)^\s*#.*|\\\n", "", script)
+        code = re.sub(r'(?m)^\s*#.*|\\\n|\.(?:host)?name *= *"[\w.-]+"', "", script)
         runs = re.findall(r"\b(?:docker|podman) (?:run|service create) (.*)", code)
         client = re.compile(rf"[/ ](?:{self.tools or '(?!)'})\s")
         words = [word for run in runs if not client.search(run) for word in run.split()]

@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.audit.checking import describe
 from splitbrain.configuration.secrets import Secrets
-from tests.support.systems import audited, write
+from tests.support.systems import audited, inventory, write
 
 SHARDED = {"image": "redis:7.2", "command": "redis-server --cluster-enabled yes"}
 
@@ -231,3 +231,43 @@ def test_absent_secrets_of_a_kustomization_matter_only_if_they_are_used(tmp_path
     }
     (row,) = rows_in(tmp_path, files)
     assert bool(row.problems) is needed
+
+
+@pytest.mark.parametrize(("value", "settled"), [("${EXTRA}", True), ("${EXTRA:?}", False)])
+def test_the_unset_option_of_a_start_script_is_guessed_to_be_empty(tmp_path, value, settled):
+    files = {
+        "compose.yml": f"services:\n  all:\n    build: .\n    environment:\n      MORE: {value}\n",
+        "Dockerfile": 'FROM redis:7.2\nCOPY go.sh /\nENTRYPOINT ["sh", "/go.sh"]\n',
+        "go.sh": 'last=7005\nif [ -n "$MORE" ]; then last=$((last + MORE)); fi\n'
+        "for p in $(seq 7000 $last); do redis-server --port $p --cluster-enabled yes & done\nwait\n",
+    }
+    (row,) = rows_in(tmp_path, files)
+    assert (not row.problems) is settled
+    assert ("EXTRA is unset" in row.target.cluster.guesses) is settled
+
+
+def test_a_machine_named_after_a_server_does_not_start_it(tmp_path):
+    machine = 'Vagrant.configure("2") do |c|\n  c.vm.hostname = "redis-sentinel"\nend\n'
+    assert not inventory(write(tmp_path, {"Vagrantfile": machine})).found.problems
+
+
+@pytest.mark.parametrize(
+    ("image", "starts"), [("redis:6.0", True), ("redis:7", False), ("redis", False)]
+)
+def test_a_sentinel_that_cannot_resolve_its_master_is_an_error(tmp_path, image, starts):
+    files = {name: text.replace("redis:7.2", image) for name, text in SENTINEL.items()}
+    project = compose(**INSTANCES, sentinel={"build": "sentinel"})
+    (row,) = rows_in(tmp_path, files | {"compose.yml": project})
+    errors = [d.message for d in row.checks[0].spec.diagnostics if d.severity == "error"]
+    assert any("resolve-hostnames" in message for message in errors) is not starts
+
+
+@pytest.mark.parametrize(("copied", "rows"), [("s.tmpl", 1), ("compose.yml", 2)])
+def test_a_template_that_the_image_has_but_does_not_use_gets_no_row(tmp_path, copied, rows):
+    built = {"build": ".", "command": SHARDED["command"]}
+    files = {
+        "compose.yml": compose(**{f"n{n}": built for n in range(6)}),
+        "Dockerfile": f"FROM redis:7.2\nCOPY {copied} /conf/\n",
+        "s.tmpl": "port ${OWN}\nsentinel monitor m 127.0.0.1 ${PORT} 2\n",
+    }
+    assert len(rows_in(tmp_path, files)) == rows

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from attrs import evolve
 
+from splitbrain.configuration.deployment.compose.project import context_of
 from splitbrain.configuration.deployment.declarations import path_of
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.settings import Guess
@@ -17,6 +18,7 @@ from splitbrain.configuration.workspace import Workspace
 _FORMS = ("{}.{}", "{}-{}", "{}_{}", "{1}{0}")
 _WORDS = ("example", "sample", "template", "dist")
 _REQUIRED = re.compile(r"(?<!\$)\$(?:(\w+)|\{(\w+)(?:\}|:?\?))")
+_PASSED = re.compile(r"""(?m)^ +(?:- )?["']?[A-Z_]+(?:: +|=)["']?\$\{?(\w+)\}?["']?\s*$""")
 _ENV_FILES = re.compile(r"env_file:((?:.*)(?:\n\s*- .*)*)")
 _BLANK = re.compile(r"""(?m)^([ \t]*(?:export +)?\w+)=(?:""|'')?(?:[ \t]+#.*|[ \t\r]*)$""")
 
@@ -40,6 +42,15 @@ def provide(source: Source, workspace: Workspace) -> Iterator[str]:
                     workspace.generate(path, copy)
                 if workspace.generated[path] == copy:
                     yield Guess(f"{path} is a copy of {sample.file}")
+
+
+def options(source: Source, workspace: Workspace) -> list[str]:
+    """Return the unset variables of a project with builds, if it only passes each on as a whole."""
+    code = re.sub(r"(?m)^\s*#.*", "", source.text)
+    lookup = context_of(path_of(source).parent, evolve(workspace, used=set())).lookup
+    unset = ["".join(names) for names in _REQUIRED.findall(code) if not lookup("".join(names))]
+    passed = [name for name in _PASSED.findall(code) if name in unset]
+    return [*dict.fromkeys(unset)] if passed == unset and re.search(r"\bbuild:", code) else []
 
 
 def _of(path: Path, source: Source, workspace: Workspace) -> Source | None:

@@ -6,6 +6,7 @@ from itertools import islice, permutations, starmap
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.quorum import Member, is_local, voter_warnings
+from splitbrain.configuration.reachability import unreachable
 from splitbrain.configuration.scenarios import Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.redis.access import replication_denied, without_channel
@@ -195,7 +196,11 @@ def _address_warnings(monitor: Monitor) -> Iterator[Diagnostic]:
             "since 6.2, Sentinel does not start with a host name unless resolve-hostnames is on"
         )
         fix = "Add: sentinel resolve-hostnames yes"
-        yield Diagnostic("redis/sentinel-address", "warning", place, message, fix)
+        # A public image without a version is pulled in its current release.
+        if node.image and node.image.complete:
+            yield unreachable(place, message, fix)
+        else:
+            yield Diagnostic("redis/sentinel-address", "warning", place, message, fix)
     docker = node.workload.private_network and "docker" in node.workload.wrapping
     if docker and resolves and is_service_name(host) and release(node) >= (6, 2):
         message = (
