@@ -92,13 +92,16 @@ def read_release(release: Release, systems: Sequence[SystemSpec], workspace: Wor
             if (named or bundled) and release.version:
                 values = values.put(release.version, PINNED)
             trees = [values] if named else _subcharts(system, values)
-            nodes = [node for tree in trees for node in system.chart(tree)]
+            # The chart's name decides, because values may have no typical key, or another chart's.
+            key = name if named else system.title.lower()
+            known = trees and _PUBLISHERS.search(chart.text)
+            installed = Tree(chart.place, {key: trees[0], INSTALLED: chart}) if known else None
+            nodes = list(system.chart(installed)) if installed and named else []
+            nodes = nodes or [node for tree in trees for node in system.chart(tree)]
             if bundled and not nodes:
                 nodes = list(system.chart(Tree(chart.place, {name: values, INSTALLED: chart})))
-            if trees and not nodes and _PUBLISHERS.search(chart.text):
-                # The name identifies values that have no typical key.
-                key = name if named else system.title.lower()
-                nodes = list(system.chart(Tree(chart.place, {key: trees[0], INSTALLED: chart})))
+            if installed and not (nodes or named):
+                nodes = list(system.chart(installed))
         except ConfigurationError as error:
             reason = diagnose(error, chart.place).message
         else:

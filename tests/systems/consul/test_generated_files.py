@@ -1,4 +1,4 @@
-"""Settings that jq, a copy of the image's entry point, a role or Terraform's uploads provide."""
+"""Settings that scripts, images, roles, Terraform and Helm releases provide."""
 
 import pytest
 
@@ -150,3 +150,11 @@ def test_quoted_merging_of_variables_is_refused(tmp_path):
         "site.yml": f"- hosts: all\n  tasks:\n  - shell: consul agent {FLAGS}\n",
     }
     assert not any(cluster.checks for cluster in audited(write(tmp_path, files)))
+
+
+def test_the_installed_chart_ignores_the_values_of_another(tmp_path):
+    files = {
+        "install.sh": "helm install c stable/consul -f v.yaml\n",
+        "v.yaml": "server: {replicas: 1, bootstrapExpect: 1}\n",
+    }
+    assert values(tmp_path, files) == [3, "3"]
