@@ -119,15 +119,18 @@ def _supersedes(owner: Entry, part: Entry) -> bool:
 
 
 def _does_without(owner: Entry, part: Entry) -> bool:
-    """Whether a Dockerfile or unit that shows no settings lies in a deployed cluster's project."""
-    unused = all(
-        entry.row
-        and entry.kind is Kind.LAUNCHER
-        and entry.is_passive
+    """Whether a Dockerfile or unit that shows no settings lies in a deployed cluster's project.
+
+    So may the scripts below a folder `rootfs`, which are a part of an image.
+    """
+    members = (part, *part.parts)
+    nodes = (node for entry in members if entry.row for node in entry.row.target.cluster.nodes)
+    unused = not any(node.document.settings for node in nodes) and all(
+        entry.kind is Kind.LAUNCHER
+        and ("/rootfs/" in entry.place.file or (entry.row and entry.is_passive))
         and not entry.is_template
-        and not any(node.document.settings for node in entry.row.target.cluster.nodes)
         and all(problem.rule == UNKNOWN for problem in entry.problems)
-        for entry in (part, *part.parts)
+        for entry in members
     )
     return unused and owner.kind is Kind.DEPLOYMENT and not owner.is_single and owner.contains(part)
 

@@ -176,6 +176,9 @@ def require_variables(settings: Iterable[Setting]) -> None:
             if kind := template(name):
                 message = f"{depends}: this is {kind}: render it first, and check the result"
                 raise UnknownValueError(setting.place, message)
+            if name.startswith("condition_at_line_"):
+                message = f"{setting.name} depends on the {name.replace('_', ' ')}"
+                raise UnknownValueError(setting.place, f"{message}, which is decided at run time")
             if not re.fullmatch(r"[\w.\-]+", name):
                 raise UnknownValueError(setting.place, f"{depends}, which is not in the files")
             variables.setdefault(name, setting)

@@ -23,6 +23,7 @@ PROPERTIES = (".properties", ".cfg")
 #: UTF-16.
 ANSWERS = (".json", ".txt")
 _COMMENT = re.compile(rb"(?m)^[ \t]*#.*")
+_YAML_COMMENT = re.compile(rb"(?<!\S)#.*")
 
 
 @frozen
@@ -114,7 +115,8 @@ def _text(file: str, data: bytes, ending: str) -> str:
             return data.decode("iso-8859-1")
         # Only a YAML parser minds the encoding of a comment, and Maven transcodes resources.
         strict = ending in (".yml", ".yaml") and "src/main/resources/" not in file
-        if not (wide or strict) and _COMMENT.sub(b"", data).isascii():
+        comment = _YAML_COMMENT if ending in (".yml", ".yaml") else _COMMENT
+        if not (wide or strict) and comment.sub(b"", data).isascii():
             return data.decode("utf-8", "replace")
         place = Place(file, data.count(b"\n", 0, error.start) + 1)
         raise InputError(

@@ -271,3 +271,48 @@ def test_a_template_that_the_image_has_but_does_not_use_gets_no_row(tmp_path, co
         "s.tmpl": "port ${OWN}\nsentinel monitor m 127.0.0.1 ${PORT} 2\n",
     }
     assert len(rows_in(tmp_path, files)) == rows
+
+
+def test_the_state_file_of_a_node_that_never_joined_gets_no_row(tmp_path):
+    state = (
+        f"{'a' * 40} :0@0 myself,master - 0 0 0 connected\nvars currentEpoch 0 lastVoteEpoch 0\n"
+    )
+    files = {"a/compose.yml": SIX, "b/nodes.conf": state}
+    assert [size(row) for row in rows_in(tmp_path, files)] == ["6"]
+
+
+def test_the_scripts_of_an_images_source_go_with_the_deployment(tmp_path):
+    script = "#!/bin/sh\n. /opt/absent.sh\nexec redis-server /opt/cluster.conf $FLAGS\n"
+    (row,) = rows_in(tmp_path, {"compose.yml": SIX, "7/rootfs/opt/run.sh": script})
+    assert size(row) == "6"
+
+
+def test_spare_sentinel_files_do_not_watch_another_project(tmp_path):
+    monitor = SENTINEL["sentinel/s.conf"]
+    watch = {"image": "redis:6.0", "command": "redis-sentinel /c/s.conf", "volumes": ["./a/b:/c"]}
+    other = INSTANCES | {"replica": INSTANCES["replica"] | {"scale": 2}}
+    files = {f"ha/sentinel-{n}.conf": monitor for n in "123"} | {
+        "ha/a/b/s.conf": monitor,
+        "ha/compose.yml": compose(**INSTANCES, watch=watch | {"scale": 3}),
+        "plain/compose.yml": compose(**other),
+    }
+    assert [row.checks[0].values["replicas"] for row in rows_in(tmp_path, files)] == [1]
+
+
+def test_a_spring_file_may_have_another_encoding_in_a_trailing_comment(tmp_path):
+    path = tmp_path / "src/main/resources/application.yml"
+    path.parent.mkdir(parents=True)
+    path.write_bytes(
+        b"server.port: 8761 #\xd6\xb8\xcf\neureka.client.register-with-eureka: false\n"
+    )
+    assert [size(row) for row in audited(tmp_path)] == ["1"]
+
+
+def test_a_condition_is_not_reported_as_a_variable(tmp_path):
+    files = {
+        "Dockerfile": 'FROM redis:7.2\nCOPY go.sh /\nCMD ["sh", "/go.sh"]\n',
+        "go.sh": "if ping -c1 a; then x=yes; else x=no; fi\n"
+        "redis-server --cluster-enabled yes --appendonly $x\n",
+    }
+    (row,) = rows_in(tmp_path, files)
+    assert "condition_at" not in str(row.problems)

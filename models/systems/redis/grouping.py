@@ -50,6 +50,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
     # A spare file beside those that sentinels use does not belong to another project's containers.
     lines = (line for g in watching for node in g if node.image for line in named(node, MONITOR))
     used = {folder for line in lines for folder in Path(line.place.file).parents[:2]}
+    used |= {Path(node.place.file).parent for g in watching for node in g if node.image}
     # A plain file gets only the instances that no deployed sentinel monitors.
     watching.sort(key=lambda group: group[0].process is None)
     for group in watching if len(unwatched) <= _MAX_PARTS else ():
@@ -164,12 +165,15 @@ def _with_state(groups: list[Group]) -> list[Group]:
     sharded = defaultdict(list)
     for group in (group for group in groups if "cluster" in _roles(group)):
         sharded[Path(group[0].place.file).parent].append(group)
+    sharded_anywhere = bool(sharded)
     for state in (group for group in groups if not _roles(group)):
         used = {member.address[1] for node in state for member in members(node)} - {"0"}
         folders = Path(state[0].place.file).parents[:4] if members(state[0]) else ()
         above = ([g for g in sharded[folder] if _may_listen(g, used)] for folder in folders)
         if len(owners := next(filter(None, above), [])) == 1:
             owners[0] += state
+        # A node that was only started once leaves a file that describes no cluster.
+        if len(owners) == 1 or (sharded_anywhere and folders and not used):
             state.clear()
     return [group for group in groups if group]
 
