@@ -188,7 +188,8 @@ class Builds:
         repository, tag = split_reference(image)
         tagged = self.tagged.get(os.path.basename(repository), [])
         builds = [build for reference, build in tagged if reference == image]
-        if not (builds or exact):
+        exact |= bool(builds)  # Its base may be another tag of the same repository.
+        if not exact:
             builds = [build for reference, build in tagged if split_reference(reference)[1] == tag]
             builds = builds or [build for _, build in tagged]
             # Maven and Gradle build the images of snapshots, often without a Dockerfile.
@@ -350,4 +351,7 @@ def _counterpart(mount: Mount, workspace: Workspace) -> Path | None:
             return None
     if re.fullmatch(r"/var/(?:lib|log)/[\w-]+/?", mount.host_path):
         return None  # A server's own data, whatever in the tree has its name.
-    return workspace.counterpart(mount.host_path, mount.place)
+    path = workspace.counterpart(mount.host_path, mount.place)
+    # A data directory is often named after the program, as the project's own folder is.
+    data = mount.target.rstrip("/").endswith("/data")
+    return None if data and path in Path(mount.place.file).parents else path

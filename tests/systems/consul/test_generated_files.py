@@ -158,3 +158,20 @@ def test_the_installed_chart_ignores_the_values_of_another(tmp_path):
         "v.yaml": "server: {replicas: 1, bootstrapExpect: 1}\n",
     }
     assert values(tmp_path, files) == [3, "3"]
+
+
+def test_an_image_may_extend_another_tag_of_its_repository(tmp_path):
+    files = {
+        "compose.yaml": compose(f"{{image: me/consul:server, command: agent {FLAGS}}}"),
+        "build.sh": "docker build -t me/consul:base a\ndocker build -t me/consul:server b\n",
+        "a/Dockerfile": "FROM consul:1.15\n",
+        "b/Dockerfile": "FROM me/consul:base\nENV A=1\n",
+    }
+    assert values(tmp_path, files) == [3, "3"]
+    assert not audited(tmp_path)[0].target.cluster.guesses
+
+
+def test_a_data_directory_is_no_copy_of_the_project(tmp_path, monkeypatch):
+    service = "{image: consul, command: agent -server -bootstrap, volumes: ['/a/db:/consul/data']}"
+    monkeypatch.chdir(write(tmp_path, {"db/compose.yaml": f"services:\n  c: {service}\n"}))
+    assert not audited(".")[0].target.cluster.guesses
