@@ -5,6 +5,7 @@ from math import prod
 from operator import mul
 from typing import Any
 
+from splitbrain.table.encoding import schema as a
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.schema import AWAKE, AXES, FLAGS, LAST_BIT, TABLES, Tables, bit_of
@@ -53,6 +54,24 @@ def write_timers(tables: Tables, entries: Int64_1D, count: int) -> None:
 
 
 @kernel
+def locate_units(tables: Tables) -> None:
+    """Derive the columns of `Tables.units` that depend on the layout and on the lengths of axes."""
+    n, units, timeouts = tables.n, tables.units, tables.n * tables.timers.shape[3]
+    for unit in range(min(timeouts + tables.channels, AWAKE)):
+        i, c = units[unit, a.OWNER], units[unit, a.SOURCE]
+        units[unit, a.LOCAL_WORD] = tables.word[i]
+        units[unit, a.LOCAL_SHIFT] = tables.shift[i]
+        units[unit, a.LOCAL_MASK] = tables.mask[i]
+        units[unit, a.LOCAL_OFFSET] = i * tables.live.shape[1]
+        if unit >= timeouts:
+            units[unit, a.CONTENT_WORD] = tables.word[n + 2 + c]
+            units[unit, a.CONTENT_SHIFT] = tables.shift[n + 2 + c]
+            units[unit, a.CONTENT_MASK] = tables.mask[n + 2 + c]
+            units[unit, a.LOCAL_OFFSET] = units[unit, a.LOCAL_OFFSET] * n + c - i * n
+            units[unit, a.CONTENT_OFFSET] = c * tables.heads.shape[1]
+
+
+@kernel
 def copy_table(table: Int32_4D, larger: Int32_4D, unknown: int) -> None:
     """Copy a table into a larger one, whose other entries are unknown."""
     for x in range(larger.shape[0]):
@@ -91,7 +110,7 @@ class Arena:
         fields |= dict.fromkeys(("classes", "roots"), Block("int32", 0, 0))
         fields["bounds"] = Block("int64", 0)
         fields["own_units"] = Block("int64", sizes["i"])
-        fields["units"] = Block("int64", AWAKE, 3)
+        fields["units"] = Block("int64", AWAKE, a.UNIT_COLUMNS)
         self.tables = Tables(**fields)
 
     def get(self, name: str, *index: int) -> int:

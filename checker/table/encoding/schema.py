@@ -124,8 +124,7 @@ class Tables(Record):
     history_images: Annotated[Any, _table("y")]
 
     own_units: Int64_1D  #: (n,): of each process, all units in which its steps sleep, as bits
-    #: (units, 3): of each, the process, its timeout or its channel, and the place of that in `used`
-    units: Int64_2D
+    units: Int64_2D  #: (units, UNIT_COLUMNS)
     lists: Int64_1D  #: lists of any length, one behind the other
     #: (a power of two, 2): a hash map, key and value, for what has too many combinations for a table;
     #: key 0 is free
@@ -217,6 +216,14 @@ VIEW_BITS = 18
 
 #: The bit that stands for all numbers from this on.
 LAST_BIT = 30
+#: Columns of `Tables.units`: the process, its timeout or channel, and the channel's place in `used`.
+#: `locate_units` derives the others: where the local state and the channel's content are in a row, and
+#: the offsets of the unit in `timed` or `live`, and in `heads`.
+UNIT_COLUMNS = 11
+(
+    OWNER, SOURCE, TURN, LOCAL_WORD, LOCAL_SHIFT, LOCAL_MASK, CONTENT_WORD, CONTENT_SHIFT,
+    CONTENT_MASK, LOCAL_OFFSET, CONTENT_OFFSET,
+) = range(UNIT_COLUMNS)  # fmt: skip
 #: The unit that never sleeps: see splitbrain.table.kernels.sleep_sets.
 AWAKE = 62
 

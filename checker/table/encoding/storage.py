@@ -9,7 +9,7 @@ from itertools import chain
 from typing import Any
 
 from splitbrain.table.encoding import schema as a
-from splitbrain.table.encoding.arena import Arena
+from splitbrain.table.encoding.arena import Arena, locate_units
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.encoding.interning import TableLimitError
 from splitbrain.table.encoding.poll_map import PollMap
@@ -154,6 +154,8 @@ class Storage:
         #: What properties see of states that they see more of than views and histories.
         self.sights = Combinations(capacities)
         self.polls = PollMap(capacities)
+        #: The record for which `locate_units` has last run.
+        self._located: a.Tables | None = None
 
     @property
     def arrays(self) -> a.Tables:
@@ -167,4 +169,7 @@ class Storage:
             or tables.polls is not polls
         ):
             arena.update(lists=lists, combinations=combinations, sights=sights, polls=polls)
+        if arena.tables is not self._located:
+            self._located = arena.tables
+            locate_units(arena.tables)
         return arena.tables

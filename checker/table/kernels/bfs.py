@@ -11,7 +11,6 @@ from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.canonical import cache_get, cache_put, write_canonical_form
 from splitbrain.table.kernels.enabled import expand
 from splitbrain.table.kernels.records import Expansions, Keys, Scratch, Successors
-from splitbrain.table.kernels.sleep_sets import idle_among
 from splitbrain.table.kernels.visited_set import hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
 from splitbrain.table.native.instructions import take
@@ -108,7 +107,6 @@ def expanded_prefix(ends: Int64_1D, count: int) -> int:
 
 @kernel
 def commit_new_states(
-    tables: Tables,
     states: States,
     expansions: Expansions,
     successors: Successors,
@@ -137,11 +135,8 @@ def commit_new_states(
                     states.rows[size, x] = successors.rows[k, x]
                 states.parents[size] = expansions.first + done
                 if states.units.shape[0]:
-                    units, touched = successors.units, successors.units[k, 2]
-                    states.units[size - first, 0] = units[k, 0]
-                    states.units[size - first, 1] = units[k, 1] | idle_among(
-                        tables, successors.rows, k, touched
-                    )
+                    states.units[size - first, 0] = successors.units[k, 0]
+                    states.units[size - first, 1] = successors.units[k, 1]
                 size += 1
         sizes[done] = size
 

@@ -6,12 +6,31 @@ splitbrain.table.kernels.sleep_sets), unpacks no more of a row than it needs, an
 It writes the same rows in the same order as the general way does (splitbrain.table.kernels.enabled).
 """
 
-from splitbrain.table.encoding.schema import CONTENT, DELIVERY, LAST_BIT, PUSH, TIMER, Tables
-from splitbrain.table.kernels.fields import change_field, field
+from splitbrain.table.encoding.schema import (
+    CONTENT,
+    DELIVERY,
+    LAST_BIT,
+    OWNER,
+    PUSH,
+    SOURCE,
+    TIMER,
+    TURN,
+    Tables,
+)
+from splitbrain.table.kernels.fields import any_differs, change_field, field
 from splitbrain.table.kernels.records import Scratch, Successors
-from splitbrain.table.kernels.sleep_sets import all_units, idle_among, set_units
+from splitbrain.table.kernels.sleep_sets import (
+    all_units,
+    content_of,
+    heads_of,
+    idle_among,
+    live_at,
+    local_of,
+    set_units,
+    timed_at,
+)
 from splitbrain.table.kernels.worklists import EVENTS, FULL, record_miss
-from splitbrain.table.native.instructions import lowest
+from splitbrain.table.native.instructions import entry, lowest
 from splitbrain.table.native.kernel import inlined, linked
 from splitbrain.table.native.record import Int64_2D
 
@@ -32,33 +51,32 @@ def note_slept(scratch: Scratch, action: int) -> None:
 
 
 @inlined
-def count_sleeping(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, world: int) -> int:
-    """Note the steps that sleep where no look at their effects is needed. Returns the other
-    units that are not idle."""
-    n, first = tables.n, tables.n * tables.timers.shape[3]
-    active = all_units(tables) & ~scratch.units[IDLE]
-    sleeping = active & scratch.units[ASLEEP]
-    left = active & ~sleeping
-    while sleeping != 0:
-        unit = lowest(sleeping)
-        sleeping &= sleeping - 1
-        i, source = tables.units[unit, 0], tables.units[unit, 1]
-        local = field(tables, rows, at, i)
-        if unit < first:
-            if (tables.steadily_timed[0, i, local] >> source) & 1 == 0:
-                left |= 1 << unit
-            elif tables.stepping[world, i]:
-                note_slept(scratch, tables.timer_names[i, source])
-        else:
-            j = source - i * n
-            wanted = tables.heads[source, field(tables, rows, at, n + 2 + source)]
-            wanted &= tables.live[i, local, j]
-            if wanted & ~tables.steady[i, local, j] != 0:
-                left |= 1 << unit
-            elif tables.opened[world, source]:
-                while wanted != 0:
-                    note_slept(scratch, tables.delivery_names[source, lowest(wanted)])
-                    wanted &= wanted - 1
+def count_sleeping(
+    tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, world: int, sleeping: int
+) -> int:
+    """Note the steps of sleeping units where no look at their effects is needed. Returns the other
+    units."""
+    units, all_timers, left = tables.units, (1 << (tables.n * tables.timers.shape[3])) - 1, 0
+    timers, channels = sleeping & all_timers, sleeping & ~all_timers
+    while timers != 0:
+        unit = lowest(timers)
+        timers &= timers - 1
+        i, h = units[unit, OWNER], units[unit, SOURCE]
+        if (entry(tables.steadily_timed, timed_at(tables, rows, at, unit)) >> h) & 1 == 0:
+            left |= 1 << unit
+        elif tables.stepping[world, i]:
+            note_slept(scratch, tables.timer_names[i, h])
+    while channels != 0:
+        unit = lowest(channels)
+        channels &= channels - 1
+        c, place = units[unit, SOURCE], live_at(tables, rows, at, unit)
+        wanted = heads_of(tables, rows, at, unit) & entry(tables.live, place)
+        if wanted & ~entry(tables.steady, place) != 0:
+            left |= 1 << unit
+        elif tables.opened[world, c]:
+            while wanted != 0:
+                note_slept(scratch, tables.delivery_names[c, lowest(wanted)])
+                wanted &= wanted - 1
     return left
 
 
@@ -73,16 +91,17 @@ def write_effects(
     effects: int,
     unit: int,
     i: int,
+    before: int,
     c: int = -1,
     q: int = 0,
 ) -> int:
     """Write a successor of rows[at] for each of these effects on process i, from place k on, or note
     that it sleeps. Returns the place behind them.
 
-    c, q: the channel that loses a message, and its content afterwards.
+    before: its local state. c, q: the channel that loses a message, and its content afterwards.
     """
     n, words, lists, out = tables.n, tables.words, tables.lists, successors.rows
-    before, here, name = field(tables, rows, at, i), effects + 2, lists[effects + 1]
+    here, name = effects + 2, lists[effects + 1]
     sleeps, done = (scratch.units[ASLEEP] >> unit) & 1, scratch.units[DONE]
     for _ in range(lists[effects]):
         local, sends = lists[here], lists[here + 1]
@@ -109,16 +128,13 @@ def write_effects(
             elif new != content:
                 change_field(tables, out, k, n + 2 + to, new ^ content)
                 touched |= 1 << tables.unit[to]
-        changed = 0
-        for x in range(words):
-            changed |= out[k, x] ^ rows[at, x]
-        if not complete or changed == 0:
+        if not complete or (local == before and not any_differs(rows, at, out, k, k + 1)):
             continue
         if sleeps:
             note_slept(scratch, name)
         else:
             successors.actions[k] = name
-            set_units(successors, k, done & ~touched, scratch.units[IDLE] & ~touched, touched)
+            set_units(successors, k, done & ~touched, scratch.units[IDLE] & ~touched)
             k += 1
     scratch.units[DONE] = done | (1 << unit)
     return k
@@ -132,36 +148,38 @@ def write_arrivals(
     at: int,
     successors: Successors,
     k: int,
-    c: int,
+    unit: int,
 ) -> int:
-    """Write the successors of rows[at] by messages of channel c, from place k on. Returns the place
-    behind them."""
-    n, lists, unit, i = tables.n, tables.lists, tables.unit[c], tables.target[c]
-    content, local, j = field(tables, rows, at, n + 2 + c), field(tables, rows, at, i), c - i * n
-    heads = tables.heads[c, content]
-    wanted = heads & tables.live[i, local, j]
+    """Write the successors of rows[at] by messages of a unit's channel, from place k on. Returns the
+    place behind them."""
+    lists, i, c = tables.lists, tables.units[unit, OWNER], tables.units[unit, SOURCE]
+    content, local = content_of(tables, rows, at, unit), local_of(tables, rows, at, unit)
+    heads, place = heads_of(tables, rows, at, unit), live_at(tables, rows, at, unit)
+    wanted, deliveries = heads & entry(tables.live, place), place * tables.deliveries.shape[3]
     if wanted == 0:
         return k
     if tables.keeps and heads >= 0 and wanted & (wanted - 1) == 0 and wanted >> LAST_BIT == 0:
         # One message does something, and nothing becomes of the channel: no look at its content.
         m = lowest(wanted)
-        effects = tables.deliveries[i, local, j, m]
+        effects = entry(tables.deliveries, deliveries + m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
         if effects > 0:
-            k = write_effects(tables, scratch, rows, at, successors, k, effects, unit, i)
+            k = write_effects(tables, scratch, rows, at, successors, k, effects, unit, i, local)
         return k
-    entry = tables.contents[c, content]
-    if entry < 0:
+    listed = tables.contents[c, content]
+    if listed < 0:
         record_miss(scratch, CONTENT, c, content)
         return k
-    for e in range(lists[entry]):
-        m, rest = lists[entry + 1 + 3 * e], lists[entry + 2 + 3 * e]
-        effects = tables.deliveries[i, local, j, m]
+    for e in range(lists[listed]):
+        m, rest = lists[listed + 1 + 3 * e], lists[listed + 2 + 3 * e]
+        effects = entry(tables.deliveries, deliveries + m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
         if effects > 0:
-            k = write_effects(tables, scratch, rows, at, successors, k, effects, unit, i, c, rest)
+            k = write_effects(
+                tables, scratch, rows, at, successors, k, effects, unit, i, local, c, rest
+            )
     return k
 
 
@@ -179,34 +197,35 @@ def write_local_steps(
     """Write the successors of rows[at] by deliveries, then those by timeouts, from place k on. Returns
     the place behind them.
 
-    idle: units that are known to be idle, or 0 where that was not looked at.
+    idle: units that are known to be idle.
     """
     world, first = field(tables, rows, at, tables.n), tables.n * tables.timers.shape[3]
-    if idle == 0:
-        idle = idle_among(tables, rows, at, all_units(tables))
+    unknown = all_units(tables) & ~idle
+    idle |= idle_among(tables, rows, at, unknown & ~asleep)
     scratch.units[ASLEEP], scratch.units[IDLE], scratch.units[DONE] = asleep, idle, asleep
-    active = count_sleeping(tables, scratch, rows, at, world)
+    active = unknown & ~idle & ~asleep
+    active |= count_sleeping(tables, scratch, rows, at, world, unknown & asleep)
     channels, in_turn = active >> first, 0
     while channels != 0:
-        in_turn |= 1 << tables.units[first + lowest(channels), 2]
+        in_turn |= 1 << tables.units[first + lowest(channels), TURN]
         channels &= channels - 1
     while in_turn != 0:
         c = tables.used[lowest(in_turn)]
         in_turn &= in_turn - 1
         if tables.opened[world, c]:
-            k = write_arrivals(tables, scratch, rows, at, successors, k, c)
+            k = write_arrivals(tables, scratch, rows, at, successors, k, tables.unit[c])
     timers = active & ((1 << first) - 1)
     while timers != 0:
         unit = lowest(timers)
         timers &= timers - 1
-        i, h = tables.units[unit, 0], tables.units[unit, 1]
+        i, h = tables.units[unit, OWNER], tables.units[unit, SOURCE]
         if tables.stepping[world, i]:
-            local = field(tables, rows, at, i)
-            effects = tables.timers[0, i, local, h]
+            local, place = local_of(tables, rows, at, unit), timed_at(tables, rows, at, unit)
+            effects = entry(tables.timers, place * tables.timers.shape[3] + h)
             if effects < 0:
                 record_miss(scratch, TIMER, 0, h, i, local)
             if effects > 0:
-                k = write_effects(tables, scratch, rows, at, successors, k, effects, unit, i)
+                k = write_effects(tables, scratch, rows, at, successors, k, effects, unit, i, local)
     return k
 
 
@@ -225,9 +244,10 @@ def write_listed_steps(
     scratch.units[ASLEEP], scratch.units[IDLE], scratch.units[DONE] = asleep, 0, asleep
     events = scratch.events
     for x in range(scratch.status[EVENTS]):
+        i = events[x, 1]
         k = write_effects(
             tables, scratch, rows, at, successors, k,
-            events[x, 0], events[x, 5], events[x, 1], events[x, 3], events[x, 4],
+            events[x, 0], events[x, 5], i, scratch.fields[i], events[x, 3], events[x, 4],
         )  # fmt: skip
     scratch.status[EVENTS] = 0
     return k

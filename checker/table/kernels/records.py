@@ -8,8 +8,8 @@ class Successors(Record):
 
     rows: Int64_2D
     actions: Int32_1D  #: the numbers of the names of the actions that lead there
-    #: (places, 3): of each, the units that sleep, those that are idle as before, and those that
-    #: the step touches; no places where nothing ever sleeps. See splitbrain.table.kernels.sleep_sets.
+    #: (places, 2): of each, the units that sleep and those known to be idle; no places where nothing
+    #: ever sleeps. See splitbrain.table.kernels.sleep_sets.
     units: Int64_2D
 
 

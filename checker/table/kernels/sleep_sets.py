@@ -7,10 +7,21 @@ A unit is idle if none of its steps can do anything. A step changes that only fo
 process and those of the channels on which it sends: these it touches. The others stay as they were.
 """
 
-from splitbrain.table.encoding.schema import AWAKE, Tables
-from splitbrain.table.kernels.fields import field
+from splitbrain.table.encoding.schema import (
+    AWAKE,
+    CONTENT_MASK,
+    CONTENT_OFFSET,
+    CONTENT_SHIFT,
+    CONTENT_WORD,
+    LOCAL_MASK,
+    LOCAL_OFFSET,
+    LOCAL_SHIFT,
+    LOCAL_WORD,
+    SOURCE,
+    Tables,
+)
 from splitbrain.table.kernels.records import Successors
-from splitbrain.table.native.instructions import lowest
+from splitbrain.table.native.instructions import entry, lowest
 from splitbrain.table.native.kernel import device, inlined
 from splitbrain.table.native.record import Int64_2D
 
@@ -28,31 +39,60 @@ def all_units(tables: Tables) -> int:
 
 
 @inlined
+def local_of(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
+    """The local state of a unit's process in rows[at]."""
+    units = tables.units
+    return (rows[at, units[unit, LOCAL_WORD]] >> units[unit, LOCAL_SHIFT]) & units[unit, LOCAL_MASK]
+
+
+@inlined
+def content_of(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
+    """The content of a unit's channel in rows[at]."""
+    units = tables.units
+    word = rows[at, units[unit, CONTENT_WORD]]
+    return (word >> units[unit, CONTENT_SHIFT]) & units[unit, CONTENT_MASK]
+
+
+@inlined
+def timed_at(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
+    """The index of a timeout's entry in `Tables.timed`, in C order."""
+    return tables.units[unit, LOCAL_OFFSET] + local_of(tables, rows, at, unit)
+
+
+@inlined
+def live_at(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
+    """The index of a channel's entry in `Tables.live`, in C order."""
+    return tables.units[unit, LOCAL_OFFSET] + local_of(tables, rows, at, unit) * tables.n
+
+
+@inlined
+def heads_of(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
+    """The messages that may come next on a unit's channel, as bits."""
+    content = content_of(tables, rows, at, unit)
+    return entry(tables.heads, tables.units[unit, CONTENT_OFFSET] + content)
+
+
+@inlined
 def idle_among(tables: Tables, rows: Int64_2D, at: int, units: int) -> int:
-    """Those of these units that are idle in rows[at]. Those that are not in use are left out."""
-    n, timeouts = tables.n, tables.timers.shape[3]
-    first, idle = n * timeouts, 0
-    timers, channels = units & ((1 << first) - 1), (units & all_units(tables)) >> first
+    """Those of these units in use that are idle in rows[at]."""
+    all_timers, idle = (1 << (tables.n * tables.timers.shape[3])) - 1, 0
+    timers, channels = units & all_timers, units & ~all_timers
     while channels != 0:
-        x = lowest(channels)
+        unit = lowest(channels)
         channels &= channels - 1
-        i, c = tables.units[first + x, 0], tables.units[first + x, 1]
-        heads = tables.heads[c, field(tables, rows, at, n + 2 + c)]
-        idle |= (heads & tables.live[i, field(tables, rows, at, i), c - i * n] == 0) << x
-    idle <<= first
+        live = entry(tables.live, live_at(tables, rows, at, unit))
+        idle |= (heads_of(tables, rows, at, unit) & live == 0) << unit
     while timers != 0:
-        i = tables.units[lowest(timers), 0]
-        timers &= ~tables.own_units[i]
-        timed = tables.timed[0, i, field(tables, rows, at, i)]
-        for h in range(timeouts):
-            idle |= ((~timed >> h) & 1) << (h * n + i)
+        unit = lowest(timers)
+        timers &= timers - 1
+        timed = entry(tables.timed, timed_at(tables, rows, at, unit))
+        idle |= ((~timed >> tables.units[unit, SOURCE]) & 1) << unit
     return idle
 
 
 @inlined
-def set_units(successors: Successors, k: int, asleep: int, idle: int, touched: int) -> None:
+def set_units(successors: Successors, k: int, asleep: int, idle: int) -> None:
     """Note about a successor what `Successors.units` tells, if that is kept."""
     if successors.units.shape[0]:
         successors.units[k, 0] = asleep
         successors.units[k, 1] = idle
-        successors.units[k, 2] = touched

@@ -120,7 +120,7 @@ def write_successors(
                 for x in range(words):
                     if loops or out[k, x] != rows[at, x]:
                         successors.actions[k] = lists[effects + 1]
-                        set_units(successors, k, 0, 0, 0)
+                        set_units(successors, k, 0, 0)
                         k += 1
                         break
     scratch.status[EVENTS] = 0

@@ -31,6 +31,11 @@ def take(taken: Any, many: int) -> Any:
     return before
 
 
+def entry(array: Any, at: int) -> Any:
+    """The entry `at` of a signed array, counted in C order."""
+    return int(array.flat[at])
+
+
 def prefetch(array: Any, at: int) -> None:
     """Ask for the entry `at` of an array, counted in C order, before it is needed: waiting times for
     memory overlap."""

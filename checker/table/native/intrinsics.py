@@ -9,7 +9,7 @@ from llvmlite import ir
 
 from splitbrain.table.native import instructions
 from splitbrain.table.native.arithmetic import BIT, WORD, Number, choose
-from splitbrain.table.native.memory import address
+from splitbrain.table.native.memory import address, flat_place, tell_kind
 
 
 def call_intrinsic(builder: ir.IRBuilder, function: Any, given: list[Any]) -> Number | None:
@@ -26,6 +26,9 @@ def call_intrinsic(builder: ir.IRBuilder, function: Any, given: list[Any]) -> Nu
         case instructions.take:
             counter = address(builder, given[0])
             return Number(builder.atomic_rmw("add", counter, given[1].bits, "acq_rel"))
+        case instructions.entry:
+            place = flat_place(builder, given[0], given[1].bits)
+            return Number(builder.sext(tell_kind(builder.load(place), place.type.pointee), WORD))
         case instructions.prefetch:
             return _prefetch(builder, builder.gep(address(builder, given[0]), [given[1].bits]))
     return None

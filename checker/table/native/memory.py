@@ -5,6 +5,7 @@ kernel runs, and LLVM is told so: it reads that once, before a loop.
 """
 
 from collections.abc import Sequence
+from functools import reduce
 from typing import Any, NamedTuple
 
 from llvmlite import ir
@@ -75,16 +76,27 @@ def length(builder: ir.IRBuilder, array: Array, axis: int) -> Any:
 def place(builder: ir.IRBuilder, array: Array, index: list[Any]) -> Any:
     """Where an entry of an array is."""
     for axis, number in enumerate(index if CHECKS_BOUNDS else ()):
-        outside = builder.icmp_unsigned(">=", number, length(builder, array, axis))
-        with builder.if_then(outside, likely=False):
-            signature = ir.FunctionType(ir.VoidType(), [])
-            builder.call(builder.module.declare_intrinsic("llvm.trap", fnty=signature), [])
-            builder.unreachable()
+        _check_bound(builder, number, length(builder, array, axis))
     at = index[0]
     for axis, number in enumerate(index[1:], 1):
         begin = builder.mul(at, length(builder, array, axis), flags=["nsw"])
         at = builder.add(begin, number, flags=["nsw"])
     return builder.gep(address(builder, array), [at], inbounds=True)
+
+
+def flat_place(builder: ir.IRBuilder, array: Array, at: Any) -> Any:
+    """Where an entry of an array is, counted in C order."""
+    if CHECKS_BOUNDS:
+        lengths = [length(builder, array, axis) for axis in range(len(array.type.axes))]
+        _check_bound(builder, at, reduce(builder.mul, lengths))
+    return builder.gep(address(builder, array), [at], inbounds=True)
+
+
+def _check_bound(builder: ir.IRBuilder, number: Any, bound: Any) -> None:
+    with builder.if_then(builder.icmp_unsigned(">=", number, bound), likely=False):
+        signature = ir.FunctionType(ir.VoidType(), [])
+        builder.call(builder.module.declare_intrinsic("llvm.trap", fnty=signature), [])
+        builder.unreachable()
 
 
 def tell_kind(access: Any, kind: ir.Type) -> Any:

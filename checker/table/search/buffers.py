@@ -60,7 +60,7 @@ class WorkerBuffers:
         rows, actions = Block("int64", successors, words), Block("int32", successors)
         return {
             "recent": Block("int64", self._capacities.recent if members else 1, 2 * words),
-            "successors": Successors(rows=rows, actions=actions, units=Block("int64", 0, 3)),
+            "successors": Successors(rows=rows, actions=actions, units=Block("int64", 0, 2)),
             "events": Block("int64", successors, 6),
             "slept": Block("int32", successors + 1),
         }
@@ -131,7 +131,7 @@ class SuccessorBuffers:
         self._pool, self._symmetry = pool, symmetry
         self.used = 0
         rows, actions = Block("int64", capacity, words), Block("int32", capacity)
-        units = Block("int64", capacity if sleep_sets else 0, 3)
+        units = Block("int64", capacity if sleep_sets else 0, 2)
         self.successors = Successors(rows=rows, actions=actions, units=units)
         self._hold(rows, Block("int64", capacity))
 

@@ -356,7 +356,6 @@ class ChunkExpansion:
             b.commit_new_states,
             [
                 (
-                    self._tables.storage.arrays,
                     met.replace(units=self.sleep_sets.of_new(*part.new)), part.states(),
                     self.buffers.successors, self._is_new, part.new[0], part.sizes, part.actions,
                 )

@@ -126,7 +126,7 @@ class Expander:
         def select(rows: Block) -> bfs.States:
             out = bfs.States(rows=Block("int64", count, self._words), parents=parents, units=units)
             bfs.commit_new_states(
-                snapshot.tables, out, self._states, buffers.successors.replace(rows=rows),
+                out, self._states, buffers.successors.replace(rows=rows),
                 is_new.shaped(1, top), 0, sizes, actions,
             )  # fmt: skip
             return out

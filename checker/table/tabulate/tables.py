@@ -239,7 +239,7 @@ class SystemTables:
         tables = self.storage.arena.tables
         tables.own_units.flat[i] |= 1 << unit
         if unit < a.AWAKE:
-            tables.units.set_row(unit, (i, source, turn))
+            tables.units.part(unit, unit + 1).flat[: a.TURN + 1] = array("q", (i, source, turn))
 
     # -- rows --------------------------------------------------------------------------------
 
