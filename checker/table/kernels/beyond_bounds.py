@@ -4,7 +4,7 @@ walks from them on which no bound is kept, as `BeyondBounds` takes them."""
 from splitbrain.search.effort import BOUNDED, DELIVERED, OF, STEPS, STUBBORN, TRIES
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.evaluate import state_word
-from splitbrain.table.kernels.fields import field, unpack
+from splitbrain.table.kernels.fields import field
 from splitbrain.table.kernels.random_walks import begin_walk, randbelow
 from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.recovery import ASIDE, DOUBTFUL, GOOD, LAST, SPENT, Met
@@ -54,7 +54,6 @@ def mark_held(tables: Tables, scratch: Scratch, met: Met, begin: int, end: int) 
             marks[at] |= DOUBTFUL
             continue
         # Deliveries matter only if they suppress timeouts.
-        unpack(tables, rows, at, scratch.fields)
         arrived = expand_deliveries(tables, scratch, rows, at) if tables.synchronous else 0
         few = expand_unaided(tables, scratch, rows, at, met.restarts, 0, arrived)
         many = expand_unaided(tables, scratch, rows, at, met.restarts, 1, arrived)

@@ -28,6 +28,7 @@ from splitbrain.table.kernels.sleep_sets import (
     local_of,
     set_units,
     timed_at,
+    timeout_units,
 )
 from splitbrain.table.kernels.worklists import EVENTS, FULL, record_miss
 from splitbrain.table.native.instructions import entry, lowest
@@ -56,8 +57,8 @@ def count_sleeping(
 ) -> int:
     """Note the steps of sleeping units where no look at their effects is needed. Returns the other
     units."""
-    units, all_timers, left = tables.units, (1 << (tables.n * tables.timers.shape[3])) - 1, 0
-    timers, channels = sleeping & all_timers, sleeping & ~all_timers
+    units, left = tables.units, 0
+    timers, channels = sleeping & timeout_units(tables), sleeping & ~timeout_units(tables)
     while timers != 0:
         unit = lowest(timers)
         timers &= timers - 1
@@ -214,7 +215,7 @@ def write_local_steps(
         in_turn &= in_turn - 1
         if tables.opened[world, c]:
             k = write_arrivals(tables, scratch, rows, at, successors, k, tables.unit[c])
-    timers = active & ((1 << first) - 1)
+    timers = active & timeout_units(tables)
     while timers != 0:
         unit = lowest(timers)
         timers &= timers - 1

@@ -12,7 +12,7 @@ from splitbrain.table.encoding.schema import (
 )
 from splitbrain.table.kernels.canonical import cache_get, cache_put, write_canonical_form
 from splitbrain.table.kernels.evaluate import state_word
-from splitbrain.table.kernels.fields import field, unpack
+from splitbrain.table.kernels.fields import field
 from splitbrain.table.kernels.records import Keys, Scratch
 from splitbrain.table.kernels.unaided import expand_deliveries, expand_unaided
 from splitbrain.table.kernels.visited_set import AHEAD, hash_of
@@ -38,6 +38,8 @@ LOST = 2
 SETTLED = 64
 #: Of a state that is not good: no step leads from it to a later state of which something is asked.
 LAST = 32
+#: In `Met.numbers`: the search for another state with the same tag passes this entry.
+AMBIGUOUS = -(2**31)
 #: Columns of `Sweep.waiting`.
 STATE, SUCCESSORS, FOUND = range(3)
 
@@ -49,7 +51,7 @@ class Met(Record):
     parents: Int32_1D
     keys: Int64_2D  #: the rows or, with symmetry, their canonical forms
     #: A hash set with open addressing: the number of a state, counted from 1; 0 is free. The bits of
-    #: `tags` come from the hash, so that a probe rarely reads the key of another state.
+    #: `tags` come from the hash. They identify the state unless the entry is AMBIGUOUS.
     numbers: Int32_1D
     tags: int
     marks: Int8_1D
@@ -90,6 +92,8 @@ def index_states(keys: Int64_2D, begin: int, end: int, numbers: Int32_1D, tags: 
         code = hash_of(keys, at)
         place = home_of(code, numbers)
         while numbers[place] != 0:
+            if (numbers[place] ^ code) & tags == 0:
+                numbers[place] |= AMBIGUOUS
             place += 1
             if place == numbers.shape[0]:
                 place = 0
@@ -115,16 +119,16 @@ def write_keys(
 
 @device
 def find_state(scratch: Scratch, met: Met, keys: Keys, k: int) -> int:
-    """The number of the state with this key; -1 if there is none, and then status[FULL] says so."""
+    """The number of the state with this key, which must have been met. If the index shows that it has
+    not, returns -1 and sets status[FULL]."""
     known, wanted, numbers = met.keys, keys.rows, met.numbers
     place = home_of(keys.hashes[k], numbers)
     while numbers[place] != 0:
         if (numbers[place] ^ keys.hashes[k]) & met.tags == 0:
-            at = (numbers[place] & ~met.tags) - 1
-            same = known[at, 0] == wanted[k, 0]
-            for x in range(1, known.shape[1]):
-                same &= known[at, x] == wanted[k, x]
-            if same:
+            at, difference = (numbers[place] & ~(met.tags | AMBIGUOUS)) - 1, 0
+            for x in range(known.shape[1] if numbers[place] & AMBIGUOUS else 0):
+                difference |= known[at, x] ^ wanted[k, x]
+            if difference == 0:
                 return at
         place += 1
         if place == numbers.shape[0]:
@@ -140,17 +144,6 @@ def expand_met(tables: Tables, scratch: Scratch, met: Met, at: int, keys: Keys) 
     k = expand_unaided(tables, scratch, met.rows, at, met.restarts, 0, k)
     write_keys(tables, scratch, met, keys, 0, k)
     return k
-
-
-@inlined
-def prefetch_states(met: Met, keys: Keys, count: int) -> None:
-    """Prefetch the keys that `find_state` is likely to compare with the first `count` successors."""
-    numbers = met.numbers
-    for k in range(count):
-        place = home_of(keys.hashes[k], numbers)
-        entry, following = numbers[place], numbers[min(place + 1, numbers.shape[0] - 1)]
-        entry ^= (entry ^ following) * ((entry ^ keys.hashes[k]) & met.tags != 0)
-        prefetch(met.keys, max((entry & ~met.tags) - 1, 0) * met.keys.shape[1])
 
 
 @inlined
@@ -187,7 +180,6 @@ def mark_ahead(
         while x < count and 2 * k < keys.hashes.shape[0]:
             at, begin = waiting[x, STATE], k
             if others:
-                unpack(tables, met.rows, at, scratch.fields)
                 before = k - waiting[x, SUCCESSORS]
                 k = expand_unaided(tables, scratch, met.rows, at, met.restarts, 0, k, before)
             else:
@@ -197,7 +189,6 @@ def mark_ahead(
         write_keys(tables, scratch, met, keys, 0, k)
         if status[MISSES] or status[FULL]:
             return -1
-        prefetch_states(met, keys, k)
         k = 0
         for y in range(first, x):
             at, many = waiting[y, STATE], waiting[y, SUCCESSORS]
@@ -219,12 +210,16 @@ def mark_ahead(
 
 
 @inlined
-def unaided_parent(tables: Tables, met: Met, at: int) -> int:
-    """The parent of a state if the step from it is unaided, else -1. This edge needs no expansion."""
-    parent, n = met.parents[at], tables.n
-    if parent < 0 or field(tables, met.rows, parent, n) != field(tables, met.rows, at, n):
-        return -1
-    return parent
+def mark_parent(tables: Tables, met: Met, sweep: Sweep, at: int) -> None:
+    """Pass the mark of a state to its parent if the step is unaided. This edge needs no expansion."""
+    marks, mark, parent, n = met.marks, sweep.mark, max(met.parents[at], 0), tables.n
+    # One branch, which is rarely taken, instead of two that would be mispredicted.
+    is_due = (marks[at] & mark != 0) & (marks[parent] & (mark | GOOD) == 0) & (met.parents[at] >= 0)
+    if is_due and field(tables, met.rows, parent, n) == field(tables, met.rows, at, n):
+        # A worker that overwrites this mark has failed on the parent, so a sweep follows.
+        marks[parent] |= mark
+        sweep.tally[0] += 1
+        sweep.tally[1] += 1
 
 
 # -- marks -----------------------------------------------------------------------------------------
@@ -289,12 +284,7 @@ def sweep_back(
             if left < 0:
                 return
         for at in range(last, first - 1, -1):
-            parent = unaided_parent(tables, met, at) if marks[at] & mark else -1
-            if parent >= 0 and marks[parent] & (mark | GOOD) == 0:
-                # A worker that overwrites this mark has failed on the parent, so a sweep follows.
-                marks[parent] |= mark
-                sweep.tally[0] += 1
-                sweep.tally[1] += 1
+            mark_parent(tables, met, sweep, at)
 
 
 @kernel

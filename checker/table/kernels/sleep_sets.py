@@ -33,6 +33,12 @@ def timeout_unit(tables: Tables, h: int, i: int) -> int:
 
 
 @inlined
+def timeout_units(tables: Tables) -> int:
+    """The units of all timeouts, where each has one of its own."""
+    return (1 << (tables.n * tables.timers.shape[3])) - 1
+
+
+@inlined
 def all_units(tables: Tables) -> int:
     """All units in use, where each channel and each timeout has one of its own."""
     return (1 << (tables.n * tables.timers.shape[3] + tables.channels)) - 1
@@ -75,8 +81,7 @@ def heads_of(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
 @inlined
 def idle_among(tables: Tables, rows: Int64_2D, at: int, units: int) -> int:
     """Those of these units in use that are idle in rows[at]."""
-    all_timers, idle = (1 << (tables.n * tables.timers.shape[3])) - 1, 0
-    timers, channels = units & all_timers, units & ~all_timers
+    timers, channels, idle = units & timeout_units(tables), units & ~timeout_units(tables), 0
     while channels != 0:
         unit = lowest(channels)
         channels &= channels - 1

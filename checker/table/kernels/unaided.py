@@ -15,12 +15,15 @@ from splitbrain.table.kernels.enabled import (
     add_reports,
     add_restarts,
     add_timeouts,
+    goes_straight,
+    nothing_else,
 )
-from splitbrain.table.kernels.fields import unpack
+from splitbrain.table.kernels.fields import field, unpack
 from splitbrain.table.kernels.joint_events import APART
-from splitbrain.table.kernels.local_steps import write_listed_steps
+from splitbrain.table.kernels.local_steps import write_listed_steps, write_local_steps
 from splitbrain.table.kernels.polls import add_polls
 from splitbrain.table.kernels.records import Scratch
+from splitbrain.table.kernels.sleep_sets import timeout_units
 from splitbrain.table.kernels.successors import write_successors
 from splitbrain.table.kernels.worklists import EVENTS, record_miss
 from splitbrain.table.native.kernel import device, linked
@@ -43,13 +46,23 @@ def write_unaided(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: 
 
 
 @linked
+def write_straight(
+    tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: int, omitted: int
+) -> int:
+    """`write_local_steps` for all units but the omitted ones."""
+    return write_local_steps(tables, scratch, rows, at, scratch.successors, k, 0, omitted)
+
+
+@linked
 def expand_deliveries(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: int = 0) -> int:
     """Write the successors of rows[at] by deliveries, from place k on. Returns the next place."""
-    unpack(tables, rows, at, scratch.fields)
-    world = scratch.fields[tables.n]
+    world = field(tables, rows, at, tables.n)
     if tables.known[world] == 0:
         record_miss(scratch, WORLD, world)
         return k
+    if goes_straight(tables, world):
+        return write_straight(tables, scratch, rows, at, k, timeout_units(tables))
+    unpack(tables, rows, at, scratch.fields)
     add_deliveries(tables, scratch)
     return write_unaided(tables, scratch, rows, at, k)
 
@@ -70,7 +83,10 @@ def expand_unaided(
     unlimited: whether bounds of the scope are ignored. k - first: how many deliveries there are.
     """
     n, fields, events, status = tables.n, scratch.fields, scratch.events, scratch.status
-    world = fields[n]
+    world = field(tables, rows, at, n)
+    if not unlimited and goes_straight(tables, world) and nothing_else(tables, world):
+        return write_straight(tables, scratch, rows, at, k, ~timeout_units(tables))
+    unpack(tables, rows, at, fields)
     if k == first or not tables.synchronous:
         add_timeouts(tables, scratch, unlimited)
         if tables.guards.shape[1]:
