@@ -9,7 +9,9 @@ would meet it, so everything that follows is the same for any number of workers.
 
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.canonical import cache_get, cache_put, write_canonical_form
-from splitbrain.table.kernels.enabled import expand
+from splitbrain.table.kernels.enabled import expand, is_local
+from splitbrain.table.kernels.fields import field
+from splitbrain.table.kernels.local_steps import write_local_steps
 from splitbrain.table.kernels.records import Expansions, Keys, Scratch, Successors
 from splitbrain.table.kernels.visited_set import hash_of
 from splitbrain.table.kernels.worklists import FULL, MISSES
@@ -59,6 +61,8 @@ def expand_block(
     gives: half of all successors are among them.
     """
     states, recent, status = chunk.states, scratch.recent, scratch.status
+    # The last world that was found to need nothing but `write_local_steps`.
+    local_world = -1
     for _ in range(blocks):
         # The last blocks are smaller, so that the workers finish together.
         block = max(min(chunk.block, (states.count - chunk.taken[0]) >> 2), 1 + (chunk.block >> 4))
@@ -72,7 +76,13 @@ def expand_block(
             asleep, idle = 0, 0
             if chunk.units.shape[0]:
                 asleep, idle = chunk.units[x, 0], chunk.units[x, 1]
-            end = expand(tables, scratch, rows, states.first + x, successors, top, 0, asleep, idle)
+            state = states.first + x
+            world = field(tables, rows, state, tables.n)
+            if world == local_world or is_local(tables, world):
+                local_world, scratch.slept[0] = world, 0
+                end = write_local_steps(tables, scratch, rows, state, successors, top, asleep, idle)
+            else:
+                end = expand(tables, scratch, rows, state, successors, top, 0, asleep, idle)
             if tables.symmetric:
                 for k in range(top, end):
                     at = hash_of(successors.rows, k) & (recent.shape[0] - 1)

@@ -29,7 +29,7 @@ from splitbrain.table.encoding.schema import (
 )
 from splitbrain.table.kernels.fields import any_differs, field, unpack
 from splitbrain.table.kernels.joint_events import APART, JOINED, effects_of_joining
-from splitbrain.table.kernels.local_steps import write_listed_steps, write_local_steps
+from splitbrain.table.kernels.local_steps import write_listed_steps, write_straight
 from splitbrain.table.kernels.polls import add_polls
 from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.sights import within_bounds
@@ -271,6 +271,12 @@ def nothing_else(tables: Tables, world: int) -> int:
     )
 
 
+@inlined
+def is_local(tables: Tables, world: int) -> int:
+    """Whether `write_local_steps` writes all successors of the states in this world."""
+    return tables.known[world] and goes_straight(tables, world) and nothing_else(tables, world)
+
+
 @linked
 def expand(
     tables: Tables,
@@ -297,7 +303,7 @@ def expand(
         return k
     phase = 0
     if not resting and goes_straight(tables, world):
-        k = write_local_steps(tables, scratch, rows, at, successors, k, asleep, idle)
+        k = write_straight(tables, scratch, rows, at, successors, k, asleep, idle)
         if nothing_else(tables, world):
             return k
         phase = 2

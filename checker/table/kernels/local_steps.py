@@ -82,6 +82,27 @@ def count_sleeping(
 
 
 @inlined
+def apply_effect(
+    tables: Tables, scratch: Scratch, out: Int64_2D, k: int, here: int, i: int, before: int
+) -> int:
+    """Apply the effect at lists[here] to out[k], in which process i has the local state `before`.
+    Returns the units that it touches, or 0 after a miss."""
+    n, lists, touched, complete = tables.n, tables.lists, tables.own_units[i], 1
+    change_field(tables, out, k, i, lists[here] ^ before)
+    for s in range(here + 2, here + 2 + 2 * lists[here + 1], 2):
+        to, group = lists[s], lists[s + 1]
+        content = field(tables, out, k, n + 2 + to)
+        new = tables.pushes[to, content, group]
+        if new < 0:
+            record_miss(scratch, PUSH, to, content, group)
+            complete = 0
+        else:
+            change_field(tables, out, k, n + 2 + to, new ^ content)
+            touched |= (new != content) << tables.unit[to]
+    return touched * complete
+
+
+@inlined
 def write_effects(
     tables: Tables,
     scratch: Scratch,
@@ -104,10 +125,19 @@ def write_effects(
     n, words, lists, out = tables.n, tables.words, tables.lists, successors.rows
     here, name = effects + 2, lists[effects + 1]
     sleeps, done = (scratch.units[ASLEEP] >> unit) & 1, scratch.units[DONE]
+    scratch.units[DONE] = done | (1 << unit)
+    # Most steps have one effect, which changes the local state and no channel but by sending.
+    if c < 0 and lists[effects] == 1 and lists[here] != before and not sleeps and k < out.shape[0]:
+        for x in range(words):
+            out[k, x] = rows[at, x]
+        touched = apply_effect(tables, scratch, out, k, here, i, before)
+        successors.actions[k] = name
+        set_units(successors, k, done & ~touched, scratch.units[IDLE] & ~touched)
+        return k + (touched != 0)
     for _ in range(lists[effects]):
-        local, sends = lists[here], lists[here + 1]
-        here += 2 + 2 * sends
-        if sleeps and local != before:
+        effect, is_steady = here, lists[here] != before
+        here += 2 + 2 * lists[here + 1]
+        if sleeps and is_steady:
             note_slept(scratch, name)
             continue
         if k >= out.shape[0]:
@@ -115,21 +145,10 @@ def write_effects(
             break
         for x in range(words):
             out[k, x] = rows[at, x]
-        change_field(tables, out, k, i, local ^ before)
         if c >= 0:
             change_field(tables, out, k, n + 2 + c, q ^ field(tables, rows, at, n + 2 + c))
-        touched, complete = tables.own_units[i], True
-        for s in range(here - 2 * sends, here, 2):
-            to, group = lists[s], lists[s + 1]
-            content = field(tables, out, k, n + 2 + to)
-            new = tables.pushes[to, content, group]
-            if new < 0:
-                record_miss(scratch, PUSH, to, content, group)
-                complete = False
-            elif new != content:
-                change_field(tables, out, k, n + 2 + to, new ^ content)
-                touched |= 1 << tables.unit[to]
-        if not complete or (local == before and not any_differs(rows, at, out, k, k + 1)):
+        touched = apply_effect(tables, scratch, out, k, effect, i, before)
+        if touched == 0 or not (is_steady or any_differs(rows, at, out, k, k + 1)):
             continue
         if sleeps:
             note_slept(scratch, name)
@@ -137,7 +156,6 @@ def write_effects(
             successors.actions[k] = name
             set_units(successors, k, done & ~touched, scratch.units[IDLE] & ~touched)
             k += 1
-    scratch.units[DONE] = done | (1 << unit)
     return k
 
 
@@ -228,6 +246,21 @@ def write_local_steps(
             if effects > 0:
                 k = write_effects(tables, scratch, rows, at, successors, k, effects, unit, i, local)
     return k
+
+
+@linked
+def write_straight(
+    tables: Tables,
+    scratch: Scratch,
+    rows: Int64_2D,
+    at: int,
+    successors: Successors,
+    k: int,
+    asleep: int,
+    idle: int,
+) -> int:
+    """`write_local_steps` as a call."""
+    return write_local_steps(tables, scratch, rows, at, successors, k, asleep, idle)
 
 
 @linked

@@ -16,11 +16,11 @@ from splitbrain.table.kernels.enabled import (
     add_restarts,
     add_timeouts,
     goes_straight,
-    nothing_else,
+    is_local,
 )
 from splitbrain.table.kernels.fields import field, unpack
 from splitbrain.table.kernels.joint_events import APART
-from splitbrain.table.kernels.local_steps import write_listed_steps, write_local_steps
+from splitbrain.table.kernels.local_steps import write_listed_steps, write_straight
 from splitbrain.table.kernels.polls import add_polls
 from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.sleep_sets import timeout_units
@@ -46,14 +46,6 @@ def write_unaided(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: 
 
 
 @linked
-def write_straight(
-    tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: int, omitted: int
-) -> int:
-    """`write_local_steps` for all units but the omitted ones."""
-    return write_local_steps(tables, scratch, rows, at, scratch.successors, k, 0, omitted)
-
-
-@linked
 def expand_deliveries(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: int = 0) -> int:
     """Write the successors of rows[at] by deliveries, from place k on. Returns the next place."""
     world = field(tables, rows, at, tables.n)
@@ -61,7 +53,8 @@ def expand_deliveries(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int,
         record_miss(scratch, WORLD, world)
         return k
     if goes_straight(tables, world):
-        return write_straight(tables, scratch, rows, at, k, timeout_units(tables))
+        omitted = timeout_units(tables)
+        return write_straight(tables, scratch, rows, at, scratch.successors, k, 0, omitted)
     unpack(tables, rows, at, scratch.fields)
     add_deliveries(tables, scratch)
     return write_unaided(tables, scratch, rows, at, k)
@@ -84,8 +77,9 @@ def expand_unaided(
     """
     n, fields, events, status = tables.n, scratch.fields, scratch.events, scratch.status
     world = field(tables, rows, at, n)
-    if not unlimited and goes_straight(tables, world) and nothing_else(tables, world):
-        return write_straight(tables, scratch, rows, at, k, ~timeout_units(tables))
+    if not unlimited and is_local(tables, world):
+        omitted = ~timeout_units(tables)
+        return write_straight(tables, scratch, rows, at, scratch.successors, k, 0, omitted)
     unpack(tables, rows, at, fields)
     if k == first or not tables.synchronous:
         add_timeouts(tables, scratch, unlimited)
