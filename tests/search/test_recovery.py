@@ -179,7 +179,7 @@ def agree(
     with pytest.MonkeyPatch.context() as patch:
         # So that several workers have something to do, and links are made.
         patch.setattr(expansion, "LEAST", 1 if workers > 1 else 64)
-        patch.setattr(recovery, "LINKS", 1)
+        patch.setattr(recovery, "WORDS_PER_LINK", 1000 if tiny else 2)
         patch.setattr(recovery, "SPAN", 100)
         patch.setattr(recovery, "PASSES", 0 if tiny else 2)
         patch.setattr(recovery, "SHARE", 1)

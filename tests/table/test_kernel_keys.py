@@ -16,7 +16,7 @@ from splitbrain.table.native.fingerprint import sources
 from tests.support.places import ROOT
 
 #: One that expands states, one that is linked to it and draws at random, and one that does neither.
-EXPANDS, DRAWS, COUNTS = "enabled.expand", "random_walks.walk", "bfs.count_actions"
+EXPANDS, DRAWS, COUNTS = "local_steps.write_straight", "random_walks.walk", "bfs.count_actions"
 #: Prints the names of the files of these kernels.
 NAMES = f"""\
 from splitbrain.table.native.compiler import file_name, kernels
@@ -54,7 +54,7 @@ STEPS = "table/kernels/local_steps.py"
     ("file", "old", "new", "changed"),
     [
         (STEPS, '"""Note that', '# Why.\n    """Tell that', set()),
-        (STEPS, "elif new != content", "elif new > content", {EXPANDS}),
+        (STEPS, "(new != content)", "(new > content)", {EXPANDS}),
         ("search/splitmix.py", "0x9E3779B97F4A7C15", "0x9E3779B97F4A7C17", {DRAWS}),
         ("table/native/compiler.py", '"opt": 3', '"opt": 2', {EXPANDS, DRAWS, COUNTS}),
     ],

@@ -2,9 +2,9 @@
 
 `splitbrain.search.recovery` has the rules. Where a state leads of itself is not stored but found out
 again, for that takes less memory and no more time: `sweep_back` marks all states from which one step
-leads to a marked one, those met last first, because most steps lead to a state that was met later. What
-few states are left after some sweeps are linked to those that lead to them (`link_back`), so that the
-time stays linear.
+leads to a marked one, those met last first, because most steps lead to a state that was met later. A
+sweep also lists the steps to states that may get the mark afterwards. If that list is complete,
+`follow_links` marks the rest without another expansion.
 """
 
 from splitbrain.table.encoding.schema import (
@@ -65,14 +65,9 @@ class Sweep(Record):
     #: (block, 3): the states of a block that lack the mark, how many successors each has, and SETTLED
     #: and LAST as far as these allow
     waiting: Int64_2D
-    tally: Int64_1D  #: (2,): how many states were looked at, and how many of these got the mark
-
-
-class Links(Record):
-    """Which states lead to a state."""
-
-    latest: Int32_1D  #: (states,): the last of the links that lead to a state, -1 for none
-    links: Int32_2D  #: (most, 2): the state from which each comes, and the link before it
+    tally: Int64_1D  #: (3,): how many states were looked at, how many got the mark, how many links
+    #: (most, 2): steps from one state without the mark to another. Links that do not fit are counted.
+    links: Int32_2D
 
 
 # -- finding a state by its key --------------------------------------------------------------------
@@ -137,30 +132,25 @@ def find_state(scratch: Scratch, met: Met, keys: Keys, k: int) -> int:
     return -1
 
 
-@device
-def expand_met(tables: Tables, scratch: Scratch, met: Met, at: int, keys: Keys) -> int:
-    """Write where a state leads of itself, and the keys. Returns how many successors there are."""
-    k = expand_deliveries(tables, scratch, met.rows, at)
-    k = expand_unaided(tables, scratch, met.rows, at, met.restarts, 0, k)
-    write_keys(tables, scratch, met, keys, 0, k)
-    return k
-
-
 @inlined
 def successor_marks(
-    scratch: Scratch, met: Met, keys: Keys, at: int, begin: int, end: int, mark: int
+    scratch: Scratch, met: Met, keys: Keys, sweep: Sweep, at: int, begin: int, end: int
 ) -> int:
-    """`mark` if one of the successors [begin, end) of a state has it. Otherwise SETTLED if all have
-    that, and LAST if none contradicts it."""
-    settled, onward = SETTLED, 0
+    """The sweep's mark if one of the successors [begin, end) of a state has it. Otherwise SETTLED if
+    all have that, and LAST if none contradicts it. The state is linked to the unsettled ones."""
+    settled, onward, count = SETTLED, 0, sweep.tally[2]
     for k in range(begin, end):
         after = find_state(scratch, met, keys, k)
         if after < 0:
             return 0
-        if met.marks[after] & mark:
-            return mark
+        if met.marks[after] & sweep.mark:
+            return sweep.mark
+        if count < sweep.links.shape[0]:
+            sweep.links[count, 0], sweep.links[count, 1] = at, after
+        count += met.marks[after] & SETTLED == 0
         settled &= met.marks[after]
         onward |= (after > at) & (met.marks[after] & ASIDE == 0)
+    sweep.tally[2] = count
     return settled if onward else settled | LAST
 
 
@@ -192,7 +182,7 @@ def mark_ahead(
         k = 0
         for y in range(first, x):
             at, many = waiting[y, STATE], waiting[y, SUCCESSORS]
-            found = successor_marks(scratch, met, keys, at, k, k + many, mark)
+            found = successor_marks(scratch, met, keys, sweep, at, k, k + many)
             found &= mark | waiting[y, FOUND]
             k += many
             if found == mark or others:
@@ -216,7 +206,7 @@ def mark_parent(tables: Tables, met: Met, sweep: Sweep, at: int) -> None:
     # One branch, which is rarely taken, instead of two that would be mispredicted.
     is_due = (marks[at] & mark != 0) & (marks[parent] & (mark | GOOD) == 0) & (met.parents[at] >= 0)
     if is_due and field(tables, met.rows, parent, n) == field(tables, met.rows, at, n):
-        # A worker that overwrites this mark has failed on the parent, so a sweep follows.
+        # A worker that overwrites this mark has failed on the parent, so it has a link.
         marks[parent] |= mark
         sweep.tally[0] += 1
         sweep.tally[1] += 1
@@ -288,60 +278,28 @@ def sweep_back(
 
 
 @kernel
-def link_back(
-    tables: Tables,
-    scratch: Scratch,
-    met: Met,
-    keys: Keys,
-    mark: int,
-    begin: int,
-    end: int,
-    back: Links,
-    size: int,
-) -> int:
-    """Link those of the states [begin, end), the last first, that lack a mark to where they lead of
-    themselves, unless that is to a state that has it: then they get it.
+def follow_links(
+    marks: Int8_1D, mark: int, links: Int32_2D, latest: Int32_1D, stack: Int32_1D
+) -> None:
+    """Mark all states from which links lead to one with this mark. The links are overwritten.
 
-    size: how many links there are. Returns how many there are then. found[0] is the place behind the
-    state at which something was missing, or there was no more room; or `begin`.
+    latest: (states,), initially 0: becomes the last link to each state, counted from 1; the target of a
+    link is replaced by the link before it. stack: (states,), scratch.
     """
-    marks, status, links, latest = met.marks, scratch.status, back.links, back.latest
-    for at in range(end - 1, begin - 1, -1):
-        scratch.found[0] = at + 1
-        if marks[at] & (mark | GOOD | ASIDE):
-            continue
-        many = expand_met(tables, scratch, met, at, keys)
-        if status[MISSES] or status[FULL] or size + many > links.shape[0]:
-            return size
-        for k in range(many):
-            after = find_state(scratch, met, keys, k)
-            if after < 0:
-                return size
-            if marks[after] & mark:
-                marks[at] |= mark
-                break
-            links[size, 0], links[size, 1] = at, latest[after]
-            latest[after] = size
-            size += 1
-    scratch.found[0] = begin
-    return size
-
-
-@kernel
-def follow_links(marks: Int8_1D, mark: int, back: Links, stack: Int32_1D) -> None:
-    """Mark all states from which links lead to one with this mark. stack: (states,), scratch."""
-    links, latest, top = back.links, back.latest, 0
-    for at in range(marks.shape[0]):
-        if marks[at] & mark and latest[at] >= 0:
-            stack[top] = at
+    top = 0
+    for at in range(links.shape[0]):
+        after = links[at, 1]
+        if marks[after] & mark and latest[after] == 0:
+            stack[top] = after
             top += 1
+        links[at, 1], latest[after] = latest[after], at + 1
     while top > 0:
         top -= 1
-        at = latest[stack[top]]
+        at = latest[stack[top]] - 1
         while at >= 0:
             before = links[at, 0]
             if marks[before] & mark == 0:
                 marks[before] |= mark
                 stack[top] = before
                 top += 1
-            at = links[at, 1]
+            at = links[at, 1] - 1

@@ -30,11 +30,11 @@ from splitbrain.table.search.workers import split
 SPAN = 1 << 16
 #: How many states a worker takes at once in a sweep.
 BLOCK = 256
-#: Once sweeps have looked at so many times all states, one that marks less than this share of what it
-#: looks at is the last: links do the rest. They take more memory, and few searches come to that.
+#: A sweep has room for one link per so many words of rows, a part of what the visited set took.
+WORDS_PER_LINK = 2
+#: Once sweeps have looked at so many times all states, and one marks less than this share of what it
+#: looks at, the next has room for all links. They take more memory, and few searches come to that.
 PASSES, SHARE = 2, 4
-#: How many links there is room for at first.
-LINKS = 1 << 16
 #: From how many states walks beyond the bounds begin at once: at first, how many times more next, and
 #: at the most.
 FIRST, GROWTH, MOST = 1, 4, 1 << 14
@@ -262,25 +262,30 @@ class RecoverySearch:
 
     def _spread(self, mark: int) -> None:
         """Mark all states from which some run leads to one with this mark."""
-        total = 0
+        total, room = 0, self._size * self._layout.words // WORDS_PER_LINK
         while True:
-            looked, marked = self._sweep(mark)
+            sweeps = self._sweep(mark, room)
+            looked, marked, links = (sum(s.tally.flat[x] for s in sweeps) for x in range(3))
             if marked in (0, looked):
+                break
+            if links <= room:
+                self._follow(mark, sweeps, links)
                 break
             total += looked
             if total > PASSES * self._expanded and marked * SHARE < looked:
-                self._link(mark)
-                break
+                room = links
         self._met.marks.flat.cast("B")[:] = _without(self._met.marks, r.SETTLED)
 
-    def _sweep(self, mark: int) -> tuple[int, int]:
-        """Mark states from which one step leads to a marked one. Returns how many were looked at, and
-        marked."""
+    def _sweep(self, mark: int, room: int) -> list[r.Sweep]:
+        """Mark states from which one step leads to a marked one. room: for the links of each worker."""
         workspace, workers = self._workspace, self._workspace.workers
         sweeps = [
-            r.Sweep(mark=mark, waiting=Block("int64", BLOCK, 3), tally=Block("int64", 2))
+            r.Sweep(
+                mark=mark, waiting=Block("int64", BLOCK, 3), tally=Block("int64", 3),
+                links=Block("int32", room, 2),
+            )
             for _ in workers
-        ]
+        ]  # fmt: skip
         end = self._size
         while end:
             count, taken = min(end, SPAN * len(workers)), Block("int64", 1)
@@ -301,27 +306,16 @@ class RecoverySearch:
             self._look()
             if not self._is_missing():
                 end -= count
-        looked, marked = (sum(sweep.tally.flat[x] for sweep in sweeps) for x in (0, 1))
-        return looked, marked
+        return sweeps
 
-    def _link(self, mark: int) -> None:
-        """Mark what is left to mark by links between the states that lack the mark."""
-        worker, size, end = self._workspace.workers[0], 0, self._expanded
-        latest = Block("int32", self._size)
-        latest.flat.cast("B")[:] = b"\xff" * (4 * self._size)
-        back = r.Links(latest=latest, links=Block("int32", LINKS, 2))
-        while end:
-            begin = max(end - SPAN, 0)
-            size = r.link_back(
-                self._tables, worker.scratch, self._met, self._keys(worker), mark, begin, end,
-                back, size,
-            )  # fmt: skip
-            end = worker.found.flat[0]
-            self._look()
-            if not self._is_missing() and end > begin:
-                larger = Block("int32", 2 * len(back.links), 2)
-                back = back.replace(links=back.links.copy_to(larger))
-        r.follow_links(self._met.marks, mark, back, Block("int32", self._size))
+    def _follow(self, mark: int, sweeps: list[r.Sweep], count: int) -> None:
+        """Spread a mark along the `count` links of a sweep."""
+        links, end = sweeps[0].links, sweeps[0].tally.flat[2]
+        for sweep in sweeps[1:]:
+            begin, end = end, end + sweep.tally.flat[2]
+            sweep.links.part(0, end - begin).copy_to(links.part(begin, end))
+        latest, stack = Block("int32", self._size), Block("int32", self._size)
+        r.follow_links(self._met.marks, mark, links.part(0, count), latest, stack)
 
     # -- beyond bounds -----------------------------------------------------------------------
 
