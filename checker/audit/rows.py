@@ -135,7 +135,7 @@ def _may_read(user: Entry, part: Entry) -> bool:
 
 
 def _merge_edits(entries: Sequence[Entry]) -> None:
-    """Give an unread script that starts no server to the only row whose settings file it names."""
+    """Give an unread script that starts no server to the only row whose files it names."""
     rows = [entry for entry in entries if not (entry.problems or entry.merged)]
     for script in (entry for entry in _open(entries, Kind.LAUNCHER) if not entry.row):
         if all(
@@ -150,7 +150,8 @@ def _merge_edits(entries: Sequence[Entry]) -> None:
 def _is_named(entry: Entry, text: str) -> bool:
     nodes = entry.row.target.cluster.servers if entry.row else ()
     words = (word.text for node in nodes if node.process for word in node.process.argv[1:])
-    names = {os.path.basename(file) for file in (*words, *(n.document.file for n in nodes))}
+    files = (file for node in nodes for file in (node.document.file, node.place.file))
+    names = {os.path.basename(file) for file in (*words, *files)}
     return any(name.lower() in text for name in names if re.fullmatch(r"[\w.-]+\.[a-z]+", name))
 
 

@@ -205,6 +205,8 @@ def _same_checks(
             name in theirs.parameters and theirs.parameters[name].value == parameter.value
             for name, parameter in ours.parameters.items()
             if parameter.origin.kind not in open_kinds
+            # Such files may remain from only some of the servers.
+            if not (name == "nodes" and partial and len(unused.servers) == parameter.value)
         )
 
     with suppress(ConfigurationError):

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from splitbrain.audit.checking import describe
+from splitbrain.audit.checking import describe, prepare_all
 from splitbrain.configuration.secrets import Secrets
 from tests.support.systems import audited, inventory, write
 
@@ -316,3 +316,32 @@ def test_a_condition_is_not_reported_as_a_variable(tmp_path):
     }
     (row,) = rows_in(tmp_path, files)
     assert "condition_at" not in str(row.problems)
+
+
+@pytest.mark.parametrize(
+    "options",
+    ["-Dtribe.a.cluster.name=a", "-Dcluster.name=a -Ddiscovery.zen.ping.unicast.hosts=x_1"],
+)
+def test_a_client_node_of_elasticsearch_gets_no_row(tmp_path, options):
+    def node(options):
+        return {"image": "elasticsearch:2.4.2", "command": f"elasticsearch {options}"}
+
+    project = compose(m=node("-Dcluster.name=a"), client=node(f"-Dnode.master=false {options}"))
+    assert [size(row) for row in rows_in(tmp_path, {"compose.yml": project})] == ["1"]
+
+
+def test_an_unread_generator_of_the_project_puts_it_in_doubt(tmp_path):
+    script = (
+        '#!/bin/sh\necho "services:" > docker-compose.yml\nwhile read n; do\n'
+        'echo "  redis-cluster-$n:\n    image: redis" >> docker-compose.yml\ndone\n'
+    )
+    found = inventory(write(tmp_path, {"docker-compose.yml": SIX, "make.sh": script}))
+    (row,) = prepare_all(found)
+    assert not found.found.problems and row.target.cluster.guesses
+
+
+def test_unused_files_of_some_sentinels_get_no_row(tmp_path):
+    watch = {"image": "bitnami/redis-sentinel:7.2", "environment": ["REDIS_MASTER_HOST=master"]}
+    files = {f"sentinel{n}.conf": "sentinel monitor mymaster master 6379 2\n" for n in "23"}
+    project = compose(**INSTANCES, watch=watch | {"scale": 3})
+    assert [size(row) for row in rows_in(tmp_path, files | {"compose.yml": project})] == ["3"]

@@ -45,7 +45,8 @@ def packages(source: Source) -> Iterator[Node]:
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Return the nodes of each cluster."""
     groups: list[list[Node]] = []
-    for group in shared([node for node in nodes if node.fragment != PACKAGE]):
+    members = [node for node in nodes if node.fragment != PACKAGE]
+    for group in shared([node for node in members if not _is_tribe(node)] or members):
         # Groups are in the order of their files, so those of one cluster are adjacent.
         if groups and any(
             joins(groups[-1], group)
@@ -67,6 +68,14 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     ]
     share_out((node for node in nodes if node.fragment == PACKAGE), groups)
     return groups
+
+
+def _is_tribe(node: Node) -> bool:
+    """Whether a node without a vote is only a client of several clusters."""
+    with suppress(InputError):
+        joins = any(re.match(r"tribe\..+\.cluster\.name", name) for name in node.document.settings)
+        return joins and not (node.unknown or eligible(node))
+    return False
 
 
 def _only_prepares(node: Node) -> bool:
@@ -130,9 +139,9 @@ def _are_roles(first: list[Node], second: list[Node]) -> bool:
     linked = a.peers & (b.peers | b.names) or b.peers & a.names or not (a.peers and b.peers)
     with suppress(InputError):
         one_votes = any(map(eligible, first)) != any(map(eligible, second))
-        return bool(
-            one_votes and linked and _are_near(first, second) and a.cluster == b.cluster != ""
-        )
+        together = first[0].workload.scope == second[0].workload.scope != ""
+        related = together or (linked and _are_near(first, second) and a.cluster)
+        return bool(one_votes and related and a.cluster == b.cluster)
     return False
 
 
