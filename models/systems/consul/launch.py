@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from posixpath import basename, normpath, split
+from posixpath import basename, normpath, split, splitext
 
 from attrs import evolve
 
@@ -13,7 +13,7 @@ from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.downloads import versioned
 from splitbrain.configuration.images import ImageSpec, split_reference, tag_version
 from splitbrain.configuration.process import Process
-from splitbrain.configuration.settings import Guess, Setting, require_variables
+from splitbrain.configuration.settings import Document, Guess, Setting, require_variables
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
@@ -118,11 +118,17 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     node = Node(workload, document, files=process.files, process=process, unknown=problems)
     if is_server(document) or problems or process.unknown:
         return [node.assuming(*guesses, *empty)]
-    # A client's fragment carries its guess, and keeps its start script from a check of its own.
-    scripted = process.image and any(w.place.file != workload.place.file for w in process.argv)
-    hosts = (Setting(host, host, workload.place) for host in sorted(join_targets(document)))
-    client = Node(workload, merged(workload.place.file, hosts if guesses else ()), "a client agent")
-    return [client.assuming(*guesses)] if scripted or guesses else []
+    return _client(process, document, guesses)
+
+
+def _client(process: Process, document: Document, guesses: Sequence[Guess]) -> list[Node]:
+    """A fragment carries a client's guess, and keeps its start script from a check of its own."""
+    place = process.workload.place
+    scripts = {word.place.file for word in process.argv[:1]} - {place.file}
+    if not (guesses or (process.image and any(splitext(s)[1] in ("", ".sh") for s in scripts))):
+        return []
+    hosts = (Setting(host, host, place) for host in sorted(join_targets(document)) if guesses)
+    return [Node(process.workload, merged(place.file, hosts), "a client agent").assuming(*guesses)]
 
 
 def _is_mirror(process: Process, reference: str) -> bool:

@@ -81,6 +81,7 @@ def test_a_role_default_is_a_guess(tmp_path, more, expected):
         ('upload {\nfile = "/consul/config/a.hcl"\nsource = trim("-part-", "-")\n}', [3, "3"]),
         ('upload {\nfile = "/consul/config/a.hcl"\ncontent = var.text\n}', None),
         ('upload {\nfile = "/consul/config/a.hcl"\ncontent_base64 = "e30="\n}', None),
+        ('start = false\nupload {\nfile = "/consul/config/a.hcl"\nsource = "part"\n}', None),
         (
             'mounts {\ntype = "bind"\nsource = "${path.cwd}/part"\ntarget = "/consul/config/a.hcl"\n}',
             [3, "3"],

@@ -21,7 +21,7 @@ _UNDERSTOOD = re.compile(
     r"|for_each|depends_on|lifecycle|restart|must_run|capabilities|privileged|labels|healthcheck|user"
     r"|memory\w*|cpu\w*|ulimit|log\w+|dns\w*|wait\w*|rm|tty|stdin_open|domainname|publish_all_ports|links"
     r"|destroy_grace_seconds|stop_\w+|remove_volumes|max_retry_count|security_opts|init|upload|mounts"
-    r"|attach|start|read_only|shm_size|sysctls|group_add"
+    r"|attach|read_only|shm_size|sysctls|group_add"
 )
 
 
