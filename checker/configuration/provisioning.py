@@ -57,10 +57,13 @@ _COMMENT = re.compile(r"(?mi)^[ \t]*(?:#|//|rem |::).*")
 _PULL = re.compile(r"docker_image:\s+name[:=].*")
 #: Terraform's providers are clients, whatever they are named after.
 _PROVIDERS = re.compile(r"\brequired_providers\s*\{(?:[^{}]|\{[^{}]*\})*\}")
+#: The call of a local Terraform module.
+_MODULE = re.compile(r'module +"[\w-]+" *\{\s*source *= *"(\.\.?/[^"]+)"')
 #: Patterns for the name of what a line deploys by itself.
 _WORKLOAD = re.compile(
     r"""(?mi)(?<![a-z])(?:image|chart|chart_ref)"?[ \t]*[:=][ \t]*["']?([\w./:@-]+)"""
     r"""|^(?:resource|job)\s+"([\w-]+)"|"docker_image"[^}]{0,200}?name\s*=\s*"([^"]+)|Type\W+(AWS::[\w:]+)"""
+    r"|\bkubectl +(?:apply|create) .*-f +\W?https?://\S+/([\w.-]+)\.ya?ml\b"
 )
 #: Patterns for the words of a line that installs software, which other files may configure.
 _INSTALLATION = re.compile(
@@ -110,10 +113,11 @@ def unread(
         nodes = [node for owner, node in found.nodes if owner is system and not node.fragment]
         failed = {p.location.file for p in found.problems if system.mentioned(str(p))}
         reported = {*Cluster(tuple(nodes)).files, *(p.location.file for p in found.problems)}
+        folders = {os.path.dirname(node.place.file) for node in nodes}
         on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
         configured = _provides(own, {*Cluster(on_hosts).files, *failed})
         for source in (source for source in own if source.file not in reported):
-            for sign in _signs(system, source, formats[source]):
+            for sign in _signs(system, source, formats[source], folders):
                 weak = sign.format in (_SCRIPT, _VARIABLES)
                 if (sign.installs and configured) or (weak and (nodes or failed)):
                     continue
@@ -134,10 +138,14 @@ def _provides(sources: Sequence[Source], files: set[str]) -> bool:
     )
 
 
-def _signs(system: SystemSpec, source: Source, format: str) -> Iterator[_Sign]:
+def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> Iterator[_Sign]:
+    """read: the folders in which the system's nodes are defined."""
     code = _COMMENT.sub(lambda comment: " " * len(comment[0]), source.text)
     for accounted in (helm.TERRAFORM, _PULL, _PROVIDERS):
         code = accounted.sub(lambda match: " " * len(match[0]), code)
+    for module in _MODULE.finditer(code):
+        if os.path.normpath(os.path.join(os.path.dirname(source.file), module[1])) in read:
+            code = code.replace(module[0], " " * len(module[0]))
     if format.startswith("Ansible"):
         code = _TASK.sub(
             lambda task: " " * len(task[0]) if _REMOVED.search(task[0]) else task[0], code

@@ -29,6 +29,10 @@ def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment
 
     found = run()
     written = _written(found)
+    # Together the recipes may exceed the limits, but each still shows which images it builds.
+    for target in _TARGET.findall(source.text) if found.problems and not found.commands else ():
+        if " build " in _as_script(source, target).text:
+            found.commands += (c for c in run(target).commands if " build " in c.source.text)
     # A file that a target writes differently on its own has several versions, and is not used.
     for target in _TARGET.findall(source.text) if written else ():
         written += [

@@ -122,9 +122,10 @@ def _updates_image(file: File, script: Source) -> bool:
 
 def _directory(source: Source, files: FileSystem) -> str:
     """Return the script's folder, or the one above if only there its relative paths exist."""
-    paths = set(re.findall(r"(?<=[\s=\"'])(?:\./)?\w[\w.-]*(?:/[\w.-]+)+", source.text)[:50])
+    start = re.split(r"\bcd ", source.text)[0]
+    paths = set(re.findall(r"(?<=[\s=\"'])(?:\./)?\w[\w.-]*(?:/[\w.-]+)+", start)[:50])
     above = os.path.dirname(files.directory)
-    if re.search(r"\bcd ", source.text) or not files.provided.local(above):
+    if not files.provided.local(above):
         return files.directory
     fitting = (
         f for f in (files.directory, above) if any(files.get(f"{f}/{path}") for path in paths)

@@ -177,3 +177,43 @@ def test_a_script_that_installs_one_of_the_members_files(tmp_path):
     files["a.sh"] = "set -a\n. ./etcd3.conf\netcd\n"
     (prepared,) = audited(write(tmp_path, files))
     assert unusual(prepared) == {"force_new_cluster": "1"}
+
+
+def test_a_script_that_is_run_from_the_root_before_it_changes_folder(tmp_path):
+    files = {
+        "scripts/set.sh": "EXTRA=--force-new-cluster\n",
+        "scripts/a.sh": f"source scripts/set.sh\ncd /opt\n{command(1)} $EXTRA\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"force_new_cluster": "true"}
+
+
+def test_a_manifest_at_a_url_is_reported(tmp_path):
+    files = {"a.sh": "kubectl create -f https://example.com/my-etcd-cluster.yaml\n"}
+    (problem,) = inventory(write(tmp_path, files)).found.problems
+    assert "deploys etcd" in problem.message
+
+
+@pytest.mark.parametrize(("folder", "problems"), [("etcd", 0), ("other", 1)])
+def test_the_call_of_a_terraform_module_that_was_read(tmp_path, folder, problems):
+    release = (
+        'resource "helm_release" "a" {\n repository = "oci://docker.io/bitnamicharts"\n'
+        ' chart = "etcd"\n set {\n  name = "replicaCount"\n  value = 3\n }\n}\n'
+    )
+    files = {"main.tf": 'module "etcd" {\n source = "./etcd"\n}\n', f"{folder}/main.tf": release}
+    found = inventory(write(tmp_path, files)).found
+    assert (len(found.nodes), len(found.problems)) == (3, problems)
+
+
+def test_a_build_in_a_makefile_that_exceeds_the_limits(tmp_path):
+    service = f"    image: mine:1\n    command: {command(1)}\n"
+    files = {
+        "Makefile": "NAME = mine\nimage:\n\tdocker build -t $(NAME):1 -f Dockerfile.mine .\n"
+        "again:\n\t./again.sh\n",
+        "again.sh": "#!/bin/sh\n./again.sh\n",
+        "Dockerfile.mine": f"FROM {IMAGE}\n",
+        "compose.yaml": f"services:\n  e1:\n{service}",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert any("is built from" in note for note in prepared.target.cluster.notes)
+    assert not prepared.target.cluster.guesses
