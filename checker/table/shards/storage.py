@@ -10,7 +10,8 @@ from pathlib import Path
 from tempfile import TemporaryFile
 from threading import Lock
 from typing import Any, NamedTuple, Protocol, Self
-from zlib import crc32
+
+from zlib_ng.zlib_ng import crc32
 
 from splitbrain.errors import AssumptionError
 from splitbrain.table.encoding.packing import RowLayout
