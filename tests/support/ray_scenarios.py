@@ -72,6 +72,10 @@ def lost_node(directory):
 def shard_counts(directory):
     import ray
 
+    from splitbrain.table.shards import ray_fleet
+
+    # Calls share more values than they can return.
+    ray_fleet.RETURNS_PER_THREAD = 0
     drawn = Question(
         Drawn(nodes=2, seed=2), Environment(), ALL, limits=Limits(states=600), symmetry=True
     )

@@ -191,12 +191,14 @@ class Coordinator:
 
     def _attempt(self, wave: Wave) -> list[Blocked]:
         """Run the unfinished tasks. Returns the blocked ones, in order."""
-        calls = [
-            ([task if task and task[0].first not in wave.results else None for task in own],)
+        seats = [
+            [task if task and task[0].first not in wave.results else None for task in own]
             for own in wave.seats
         ]
         blocked = []
-        for host, (results, parcels) in enumerate(self._call("expand", calls)):
+        replies = self._call("expand", [(own,) if any(own) else None for own in seats])
+        for host, reply in enumerate(replies):
+            results, parcels = reply or ({}, [])
             wave.parcels.append((host, parcels))
             for first, result in results.items():
                 if isinstance(result, Blocked):
@@ -212,9 +214,13 @@ class Coordinator:
     def _commit(self, waves: list[Wave]) -> None:
         used, flags = zip(*self._deliver("insert", waves), strict=True)
         self.used = sum(used)
+        busy = {host for wave in waves for host, own in enumerate(wave.seats) if any(own)}
         for wave in waves:
-            calls = zip(wave.seats, zip(*flags, strict=True), strict=True)
-            replies = self._call("commit", [(*call, wave is waves[-1]) for call in calls])
+            calls = [
+                (*call, wave is waves[-1]) if host in busy else None
+                for host, call in enumerate(zip(wave.seats, zip(*flags, strict=True), strict=True))
+            ]
+            replies = filter(None, self._call("commit", calls))
             committed = dict(item for reply in replies for item in reply.items())
             for task in wave.tasks:
                 self._apply(task, wave, committed[task[0].first])

@@ -19,7 +19,10 @@ class Fleet(Protocol):
         """Replace all hosts by empty ones. Returns the number of threads of each."""
 
     def call(self, method: str, snapshot: Snapshot, arguments: Sequence[Any]) -> list[Any]:
-        """Update each host, and call it with its own tuple of arguments. Raises HostLostError."""
+        """Update each host, and call it with its own tuple of arguments. Raises HostLostError.
+
+        A host whose arguments are None is not called, and its result is None.
+        """
 
     def share(self, value: Any) -> Handle:
         """Make a value readable by the hosts."""
@@ -51,7 +54,8 @@ class LocalFleet:
         """Update and call each host in turn."""
         for host in self._hosts:
             host.update(snapshot)
-        return [getattr(h, method)(*own) for h, own in zip(self._hosts, arguments, strict=True)]
+        calls = zip(self._hosts, arguments, strict=True)
+        return [None if own is None else getattr(host, method)(*own) for host, own in calls]
 
     def share(self, value: Any) -> Handle:
         """Make a value readable by the hosts."""

@@ -3,11 +3,10 @@
 import copyreg
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from functools import partial
 from hashlib import sha256
 from importlib.util import find_spec
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import attrs
 import ray
@@ -31,6 +30,8 @@ EMBEDDED_HOSTS = 2
 #: Values of up to one byte per so many successors of a task (64 KiB by default) are sent within calls.
 #: A stored object costs several messages, whatever its size.
 INLINE_RATIO = 16
+#: How many shared values a call can return for each thread: two pages and their sleep sets.
+RETURNS_PER_THREAD = 4
 
 copyreg.pickle(Block, reduce_block)
 
@@ -49,10 +50,11 @@ def _translated() -> Iterator[None]:
         raise HostLostError(f"a Ray worker or node was lost ({type(error).__name__})") from error
 
 
-class Shared(NamedTuple):
-    """A value in Ray's object store."""
+@attrs.define
+class Shared:
+    """A value in Ray's object store. reference: None until the call that has made it returns."""
 
-    reference: Any
+    reference: Any = None
 
     def read(self) -> Any:
         """Return the value, whose arrays are read-only. Raises HostLostError."""
@@ -60,15 +62,9 @@ class Shared(NamedTuple):
             return ray.get(self.reference)
 
 
-def share(settings: Settings, value: Any) -> Handle:
-    """Put a value into the object store, unless it is small enough to travel with its handle.
-
-    A stored value is lost with the process that has put it.
-    """
-    if pickled_size(value) <= settings.task_size // INLINE_RATIO:
-        return Held(value)
-    with _translated():
-        return Shared(ray.put(value))
+def _is_small(settings: Settings, value: Any) -> bool:
+    """Whether a value should travel with its handle."""
+    return pickled_size(value) <= settings.task_size // INLINE_RATIO
 
 
 class HostActor:
@@ -78,15 +74,33 @@ class HostActor:
         """Create the host. threads: of each host. neighbours: the number of hosts on this node."""
         Block.granule = LARGE_PAGE
         memory = resident() + int(obtainable() * MEMORY_SHARE / neighbours)
-        settings = attrs.evolve(settings, memory=min(memory, settings.memory or memory))
-        self._host = Host(settings, threads, index, threads[index], partial(share, settings))
+        self._settings = attrs.evolve(settings, memory=min(memory, settings.memory or memory))
+        self._host = Host(self._settings, threads, index, threads[index], self._share)
         self._replica = Replica()
+        self._outbox: list[tuple[Shared, Any]] = []
 
-    def call(self, method: str, changes: Handle | None, arguments: Sequence[Any]) -> Any:
-        """Apply changes to the tables, and call a method of the host."""
-        if changes:
-            self._host.update(self._replica.apply(changes.read()))
-        return getattr(self._host, method)(*arguments)
+    def _share(self, value: Any) -> Handle:
+        if _is_small(self._settings, value):
+            return Held(value)
+        self._outbox.append((handle := Shared(), value))
+        return handle
+
+    def call(
+        self, method: str, changes: list[Handle], arguments: Sequence[Any], room: int
+    ) -> tuple[Any, ...]:
+        """Apply changes to the tables, and call a method of the host.
+
+        Returns `room` values that the method has shared, then its result with their handles. Ray
+        tracks a return value with far fewer messages than a reference within one.
+        """
+        if snapshots := [self._replica.apply(change.read()) for change in changes]:
+            self._host.update(snapshots[-1])
+        result = getattr(self._host, method)(*arguments)
+        outbox, self._outbox = self._outbox, []
+        for handle, value in outbox[room:]:
+            handle.reference = ray.put(value)
+        values = [value for _, value in outbox[:room]] + [None] * (room - len(outbox))
+        return *values, (result, [handle for handle, _ in outbox[:room]])
 
 
 class RayFleet:
@@ -99,7 +113,10 @@ class RayFleet:
 
     def share(self, value: Any) -> Handle:
         """Make a value readable by the hosts."""
-        return share(self._settings, value)
+        if _is_small(self._settings, value):
+            return Held(value)
+        with _translated():
+            return Shared(ray.put(value))
 
     def start(self) -> list[int]:
         """Replace all hosts by empty ones. Returns the number of threads of each."""
@@ -124,6 +141,9 @@ class RayFleet:
                 for i, a in enumerate(self._actors)
             ]
         )
+        self._room = max(len(threads), RETURNS_PER_THREAD * max(threads))
+        #: The changes to the tables that each host has yet to receive.
+        self._unsent: list[list[Handle]] = [[] for _ in threads]
         return threads
 
     def _verify(self, nodes: list[dict[str, Any]]) -> None:
@@ -153,12 +173,25 @@ class RayFleet:
                 )
 
     def call(self, method: str, snapshot: Snapshot, arguments: Sequence[Any]) -> list[Any]:
-        """Update and call all hosts side by side. Raises HostLostError."""
-        changes = self._replica.changes(snapshot)
-        shared = self.share(changes) if changes else None
-        self._replica.apply(changes)
-        calls = zip(self._actors, arguments, strict=True)
-        return self._gather([actor.call.remote(method, shared, own) for actor, own in calls])
+        """Update and call the hosts side by side. Raises HostLostError."""
+        if changes := self._replica.changes(snapshot):
+            shared = self.share(changes)
+            self._replica.apply(changes)
+            for unsent in self._unsent:
+                unsent.append(shared)
+        calls = {}
+        for host, own in enumerate(arguments):
+            if own is not None:
+                call = self._actors[host].call.options(num_returns=self._room + 1)
+                calls[host] = call.remote(method, self._unsent[host], own, self._room)
+                self._unsent[host] = []
+        results: list[Any] = [None] * len(arguments)
+        replies = self._gather([references[-1] for references in calls.values()])
+        for (host, references), reply in zip(calls.items(), replies, strict=True):
+            results[host], handles = reply
+            for handle, reference in zip(handles, references, strict=False):
+                handle.reference = reference
+        return results
 
     def _gather(self, references: list[Any]) -> list[Any]:
         with _translated():
