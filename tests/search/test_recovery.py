@@ -183,6 +183,8 @@ def agree(
         patch.setattr(recovery, "SPAN", 100)
         patch.setattr(recovery, "PASSES", 0 if tiny else 2)
         patch.setattr(recovery, "SHARE", 1)
+        # Few bits are left for tags, so that they collide.
+        patch.setattr(recovery, "ENTRY_BITS", states.bit_length() + 1)
         assert_agreement(question)
 
 

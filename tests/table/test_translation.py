@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from splitbrain.errors import SplitbrainError
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.compiler import object_code
-from splitbrain.table.native.instructions import lowest, take
+from splitbrain.table.native.instructions import entry, lowest, take
 from splitbrain.table.native.kernel import Kernel, device, inlined, kernel
 from splitbrain.table.native.kernel_cache import ENTRY
 from splitbrain.table.native.link import load
@@ -265,3 +265,15 @@ def test_a_kernel_whose_parameters_have_no_types_is_refused() -> None:
 @kernel
 def untyped(codes):  # type: ignore[no-untyped-def]
     codes[0] = 1
+
+
+@kernel
+def flat_entry(table: Int32_2D, at: int) -> int:
+    return entry(table, at)
+
+
+def test_an_entry_is_counted_in_c_order():
+    table = Block.from_values("int32", [5, -6, 7, 8, -9, 10], 2, 3)
+    read = compiled(flat_entry)
+    assert [read(table.head, at) for at in range(6)] == [5, -6, 7, 8, -9, 10]
+    assert [entry(array_of(table), at) for at in range(6)] == [5, -6, 7, 8, -9, 10]

@@ -42,6 +42,8 @@ FIRST, GROWTH, MOST = 1, 4, 1 << 14
 UNSEEN = 256
 #: The index has so many places for so many states.
 PLACES, STATES = 20, 13
+#: The bits of an entry of the index that the number of a state and its tag share.
+ENTRY_BITS = 31
 
 
 def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
@@ -114,7 +116,7 @@ class RecoverySearch:
         layout, rows = workspace.tables.layout, workspace.store.rows
         keys = Block("int64", size, layout.words) if workspace.symmetry else rows
         numbers = Block("int32", size * PLACES // STATES + 1)
-        tags = (1 << 31) - (1 << size.bit_length())
+        tags = (1 << ENTRY_BITS) - (1 << size.bit_length())
         for begin in range(0, size, SPAN):
             end = min(begin + SPAN, size)
             while workspace.symmetry and not workspace.write_canonical_forms(
