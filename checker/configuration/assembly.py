@@ -249,6 +249,11 @@ def _settings(
     document = provided or Document(workload.place.file, {}, kind)
     if image and image.settings:
         document = overlay(document, image.settings(process, provided))
+    elif provided and process.image and not image:
+        specs = ((k, v, system.schema.spec(k)) for k, v in process.environment.items() if "." in k)
+        for key, variable in [(k, v) for k, v, spec in specs if spec and not spec.ignored][:1]:
+            message = f"{key} applies only if the unknown image {process.image.text} passes it on"
+            problems.append(unknown(variable.place, message, "Set it in the settings file."))
     return evolve(overlay(document, command.settings), workload=workload)
 
 

@@ -345,3 +345,14 @@ def test_unused_files_of_some_sentinels_get_no_row(tmp_path):
     files = {f"sentinel{n}.conf": "sentinel monitor mymaster master 6379 2\n" for n in "23"}
     project = compose(**INSTANCES, watch=watch | {"scale": 3})
     assert [size(row) for row in rows_in(tmp_path, files | {"compose.yml": project})] == ["3"]
+
+
+def test_settings_in_the_variables_of_an_unknown_image_give_no_verdict(tmp_path):
+    node = {
+        "image": "${IMAGE}",
+        "environment": {"discovery.seed_hosts": "a,b", "cluster.initial_master_nodes": "a,b"},
+        "volumes": ["./es.yml:/usr/share/elasticsearch/config/elasticsearch.yml"],
+    }
+    files = {"compose.yml": compose(a=node, b=node), "es.yml": "cluster.name: x\n"}
+    (row,) = rows_in(tmp_path, files)
+    assert "passes it on" in str(row.problems)
