@@ -76,7 +76,7 @@ def _without_options(
     emptied = _by_project(search().nodes)
     workspace.environ = environ
     for key, entries in _by_project(found.nodes).items():
-        names = options.get(entries[0][1].place.file)
+        names = options.get(entries[0][1].place.file, [])
         if names and outcome(entries) is None and outcome(emptied.get(key, [])):
             _replace(found, entries, emptied[key], [Guess(f"{', '.join(names)} is unset")])
 
