@@ -66,6 +66,11 @@ def search(
     # A playbook that failed may use the templates that another has covered.
     found.problems += failures if covered else ()
     covered.update(_unused_roles(runs, playbooks, found, discovery))
+    # A playbook may reach its roles through a link, while the tree has them under their own name.
+    real = {os.path.realpath(file) for file in covered}
+    covered |= {
+        str(path) for path in discovery.workspace.walked if real and os.path.realpath(path) in real
+    }
     return found, covered | clients | {*_disabled(runs, discovery)}
 
 

@@ -105,7 +105,10 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
     settings = variables = from_variables(process.environment.values())
     # A private image of this name that is given no setting may hold its own.
     bare = image is _KUBERNETES and not (words or variables)
-    if not (direct or (image and image.complete and not bare)):
+    # The entry point of an unknown image may take the word `etcd` as the name of a role.
+    configured = words or any(map(SCHEMA.spec, variables))
+    explicit = direct and (configured or process.overrides_entrypoint or not process.image)
+    if not (explicit or (image and image.complete and (direct or not bare))):
         message = f"the start script of the image {repository or workload.name} is not known"
         raise UnknownValueError(workload.place, message, "Give the etcd command explicitly.")
     if image is BITNAMI and not (direct and process.overrides_entrypoint):

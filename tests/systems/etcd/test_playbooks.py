@@ -73,3 +73,12 @@ def test_a_continued_command_that_yaml_folds(tmp_path):
     files["site.yml"] += "  - shell: cd /tmp && \\\n      for a in b; do date; done\n"
     (prepared,) = audited(write(tmp_path, files))
     assert unusual(prepared) == {}
+
+
+def test_templates_behind_a_link_get_no_second_row(tmp_path):
+    files = play()
+    files["plays/site.yml"] = files.pop("site.yml")
+    write(tmp_path, files)
+    (tmp_path / "plays/templates").symlink_to("../templates")
+    (prepared,) = audited(tmp_path)
+    assert unusual(prepared) == {}

@@ -217,3 +217,15 @@ def test_a_build_in_a_makefile_that_exceeds_the_limits(tmp_path):
     (prepared,) = audited(write(tmp_path, files))
     assert any("is built from" in note for note in prepared.target.cluster.notes)
     assert not prepared.target.cluster.guesses
+
+
+def test_the_bare_word_etcd_may_be_a_role_of_an_unknown_image(tmp_path):
+    files = {"compose.yaml": "services:\n  a: {image: someone/database, command: etcd}\n"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert "start script" in prepared.problems[0].message
+
+
+def test_a_program_that_lists_the_flags(tmp_path):
+    files = {"run.py": "def flags(peers):\n    return [\n '-initial-cluster',\n peers,\n]\n"}
+    (problem,) = inventory(write(tmp_path, files)).found.problems
+    assert problem.location.line == 3
