@@ -45,6 +45,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = list({_identity(node): node for node in rest}.values())
     embedded = ([node for node in nodes if node.document.format == name] for name in SIGNS)
     groups = _with_founders(_with_listed_files(_without_copies(shared(rest))))
+    groups = _unless_also_joining(groups)
     return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
 
 
@@ -150,6 +151,23 @@ def _with_founders(groups: list[list[Node]]) -> list[list[Node]]:
                 guess = Guess(f"this member is alone although {node.place} joins it")
                 founder[:] = [member.assuming(guess) for member in founder]
     return [group for group in groups if group]
+
+
+def _unless_also_joining(groups: list[list[Node]]) -> list[list[Node]]:
+    """It is a guess that a member stays alone if its definition also starts one that may join it."""
+
+    def may_join(node: Node) -> bool:
+        state = SCHEMA.find(node, "initial-cluster-state")
+        return bool(state and (state.missing or state.text == "existing")) and _is_open(node)
+
+    joiners = {node.place for group in groups for node in group if may_join(node)}
+    guess = Guess("no member that the same definition starts joins this one")
+    return [
+        [first.assuming(guess)]
+        if first.place in joiners and not (others or may_join(first))
+        else [first, *others]
+        for first, *others in groups
+    ]
 
 
 def _unless_mixed(group: list[Node], groups: Sequence[list[Node]]) -> list[Node]:

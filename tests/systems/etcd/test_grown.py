@@ -54,3 +54,14 @@ def test_variants_that_cannot_be_matched_get_no_verdict(tmp_path):
     rows = audited(write(tmp_path, files))
     (mixed,) = (row for row in rows if len(row.target.cluster.nodes) == 2)
     assert "several files define this member" in mixed.problems[0].message
+
+
+def test_a_service_that_is_started_as_the_first_member_and_as_a_later_one(tmp_path):
+    flags = "--name e1 --initial-cluster=${LIST} --initial-cluster-state=${STATE}"
+    files = {
+        "compose.yaml": f"services:\n  e1:\n    image: {IMAGE}\n    command: etcd {flags}\n",
+        "first.sh": "LIST=e1=http://e1:2380 STATE=new docker compose up -d\n",
+        "later.sh": "LIST=$(curl a) STATE=existing docker compose up -d\n",
+    }
+    (single,) = (row for row in audited(write(tmp_path, files)) if row.checks)
+    assert "the same definition" in single.target.cluster.doubt
