@@ -356,3 +356,14 @@ def test_settings_in_the_variables_of_an_unknown_image_give_no_verdict(tmp_path)
     files = {"compose.yml": compose(a=node, b=node), "es.yml": "cluster.name: x\n"}
     (row,) = rows_in(tmp_path, files)
     assert "passes it on" in str(row.problems)
+
+
+@pytest.mark.parametrize(("last", "guessed"), [(2, True), (6, False)])
+def test_a_script_that_starts_too_few_cluster_nodes_does_not_hold(tmp_path, last, guessed):
+    script = (
+        f"#!/bin/bash\nfor n in $(seq 1 {last}); do\n"
+        "docker run -d --name r$n redis:7 redis-server --cluster-enabled yes\ndone\n"
+        "redis-cli --cluster create $(docker inspect r1) --cluster-replicas 1\n"
+    )
+    (row,) = rows_in(tmp_path, {"create.sh": script})
+    assert ("more nodes than the 2" in str(row)) == guessed

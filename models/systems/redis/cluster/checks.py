@@ -138,6 +138,7 @@ def _cluster(
         assumptions=(
             *shape.assumptions,
             *_guessed_replicas(shape, sizes, servers, given),
+            *_guessed_members(shape, sizes, servers, given),
             *access.assumptions(servers),
         ),
     )
@@ -167,6 +168,15 @@ def _guessed_replicas(
     usual = "nodes" in sizes and len(servers) == 6
     if unstated and not usual and "replicas" not in given and any(n.process for n in servers):
         yield Guess("each master has one replica")
+
+
+def _guessed_members(
+    shape: Topology, sizes: dict[str, Value], servers: Sequence[Node], given: Values
+) -> Iterator[Guess]:
+    """A script may start fewer nodes than its own command needs to create the cluster."""
+    own = all(n.count and n.workload.place.file == shape.place.file for n in servers)
+    if own and shape.replicas is not None and "nodes" not in {*sizes, *given}:
+        yield Guess(f"the cluster has more nodes than the {len(servers)} that are started here")
 
 
 def _total(shape: Topology, sizes: dict[str, Value], given: Values) -> int | str:
