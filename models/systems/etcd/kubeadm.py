@@ -37,7 +37,7 @@ def members(item: Resource) -> Iterable[Node]:
     counted = item.kind == "KubeadmControlPlane"
     cluster = spec.get("kubeadmConfigSpec", "clusterConfiguration") if counted else root
     ours = counted or root.get("apiVersion").text.startswith("kubeadm.k8s.io/")
-    if not ours or cluster.get("etcd", "external"):
+    if not ours or cluster.get("etcd", "external") or cluster.get("etcd", "endpoints"):
         return ()
     local = cluster.get("etcd", "local")
     settings = {**environment(local.get("extraEnvs")), **options(local.get("extraArgs"))}

@@ -82,3 +82,11 @@ def test_templates_behind_a_link_get_no_second_row(tmp_path):
     (tmp_path / "plays/templates").symlink_to("../templates")
     (prepared,) = audited(tmp_path)
     assert unusual(prepared) == {}
+
+
+def test_the_release_of_a_download_whose_url_is_unknown(tmp_path):
+    files = play(tasks="  - include_role: {name: etcd}\n")
+    files["roles/etcd/tasks/main.yml"] = '- get_url: {url: "{{ ansible_kernel }}", dest: /tmp/}\n'
+    files["roles/etcd/defaults/main.yml"] = "etcd_version: 3.5.1\n"
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"atomic_apply": False}

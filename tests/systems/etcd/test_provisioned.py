@@ -229,3 +229,10 @@ def test_a_program_that_lists_the_flags(tmp_path):
     files = {"run.py": "def flags(peers):\n    return [\n '-initial-cluster',\n peers,\n]\n"}
     (problem,) = inventory(write(tmp_path, files)).found.problems
     assert problem.location.line == 3
+
+
+def test_an_old_kubeadm_file_with_external_endpoints(tmp_path):
+    text = (
+        "apiVersion: kubeadm.k8s.io/v1alpha3\nkind: ClusterConfiguration\netcd:\n  endpoints: [a]\n"
+    )
+    assert not audited(write(tmp_path, {"a.yaml": text}))

@@ -14,7 +14,7 @@ from splitbrain.configuration.deployment.ansible import filters
 from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.scope import Scope
 from splitbrain.configuration.deployment.ansible.task import FREE
-from splitbrain.configuration.deployment.ansible.values import FAILURES, as_list, to_text
+from splitbrain.configuration.deployment.ansible.values import FAILURES, as_list, is_opaque, to_text
 from splitbrain.configuration.deployment.container import Mount, Programs, Resource
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
 from splitbrain.configuration.formats.tree import Tree
@@ -214,6 +214,13 @@ def _download(call: Call) -> None:
     """A download outside the configuration folders is taken to be a release archive."""
     if re.search(r"^/etc/|/conf", call.path):
         _spoil(call)
+    # An unknown URL in a server's role hides the variable that pins its release.
+    role, scope = call.scope.magic.get("role_name", ""), call.scope
+    if is_opaque(call.arguments.get("url")) and call.programs.is_service(role):
+        layers = scope.variables, scope.host.included, scope.host.variables, scope.defaults
+        for name in (f"{role}_version", f"{role}_ver"):
+            if any(name in layer for layer in layers):
+                scope.lookup(name)
 
 
 def _edit(call: Call) -> None:
