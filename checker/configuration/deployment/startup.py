@@ -2,6 +2,7 @@
 
 import posixpath
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 
 from attrs import evolve
@@ -22,6 +23,7 @@ from splitbrain.configuration.workspace import Workspace
 _DATA = re.compile(r"(?:/bitnami(?:/[\w-]+)?|(?:/[\w-]+)*/data)/?")
 #: The changes that init containers made, by `/VOLUME/PATH`. A path with `*` is partly unknown.
 _Volumes = dict[str, File | None]
+_INIT = re.compile(r"(?:^|[ /])(?:systemctl|systemd|sbin/init)$")
 #: Distinguishes a hook that may write from a probe that merely names a file.
 _WRITES = re.compile(r">(?!&| ?/dev/)|\b(?:sed|tee|cp|mv|ln|perl)\s|\.sh$")
 
@@ -208,6 +210,8 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
             else []
         )
     launches = [launch for launch in state.launches if launch.kind in ("server", "tool")]
+    if not launches and _INIT.search(" ".join(words)):
+        found += _of_units(plain, state.files, programs)
     edited: dict[str, Place] = {}
     for hook in filter(None, container.hooks):
         before = evolve(state, launches=(), place=hook[0].place)
@@ -229,6 +233,16 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
         for launch in launches
     ]
     return [_with_hook_edits(process, edited) for process in found]
+
+
+def _of_units(init: Process, files: FileSystem, programs: Programs) -> Iterator[Process]:
+    """Yield a server with unknown settings for each of its units in a container that runs systemd."""
+    problem = unknown(init.argv[0].place, "the units that systemd starts here are not applied")
+    with suppress(InputError):
+        for name, kind in map(posixpath.splitext, files.list("/etc/systemd/system")):
+            if kind == ".service" and programs.is_service(name):
+                files.read(f"/etc/systemd/system/{name}{kind}")
+                yield evolve(init, argv=(evolve(init.argv[0], value=name),), unknown=(problem,))
 
 
 def _with_hook_edits(process: Process, edited: dict[str, Place]) -> Process:

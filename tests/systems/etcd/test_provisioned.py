@@ -236,3 +236,15 @@ def test_an_old_kubeadm_file_with_external_endpoints(tmp_path):
         "apiVersion: kubeadm.k8s.io/v1alpha3\nkind: ClusterConfiguration\netcd:\n  endpoints: [a]\n"
     )
     assert not audited(write(tmp_path, {"a.yaml": text}))
+
+
+@pytest.mark.parametrize("init", ["/usr/bin/systemctl", '["/usr/sbin/init"]'])
+def test_containers_that_start_a_unit_are_no_single_node(tmp_path, init):
+    files = {
+        "compose.yaml": "name: etcd\nservices:\n  a: {build: ., deploy: {replicas: 3}}\n",
+        "Dockerfile": f"FROM centos:8\nCOPY etcd.service /etc/systemd/system/\nCMD {init}\n",
+        "etcd.service": "[Service]\nExecStart=/usr/bin/etcd\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.problems
+    assert prepared.target.cluster.size == 3
