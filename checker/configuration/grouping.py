@@ -68,10 +68,10 @@ def _by_evidence(system: SystemSpec, nodes: Sequence[Node]) -> list[list[Node]]:
         for peer in member.membership.peers
         if names.isdisjoint((member.scope, name) for name in (peer, parse_address(peer)[0]))
     }
+    # Among the variants in one folder, a shared token is better evidence than a shared address.
+    groups = _merge(groups, _host_keys(0, outside, exact=True))
     for depth in range(_HOST_DEPTH + 1):
-        # Among variants of a host, a shared token is better evidence than a shared address.
-        for exact in (True, False):
-            groups = _merge(groups, _host_keys(depth, outside, exact))
+        groups = _merge(groups, _host_keys(depth, outside, exact=False))
     groups = _attach_fragments(groups, nearby=True)
     return [
         [member.node for member in sorted(group, key=lambda member: member.index)]
