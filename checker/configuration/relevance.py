@@ -1,6 +1,7 @@
 """Tells from a text alone whether it is a deployment, and whether it concerns a system."""
 
 import re
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 
@@ -36,6 +37,7 @@ _SERVICE = re.compile(r"(?m)^ {1,4}[\w-]+:[ \t]*$")
 _TOOL = re.compile(r"(?i)\b[a-z]+[-_](?:(?:web)?ui|dashboard|exporter|browser|console)(?![a-z])")
 _CHART = re.compile(r"\bchart: *[\"']?([\w./-]+)")
 _KIND = re.compile(r"(?m)^[ \t-]*\"?kind\"?: *\"?(\w+)")
+_NAME = re.compile(r"(?:name|serviceName|app)\"?: *[\"']?([\w.-]+)")
 
 
 def is_deployment(source: Source) -> bool:
@@ -64,9 +66,17 @@ def concerns(system: SystemSpec, source: Source) -> bool:
             system.is_name(kind) or (kind in system.kinds and system.may_be_cluster(text))
             for kind in _KIND.findall(text)
         )
+        or any(map(system.is_name, _imageless_names(text)))
         or any(map(system.is_name, _CHART.findall(text)))
         or (
             source.basename.lower().startswith("kustomization")
             and system.mentioned(_DEFINITIONS.sub("", text))
         )
     )
+
+
+def _imageless_names(text: str) -> Iterator[str]:
+    """Yield the names in each StatefulSet that has no image to tell what it runs."""
+    for document in re.split(r"(?m)^---", text):
+        if "StatefulSet" in _KIND.findall(document)[:1] and not _IMAGE.search(document):
+            yield from _NAME.findall(document)

@@ -35,7 +35,8 @@ def containers_of(
     inherited: tuple[Diagnostic, ...],
 ) -> Iterator[Container]:
     """Yield the containers of every pod. Raises InputError if the workload has none."""
-    if item.tree.entries.keys() <= {"apiVersion", "kind", "metadata", "status"}:
+    bare = item.tree.entries.keys() <= {"apiVersion", "kind", "metadata", "status"}
+    if bare and (item.kind != "StatefulSet" or item.tree.get("status")):
         return  # A test's assertion or a patch of metadata.
     spec = item.pod.get("spec")
     containers = spec.get("containers").elements
