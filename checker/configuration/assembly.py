@@ -83,8 +83,6 @@ class Assembler:
         if not any(self._images(image)):
             return self._lookalike(process)
         system = candidates[0]
-        if _is_application(system, process):
-            return []
         if self._starts_default(system, arguments, image):
             return self._server(system, process)
         client = _CLIENT.fullmatch(process.workload.name) and not process.environment
@@ -179,16 +177,6 @@ class Assembler:
         for guess in system.guesses(process):
             nodes = [node.assuming(guess) for node in nodes]
         return [(system, evolve(node, unknown=(*problems, *node.unknown))) for node in nodes]
-
-
-def _is_application(system: SystemSpec, process: Process) -> bool:
-    """Whether an image that is only named after a system is a Java application that uses it."""
-    image = process.image.text if process.image else ""
-    spec = system.image(image)
-    if system.launch or not spec or spec.complete or process.argv:
-        return False
-    java = image.endswith("-SNAPSHOT") and not system.mentioned(process.workload.name)
-    return java or any(name.startswith("SPRING_") for name in process.environment)
 
 
 def _wrapper_of(system: SystemSpec, process: Process) -> Setting | None:

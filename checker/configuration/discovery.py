@@ -40,9 +40,7 @@ from splitbrain.configuration.walking import PROSE
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
 
-_COPY = re.compile(
-    r"\.(?:sample|example|orig|bak|bk|backup|old|dist)$|[._-](?:sample|example)\.\w+$|~$"
-)
+_COPY = re.compile(r"\.(?:sample|example|orig|bak|bk|backup|old|dist)$|[._-]sample\.\w+$|~$")
 _BACKUP = "a backup or sample; name it to check it"
 
 

@@ -171,7 +171,9 @@ def _is_spare(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
 
 def _has_copy(container: Node, node: Node) -> bool:
     with suppress(ConfigurationError):
-        return bool(container.files and container.files.find(Path(node.place.file).name))
+        if files := container.files:
+            copies = map(files.read, files.find(Path(node.place.file).name))
+            return any(copy and copy.file == node.place.file for copy in copies)
     return False
 
 

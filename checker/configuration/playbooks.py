@@ -67,10 +67,10 @@ def search(
     found.problems += failures if covered else ()
     covered.update(_unused_roles(runs, playbooks, found, discovery))
     # A playbook may reach its roles through a link, while the tree has them under their own name.
+    # A link to a file is another use of it, with the variables of its own folder.
     real = {os.path.realpath(file) for file in covered}
-    covered |= {
-        str(path) for path in discovery.workspace.walked if real and os.path.realpath(path) in real
-    }
+    paths = (path for path in discovery.workspace.walked if real and not path.is_symlink())
+    covered |= {str(path) for path in paths if os.path.realpath(path) in real}
     return found, covered | clients | {*_disabled(runs, discovery)}
 
 

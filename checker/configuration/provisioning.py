@@ -113,7 +113,7 @@ def unread(
         nodes = [node for owner, node in found.nodes if owner is system and not node.fragment]
         failed = {p.location.file for p in found.problems if system.mentioned(str(p))}
         reported = {*Cluster(tuple(nodes)).files, *(p.location.file for p in found.problems)}
-        folders = {os.path.dirname(node.place.file) for node in nodes}
+        folders = {os.path.dirname(n.place.file) for n in nodes if n.place.file.endswith(".tf")}
         on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
         configured = _provides(own, {*Cluster(on_hosts).files, *failed})
         for source in (source for source in own if source.file not in reported):
@@ -139,7 +139,7 @@ def _provides(sources: Sequence[Source], files: set[str]) -> bool:
 
 
 def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> Iterator[_Sign]:
-    """read: the folders in which the system's nodes are defined."""
+    """read: the folders of the Terraform modules that were evaluated to the system's nodes."""
     code = _COMMENT.sub(lambda comment: " " * len(comment[0]), source.text)
     for accounted in (helm.TERRAFORM, _PULL, _PROVIDERS):
         code = accounted.sub(lambda match: " " * len(match[0]), code)

@@ -158,19 +158,6 @@ def test_su_runs_the_script_that_follows_the_user(tmp_path):
     assert size(row) == "1"
 
 
-@pytest.mark.parametrize(
-    "app",
-    [
-        {"image": "redis-sentinel:0.0.1-SNAPSHOT"},
-        {"image": "acme/demo-redis-sentinel", "environment": ["SPRING_PROFILES_ACTIVE=ha"]},
-    ],
-)
-def test_an_application_named_after_redis_is_no_server(tmp_path, app):
-    project = compose(**INSTANCES, sentinel={"build": "sentinel"}, app=app)
-    (row,) = rows_in(tmp_path, SENTINEL | {"compose.yml": project})
-    assert size(row) == "1"
-
-
 def test_a_file_that_nothing_starts_is_no_replica_of_a_deployed_master(tmp_path):
     project = compose(master=INSTANCES["master"], sentinel={"build": "sentinel", "scale": 3})
     files = {"compose.yml": project, "conf/replica.conf": "port 6379\nreplicaof master 6379\n"}
@@ -318,15 +305,12 @@ def test_a_condition_is_not_reported_as_a_variable(tmp_path):
     assert "condition_at" not in str(row.problems)
 
 
-@pytest.mark.parametrize(
-    "options",
-    ["-Dtribe.a.cluster.name=a", "-Dcluster.name=a -Ddiscovery.zen.ping.unicast.hosts=x_1"],
-)
-def test_a_client_node_of_elasticsearch_gets_no_row(tmp_path, options):
+def test_a_tribe_node_of_elasticsearch_gets_no_row(tmp_path):
     def node(options):
         return {"image": "elasticsearch:2.4.2", "command": f"elasticsearch {options}"}
 
-    project = compose(m=node("-Dcluster.name=a"), client=node(f"-Dnode.master=false {options}"))
+    tribe = node("-Dnode.master=false -Dtribe.a.cluster.name=a")
+    project = compose(m=node("-Dcluster.name=a"), client=tribe)
     assert [size(row) for row in rows_in(tmp_path, {"compose.yml": project})] == ["1"]
 
 

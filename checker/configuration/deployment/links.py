@@ -192,8 +192,7 @@ class Builds:
         if not exact:
             builds = [build for reference, build in tagged if split_reference(reference)[1] == tag]
             builds = builds or [build for _, build in tagged]
-            # Maven and Gradle build the images of snapshots, often without a Dockerfile.
-            builds = builds or ([] if tag.endswith("-SNAPSHOT") else self._by_name(repository))
+            builds = builds or self._by_name(repository)
         if _has_variables(builds):  # A script's command is seen as written, and then expanded.
             builds = list({str(build.place): build for build in builds}.values())
         builds = _preferably_below(here, builds)

@@ -125,7 +125,8 @@ def _directory(source: Source, files: FileSystem) -> str:
     start = re.split(r"\bcd ", source.text)[0]
     paths = set(re.findall(r"(?<=[\s=\"'])(?:\./)?\w[\w.-]*(?:/[\w.-]+)+", start)[:50])
     above = os.path.dirname(files.directory)
-    if not files.provided.local(above):
+    # A relative `cd` depends on the folder too.
+    if re.search(r"""\bcd (?!["']?/)""", source.text) or not files.provided.local(above):
         return files.directory
     fitting = (
         f for f in (files.directory, above) if any(files.get(f"{f}/{path}") for path in paths)

@@ -202,7 +202,7 @@ def _needs_whole_file(command: _Command, lines: Text) -> bool:
     if command.name == "d" or any(patterns.search(pattern, line.text) for line in lines):
         return False
     # A path that no setting has can only be replaced within a comment.
-    if command.name == "s" and re.fullmatch(r"\\?/[\w/.\\-]+", pattern):
+    if command.name == "s" and not command.addresses and re.fullmatch(r"\\?/[\w/.\\-]+", pattern):
         return "\n" in command.text.replace("\\n", "\n")
     # A replacement for a setting that the file lacks has no effect.
     name, equals, value = command.text.partition("=")

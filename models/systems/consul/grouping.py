@@ -7,9 +7,11 @@ from itertools import product
 from os.path import commonpath
 from pathlib import Path
 
-from splitbrain.configuration.cluster import Node
+from attrs import evolve
+
+from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import docker_run, dockerfile
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, unknown
 from splitbrain.configuration.reachability import (
     is_remote_ip,
 )
@@ -17,7 +19,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
 from splitbrain.models.systems.consul.files import is_server
-from splitbrain.models.systems.consul.launch import ABSENT
+from splitbrain.models.systems.consul.launch import ABSENT, CLIENT
 from splitbrain.models.systems.consul.servers import (
     addresses,
     expectation,
@@ -44,7 +46,23 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
         else:
             groups.append(group)
     groups = [part for group in groups for part in _by_datacenter(group)]
-    return _with_founders([part for group in groups for part in _by_size(group)])
+    groups = _with_founders([part for group in groups for part in _by_size(group)])
+    return [_unless_only_guessed(group) for group in groups]
+
+
+def _unless_only_guessed(group: list[Node]) -> list[Node]:
+    """Refuse agents that are clients only by a guess, if no server's row can carry it."""
+    cluster = Cluster(tuple(group))
+    if cluster.servers or not cluster.guesses:
+        return group
+    message = f"this agent is a client only if {cluster.guesses[0]}"
+    fix = "Check the server's configuration directory instead."
+    return [
+        evolve(node, fragment="", unknown=(unknown(node.place, message, fix),))
+        if node.fragment == CLIENT
+        else node
+        for node in group
+    ]
 
 
 def _without_parts(nodes: Sequence[Node]) -> Sequence[Node]:

@@ -31,6 +31,7 @@ from splitbrain.models.systems.consul.files import (
 )
 from splitbrain.models.systems.consul.settings import EXPECT, JOINS, switch
 
+CLIENT = "a client agent"
 #: The entry point takes `agent` for `consul agent`.
 _START = r"(?:.*/)?docker-entrypoint\.sh|agent"
 #: It does the same for the client commands. These cannot be mistaken for another program.
@@ -128,7 +129,7 @@ def _client(process: Process, document: Document, guesses: Sequence[Guess]) -> l
     if not (guesses or (process.image and any(splitext(s)[1] in ("", ".sh") for s in scripts))):
         return []
     hosts = (Setting(host, host, place) for host in sorted(join_targets(document)) if guesses)
-    return [Node(process.workload, merged(place.file, hosts), "a client agent").assuming(*guesses)]
+    return [Node(process.workload, merged(place.file, hosts), CLIENT).assuming(*guesses)]
 
 
 def _is_mirror(process: Process, reference: str) -> bool:

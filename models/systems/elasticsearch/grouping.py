@@ -139,9 +139,9 @@ def _are_roles(first: list[Node], second: list[Node]) -> bool:
     linked = a.peers & (b.peers | b.names) or b.peers & a.names or not (a.peers and b.peers)
     with suppress(InputError):
         one_votes = any(map(eligible, first)) != any(map(eligible, second))
-        together = first[0].workload.scope == second[0].workload.scope != ""
-        related = together or (linked and _are_near(first, second) and a.cluster)
-        return bool(one_votes and related and a.cluster == b.cluster)
+        return bool(
+            one_votes and linked and _are_near(first, second) and a.cluster == b.cluster != ""
+        )
     return False
 
 

@@ -39,7 +39,7 @@ def with_later_counts(commands: Iterable[Command]) -> list[Command]:
 
 
 def quoted_counts(readme: Source) -> list[Command]:
-    """Return a command with the first count that a README gives each service of its folder."""
+    """Return a command with the first positive count that a README gives each service of its folder."""
     counts: dict[str, str] = {}
     matches = [
         match
@@ -47,7 +47,7 @@ def quoted_counts(readme: Source) -> list[Command]:
         if not _OPTIONAL.search(readme.text, max(0, match.start() - 100), match.end() + 40)
     ]
     for match in matches:
-        for name, count in re.findall(r"([\w.-]+)=(\d+)\b", match[0]):
+        for name, count in re.findall(r"([\w.-]+)=([1-9]\d*)\b", match[0]):
             counts.setdefault(name, count)
     if not counts:
         return []

@@ -1,8 +1,8 @@
 """Decides which plain manifests are applied together.
 
 A set is a folder, with the folders that it reaches through Services. Files of a set that define
-the same workload are variants, each of which is combined with the other files. Static pods of one
-name are not: they run on different hosts.
+the same workload are variants, each of which is combined with the other files. The static pods of
+etcd are not: they run on different hosts, and their lists tell which belong together.
 """
 
 import os
@@ -101,9 +101,9 @@ def _contested(files: dict[str, list[Object]]) -> dict[str, set[tuple[str, str, 
 
 
 def _is_static(items: Sequence[Object]) -> bool:
-    """Whether a file is like a static pod, which belongs to one host."""
+    """Whether a file is like a static pod of etcd, which belongs to one host."""
     hosted = (item.kind == "Pod" and item.pod.get("spec", "hostNetwork").text for item in items)
-    return list(hosted) == ["true"]
+    return list(hosted) == ["true"] and bool(re.search("(?i)initial.cluster", items[0].source.text))
 
 
 def _variants(name: str, files: dict[str, list[Object]]) -> Iterator[ManifestSet]:

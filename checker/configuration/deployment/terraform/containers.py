@@ -43,6 +43,7 @@ def docker_hosts(
         block, words = instance.block, ["docker", "run", to_text(instance.argument("image"))]
         given = (*block.attributes, *(inner.labels[-1] for inner in block.blocks))
         understood = instance.counted and all(map(_UNDERSTOOD.fullmatch, given))
+        understood &= "driver_options" not in block.text  # They may put a volume in memory.
         try:
             words[2:] = [*_uploads(instance, host), *_arguments(instance)]
         except FAILURES:
