@@ -201,8 +201,9 @@ def _same_checks(
     def agrees(ours: CheckSpec, theirs: CheckSpec) -> bool:
         # Files that do not even give the size are a part of a deployment, so unset means nothing.
         replicas = ours.parameters.get("replicas")
-        partial = ours.unspecified or (replicas and replicas.origin.kind == "assumed")
-        open_kinds = ("assumed", "default") if partial and not whole else ("assumed",)
+        unsized = ours.unspecified or (replicas and replicas.origin.kind == "assumed")
+        partial = unsized and not whole
+        open_kinds = ("assumed", "default") if partial else ("assumed",)
         return ours.may_repeat(theirs) and all(
             name in theirs.parameters and theirs.parameters[name].value == parameter.value
             for name, parameter in ours.parameters.items()

@@ -201,3 +201,11 @@ def test_the_snapshot_of_an_image_may_be_built_from_a_dockerfile(tmp_path):
     (row,) = audited(write(tmp_path, files))
     assert len(row.target.cluster.servers) == 6
     assert "is built from" in row.target.cluster.doubt
+
+
+def test_two_local_sentinels_are_no_leftovers_of_three_containers(tmp_path):
+    watch = {"image": "bitnami/redis-sentinel:7.2", "environment": ["REDIS_MASTER_HOST=master"]}
+    monitor = "sentinel monitor mymaster 127.0.0.1 6379 2\n"
+    files = {f"sentinel{n}.conf": f"port 2637{n}\n{monitor}" for n in "12"}
+    files["compose.yml"] = compose(**INSTANCES, watch=watch | {"scale": 3})
+    assert sizes(tmp_path, files) == [2, 3]
