@@ -209,3 +209,23 @@ def test_two_local_sentinels_are_no_leftovers_of_three_containers(tmp_path):
     files = {f"sentinel{n}.conf": f"port 2637{n}\n{monitor}" for n in "12"}
     files["compose.yml"] = compose(**INSTANCES, watch=watch | {"scale": 3})
     assert sizes(tmp_path, files) == [2, 3]
+
+
+def test_a_container_of_another_project_is_not_the_first_etcd_member(tmp_path):
+    def member(n, members, state):
+        peers = ",".join(f"e{m}=http://e{m}:2380" for m in members)
+        command = (
+            f"etcd --name e{n} --listen-peer-urls http://0.0.0.0:2380 --initial-cluster {peers}"
+            f" --initial-advertise-peer-urls http://e{n}:2380 --initial-cluster-state {state}"
+        )
+        return {f"e{n}": {"image": "quay.io/coreos/etcd:v3.5.9", "command": command}}
+
+    files = {
+        "blog/tools/x/compose.yml": compose(**member(1, "1", "new")),
+        "shop/db/compose.yml": compose(
+            **member(2, "123", "existing") | member(3, "123", "existing")
+        ),
+    }
+    alone, others = (row.target.cluster for row in audited(write(tmp_path, files)))
+    assert "joins it" in alone.doubt
+    assert [node.workload.name for node in others.servers] == ["e2", "e3"]

@@ -11,6 +11,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import dockerfile, scripts, systemd
 from splitbrain.configuration.diagnostics import unknown
+from splitbrain.configuration.quorum import parse_address
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.validation import blockers
@@ -144,6 +145,10 @@ def _with_founders(groups: list[list[Node]]) -> list[list[Node]]:
         for founder in filter(None, founders if grown else ()):
             node, cluster = grown[0]
             certain = len(founders) == 1 and all(group is cluster for _, group in grown)
+            # A container's name leads to it only within its own project.
+            own = founder[0].workload
+            if own.private_network and parse_address(address)[0] in own.names:
+                certain &= own.scope == node.workload.scope
             if certain and variant_of(node.place.file) == variant_of(founder[0].place.file):
                 cluster[:0] = founder
                 founder.clear()
