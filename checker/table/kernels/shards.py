@@ -42,13 +42,17 @@ def flag_candidates(keys: Keys, states: Expansions, recent: Int64_1D, flags: Int
 
 
 @kernel
-def insert_new_keys(slots: Int64_2D, keys: Int64_2D, is_new: Int8_1D) -> int:
-    """Insert keys in order into a visited set with enough room. Flags and counts the new ones."""
+def insert_new_keys(slots: Int64_2D, keys: Int64_2D, is_new: Int8_1D, homes: Int64_1D) -> int:
+    """Insert keys in order into a visited set with enough room. Flags and counts the new ones.
+
+    homes: (keys,), scratch.
+    """
     count, last = 0, keys.shape[0] - 1
     for k in range(last + 1):
-        prefetch(slots, home_slot(hash_of(keys, min(k + AHEAD, last)), slots) * slots.shape[1])
-        home = home_slot(hash_of(keys, k), slots)
-        is_new[k] = find_or_put(slots, 0, slots.shape[0], keys, k, home) >= 0
+        homes[k] = home_slot(hash_of(keys, k), slots)
+    for k in range(last + 1):
+        prefetch(slots, homes[min(k + AHEAD, last)] * slots.shape[1])
+        is_new[k] = find_or_put(slots, 0, slots.shape[0], keys, k, homes[k]) >= 0
         count += is_new[k]
     return count
 
@@ -80,7 +84,6 @@ def sort_by_shard(
                 routes, 8 * x + 4, keys[k, x] >> 32
             )
         places[k] = (spread(code) * ends.shape[0]) >> 32
-    for k in range(keys.shape[0]):
         ends[places[k]] += 1
     begin = 0
     for shard in range(ends.shape[0]):

@@ -111,6 +111,10 @@ class Coordinator:
             pages.drop_units(head, place.head)
         return None
 
+    @property
+    def _task_states(self) -> int:
+        return max(1, int(self.task_size / self._branching))
+
     def _find_end(self) -> StopReason | None:
         search, level_done = self.search, self.place.head in (0, self.place.level_end)
         monitor = search.workspace.monitor
@@ -153,8 +157,7 @@ class Coordinator:
             room = min(room, 3 * (limit - self.search.pages.size) // 2)
         waves: list[Wave] = []
         while (begin := place.head + place.pending) < end and (room > 0 or not waves):
-            size = max(1, int(self.task_size / self._branching))
-            wave = self._take_wave(self.search.pages.groups(begin, end, size))
+            wave = self._take_wave(self.search.pages.groups(begin, end, self._task_states))
             if (failing := self._expand(wave)) is not None:
                 # The states before it may end the search.
                 end = failing
@@ -217,7 +220,7 @@ class Coordinator:
         busy = {host for wave in waves for host, own in enumerate(wave.seats) if any(own)}
         for wave in waves:
             calls = [
-                (*call, wave is waves[-1]) if host in busy else None
+                (*call, wave is waves[-1], self._task_states) if host in busy else None
                 for host, call in enumerate(zip(wave.seats, zip(*flags, strict=True), strict=True))
             ]
             replies = filter(None, self._call("commit", calls))

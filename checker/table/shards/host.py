@@ -7,6 +7,7 @@ the flagged candidates as pages. Hosts exchange keys and flags in parcels.
 
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from itertools import accumulate, pairwise
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -19,7 +20,7 @@ from splitbrain.table.kernels.shards import keep_new_states
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.shards.expander import Blocked, Expanded, Expander, Snapshot, Task
-from splitbrain.table.shards.pages import Page, write_pages
+from splitbrain.table.shards.pages import Page, even_size, write_pages
 from splitbrain.table.shards.shard import DiskShard, MemoryShard, Shard, route
 from splitbrain.table.shards.storage import (
     Bits,
@@ -61,7 +62,7 @@ class Settings:
 
     @property
     def page_size(self) -> int:
-        """The maximum number of states in a page."""
+        """The maximum number of states in a page on disk, or in one that a cluster starts with."""
         return self.task_size // (8 if self.scratch else 2) + 1
 
 
@@ -214,13 +215,16 @@ class Host:
         return used, self._send([{first: flags[first] for first in own} for own in sent])
 
     def commit(
-        self, tasks: Sequence[Task | None], flags: Sequence[Handle], is_last: bool
+        self, tasks: Sequence[Task | None], flags: Sequence[Handle], is_last: bool, size: int
     ) -> dict[int, Committed]:
-        """Store the new states of tasks. flags: from each host. is_last: whether the round ends."""
+        """Store the new states of tasks.
+
+        flags: from each host. is_last: whether the round ends. size: the intended states of a task.
+        """
         self._flags = self._flags or self._receive([[parcel] for parcel in flags])
         if self._settings.durable and not self._file:
             self._file = File.create(self._settings.durable)
-        results = self._run(self._commit, tasks)
+        results = self._run(partial(self._commit, size), tasks)
         # Pages in a cluster must survive this machine as soon as the coordinator lists them.
         if self._file and not self._settings.scratch:
             self._file.sync()
@@ -228,18 +232,20 @@ class Host:
             self._begin_round()
         return results
 
-    def _commit(self, expander: Expander, task: Task) -> Committed:
-        first, bits, size = task[0].first, self._bits, self._settings.page_size
+    def _commit(self, task_states: int, expander: Expander, task: Task) -> Committed:
+        first, bits, settings = task[0].first, self._bits, self._settings
         held = self._candidates.pop(first)
         states = States(
             rows=held.rows.read(bits), parents=held.parents.read(), units=held.units.read()
         )
         is_new = joined([flags for parcel in self._flags for flags in parcel[first]])
         rows = states.rows.part(0, keep_new_states(states, held.places.read(), is_new))
+        # On a cluster, each page becomes one task, so that only its host receives it.
+        size = settings.page_size if settings.scratch else even_size(len(rows), task_states)
         store = separately(self._file.append) if self._file else together(self._share)
         pages = write_pages(store, rows, states.parents, bits, size, first)
         pages = [attrs.evolve(page, host=self._index) for page in pages]
-        if self._settings.sleep_sets:
+        if settings.sleep_sets:
             pages = [
                 attrs.evolve(page, units=self._hold_units(states.units.part(*span)))
                 for page, span in zip(pages, spans(len(rows), size), strict=True)

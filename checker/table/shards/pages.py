@@ -40,6 +40,11 @@ class Page:
         return stored.part(self.skip, self.skip + self.count)
 
 
+def even_size(count: int, size: int) -> int:
+    """The size near `size` that divides so many states into equal pages."""
+    return max(-(-count // max(round(count / size), 1)), 1)
+
+
 def write_pages(
     store: StoreAll, rows: Block, parents: Block, bits: Bits, size: int, base: int = 0
 ) -> list[Page]:
@@ -92,11 +97,17 @@ class PageLog:
         return [self._pages[at].clipped(begin, end) for at in self._indices(begin, end)]
 
     def groups(self, begin: int, end: int, size: int) -> Iterator[list[Page]]:
-        """The states [begin, end) in groups of at most `size`, of whole pages if possible."""
+        """The states [begin, end) in groups of at most `size`, of whole pages if possible.
+
+        A single page may be half as large again, because a host that reads a part receives all of it.
+        """
         while begin < end:
             pages = self.between(begin, min(begin + size, end))
             if len(pages) > 1 and begin + size < end:
                 pages.pop()
+            whole = self.between(begin, min(begin + 2 * size, end))[0]
+            if size < whole.count <= 3 * size // 2:
+                pages = [whole]
             begin = pages[-1].first + pages[-1].count
             yield pages
 

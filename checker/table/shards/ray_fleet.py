@@ -30,8 +30,8 @@ EMBEDDED_HOSTS = 2
 #: Values of up to one byte per so many successors of a task (64 KiB by default) are sent within calls.
 #: A stored object costs several messages, whatever its size.
 INLINE_RATIO = 16
-#: How many shared values a call can return for each thread: two pages and their sleep sets.
-RETURNS_PER_THREAD = 4
+#: How many shared values a call can return for each thread: four pages and their sleep sets.
+RETURNS_PER_THREAD = 8
 
 copyreg.pickle(Block, reduce_block)
 

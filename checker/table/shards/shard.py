@@ -64,10 +64,11 @@ class KeySet:
     def add(self, rows: Block) -> Block:
         """Insert keys in order. Returns a flag for each: whether it was new."""
         is_new, store = Block("int8", len(rows)), self.store
+        homes = Block("int64", min(len(rows), PIECE))
         for begin, end in spans(len(rows), PIECE):
             store.make_room(end - begin)
             store.size += k.insert_new_keys(
-                store.slots, rows.part(begin, end), is_new.part(begin, end)
+                store.slots, rows.part(begin, end), is_new.part(begin, end), homes
             )
         return is_new
 
