@@ -271,7 +271,7 @@ class RecoverySearch:
             if marked in (0, looked):
                 break
             if links <= room:
-                self._follow(mark, sweeps, links)
+                self._follow(mark, sweeps)
                 break
             total += looked
             if total > PASSES * self._expanded and marked * SHARE < looked:
@@ -310,14 +310,14 @@ class RecoverySearch:
                 end -= count
         return sweeps
 
-    def _follow(self, mark: int, sweeps: list[r.Sweep], count: int) -> None:
-        """Spread a mark along the `count` links of a sweep."""
+    def _follow(self, mark: int, sweeps: list[r.Sweep]) -> None:
+        """Spread a mark along the links of a sweep."""
         links, end = sweeps[0].links, sweeps[0].tally.flat[2]
         for sweep in sweeps[1:]:
             begin, end = end, end + sweep.tally.flat[2]
             sweep.links.part(0, end - begin).copy_to(links.part(begin, end))
         latest, stack = Block("int32", self._size), Block("int32", self._size)
-        r.follow_links(self._met.marks, mark, links.part(0, count), latest, stack)
+        r.follow_links(self._met.marks, mark, links.part(0, end), latest, stack)
 
     # -- beyond bounds -----------------------------------------------------------------------
 

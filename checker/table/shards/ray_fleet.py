@@ -3,6 +3,7 @@
 import copyreg
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 from hashlib import sha256
 from importlib.util import find_spec
 from pathlib import Path
@@ -62,9 +63,16 @@ class Shared:
             return ray.get(self.reference)
 
 
-def _is_small(settings: Settings, value: Any) -> bool:
-    """Whether a value should travel with its handle."""
-    return pickled_size(value) <= settings.task_size // INLINE_RATIO
+def share(settings: Settings, store: Callable[[Any], Handle], value: Any) -> Handle:
+    """Store a value, unless it is small enough to travel with its handle."""
+    is_small = pickled_size(value) <= settings.task_size // INLINE_RATIO
+    return Held(value) if is_small else store(value)
+
+
+def _put(value: Any) -> Shared:
+    """Put a value into the object store. It is lost with this process."""
+    with _translated():
+        return Shared(ray.put(value))
 
 
 class HostActor:
@@ -74,14 +82,13 @@ class HostActor:
         """Create the host. threads: of each host. neighbours: the number of hosts on this node."""
         Block.granule = LARGE_PAGE
         memory = resident() + int(obtainable() * MEMORY_SHARE / neighbours)
-        self._settings = attrs.evolve(settings, memory=min(memory, settings.memory or memory))
-        self._host = Host(self._settings, threads, index, threads[index], self._share)
+        settings = attrs.evolve(settings, memory=min(memory, settings.memory or memory))
+        post = partial(share, settings, self._post)
+        self._host = Host(settings, threads, index, threads[index], post)
         self._replica = Replica()
         self._outbox: list[tuple[Shared, Any]] = []
 
-    def _share(self, value: Any) -> Handle:
-        if _is_small(self._settings, value):
-            return Held(value)
+    def _post(self, value: Any) -> Handle:
         self._outbox.append((handle := Shared(), value))
         return handle
 
@@ -113,10 +120,7 @@ class RayFleet:
 
     def share(self, value: Any) -> Handle:
         """Make a value readable by the hosts."""
-        if _is_small(self._settings, value):
-            return Held(value)
-        with _translated():
-            return Shared(ray.put(value))
+        return share(self._settings, _put, value)
 
     def start(self) -> list[int]:
         """Replace all hosts by empty ones. Returns the number of threads of each."""
