@@ -27,6 +27,7 @@ from splitbrain.configuration.shell.text import (
 from splitbrain.configuration.workspace import Workspace
 
 VAGRANT, TERRAFORM = "a Vagrantfile", "a Terraform configuration"
+HOST_NAMES = "each host has the name that the inventory gives it"
 #: Vagrant uploads a script to /tmp, where it may find files that were uploaded before.
 _SCRIPT = "/tmp/provisioning-script"
 #: A new machine has no file by which a script records that it has run.

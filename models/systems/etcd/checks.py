@@ -9,7 +9,7 @@ from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.quorum import shared_hosts
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.configuration.settings import require_variables
+from splitbrain.configuration.settings import Guess, require_variables
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import EVER
 from splitbrain.errors import UsageError
@@ -206,5 +206,7 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
             yield "the discovery service lists exactly these members"
         if not server.resolved("name", "initial-cluster", _TOKEN):
             yield "placeholders give each member its own name, and all the same list and token"
+        if server.is_misnamed:
+            yield Guess("the hosts have the names in initial-cluster, not those in the inventory")
         if server.text(_STATE) == "existing":
             yield f"members with {_STATE}=existing have already joined the cluster"

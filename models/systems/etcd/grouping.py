@@ -11,27 +11,30 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import dockerfile, scripts, systemd
 from splitbrain.configuration.diagnostics import unknown
-from splitbrain.configuration.quorum import parse_address
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.validation import blockers
 from splitbrain.configuration.walking import variant_of
 from splitbrain.errors import ConfigurationError
+from splitbrain.models.systems.etcd import growth
 from splitbrain.models.systems.etcd.embedded import SIGNS
 from splitbrain.models.systems.etcd.kubeadm import SINGLE, STACKED
 from splitbrain.models.systems.etcd.launch import ABSENT_FILE
 from splitbrain.models.systems.etcd.members import membership, read_server
-from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, joins
+from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, from_variables
 from splitbrain.models.systems.etcd.unread import ROLE, VARIABLES
 
 #: What a unit can add to an environment file that changes the verdict.
 _OVERRIDES = re.compile(
     r"(?i)force.new.cluster|no.fsync|pre.vote|config.file|discovery|proxy|existing|=\w+://[^,]*,[^,]*="
 )
+_CLIENT = re.compile(r"(?:^|[-_])(?:init|setup|seed\w+|backup|defrag|client|cli)\b|ctl\b")
 
 
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Report each distribution and each unrendered role once, and leave out what only serves others."""
+    additions = [node for node in nodes if node.fragment == growth.ADDITION]
+    nodes = _without_helpers([node for node in nodes if node.fragment != growth.ADDITION])
     files = [node for node in nodes if not (node.fragment or node.process)]
     loaded = {node: _loaded(node, files) for node in nodes}
     guesses = {
@@ -45,9 +48,39 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
     embedded = ([node for node in nodes if node.document.format == name] for name in SIGNS)
-    groups = _with_founders(_with_listed_files(_without_copies(shared(rest))))
-    groups = _unless_also_joining(groups)
+    groups = growth.with_founders(_with_listed_files(_without_copies(shared(rest))))
+    groups = growth.unless_joined(groups, [*filter(_may_join, rest)], additions)
     return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
+
+
+def _without_helpers(nodes: Sequence[Node]) -> list[Node]:
+    """Guess that a client's container, whose command is not read, starts no further member."""
+    servers = [node for node in nodes if node.process and not node.unknown]
+    guesses, helpers = defaultdict(list), set()
+    for helper in filter(_is_client, nodes):
+        for server in (n for n in servers if n.workload.scope == helper.workload.scope):
+            guesses[server].append(
+                Guess(f"{helper.workload.name} ({helper.place}) is only a client")
+            )
+            helpers.add(helper)
+    return [n.assuming(*guesses[n]) if n in guesses else n for n in nodes if n not in helpers]
+
+
+def _is_client(node: Node) -> bool:
+    """Whether a container with an unread command has a client's name or variables, and no member's."""
+    process = node.process
+    if not (process and process.image and process.unknown and node.workload.scope):
+        return False
+    flags = re.findall(r"--?(\w[\w-]*)", " ".join(word.text for word in process.argv))
+    given = (*from_variables(process.environment.values()), *flags)
+    configured = any(spec and not spec.ignored for spec in map(SCHEMA.spec, given))
+    named = _CLIENT.search(node.workload.name) or "ETCDCTL_ENDPOINTS" in process.environment
+    return bool(named) and not (configured or process.unknown_environment)
+
+
+def _may_join(node: Node) -> bool:
+    state = SCHEMA.find(node, "initial-cluster-state")
+    return bool(state and (state.missing or state.text == "existing")) and _is_open(node)
 
 
 def _is_base_image(node: Node) -> bool:
@@ -124,55 +157,6 @@ def _is_listed(file: Node, started: Node) -> bool:
         listed = frozenset() < member.names <= lister.peers - lister.names
         return listed and member.peers <= lister.peers and variant_of(ours) == variant_of(theirs)
     return False
-
-
-def _with_founders(groups: list[list[Node]]) -> list[list[Node]]:
-    """Join a lone member to the cluster that grew from it, wherever their files are.
-
-    If that cluster is ambiguous, it is a guess that the member is still alone.
-    """
-    alone, joiners = defaultdict(list), []
-    for group in groups:
-        with suppress(ConfigurationError):
-            if len(group) == 1 and not (member := membership(group[0])).peers:
-                for address in member.names:
-                    alone[address].append(group)
-            present = {address for node in group for address in membership(node).names}
-            for node in (n for n in group if joins(SCHEMA.find(n, "initial-cluster-state"))):
-                joiners += [(address, node, group) for address in membership(node).peers - present]
-    for address, founders in alone.items():
-        grown = [(node, group) for wanted, node, group in joiners if wanted == address]
-        for founder in filter(None, founders if grown else ()):
-            node, cluster = grown[0]
-            certain = len(founders) == 1 and all(group is cluster for _, group in grown)
-            # A container's name leads to it only within its own project.
-            own = founder[0].workload
-            if own.private_network and parse_address(address)[0] in own.names:
-                certain &= own.scope == node.workload.scope
-            if certain and variant_of(node.place.file) == variant_of(founder[0].place.file):
-                cluster[:0] = founder
-                founder.clear()
-            else:
-                guess = Guess(f"this member is alone although {node.place} joins it")
-                founder[:] = [member.assuming(guess) for member in founder]
-    return [group for group in groups if group]
-
-
-def _unless_also_joining(groups: list[list[Node]]) -> list[list[Node]]:
-    """It is a guess that a member stays alone if its definition also starts one that may join it."""
-
-    def may_join(node: Node) -> bool:
-        state = SCHEMA.find(node, "initial-cluster-state")
-        return bool(state and (state.missing or state.text == "existing")) and _is_open(node)
-
-    joiners = {node.place for group in groups for node in group if may_join(node)}
-    guess = Guess("no member that the same definition starts joins this one")
-    return [
-        [first.assuming(guess)]
-        if first.place in joiners and not (others or may_join(first))
-        else [first, *others]
-        for first, *others in groups
-    ]
 
 
 def _unless_mixed(group: list[Node], groups: Sequence[list[Node]]) -> list[Node]:

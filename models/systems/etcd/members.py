@@ -8,6 +8,7 @@ from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Membership
+from splitbrain.configuration.deployment.machine import HOST_NAMES
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.quorum import is_local, parse_address
@@ -57,7 +58,18 @@ class Server:
     @property
     def name(self) -> str:
         """Its name; empty if that is unresolved and may be any listed member."""
-        return self.text("name") if self.resolved("name") and not self.node.fragment else ""
+        given = self.resolved("name") and not (self.node.fragment or self.is_misnamed)
+        return self.text("name") if given else ""
+
+    @property
+    def is_misnamed(self) -> bool:
+        """Whether its list lacks its name, which is only assumed to be its host's."""
+        workload, name = self.node.workload, self.text("name")
+        assumed = HOST_NAMES in workload.notes and name in (
+            workload.hostname,
+            workload.hostname.partition(".")[0],
+        )
+        return assumed and len(self.peers) > 1 and name not in self.peers
 
     @property
     def discovery(self) -> Setting | None:

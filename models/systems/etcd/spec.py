@@ -1,7 +1,15 @@
 """etcd as a system."""
 
 from splitbrain.configuration.system import ModelSpec, SystemSpec
-from splitbrain.models.systems.etcd import advice, embedded, launch, network, operators, settings
+from splitbrain.models.systems.etcd import (
+    advice,
+    embedded,
+    growth,
+    launch,
+    network,
+    operators,
+    settings,
+)
 from splitbrain.models.systems.etcd.chart import chart
 from splitbrain.models.systems.etcd.checks import checks
 from splitbrain.models.systems.etcd.grouping import grouping
@@ -39,7 +47,7 @@ SYSTEM = SystemSpec(
     recognise=settings.recognise,
     format=settings.parse,
     special=special,
-    references=embedded.references,
+    references=lambda source: (*embedded.references(source), *growth.additions(source)),
     distribution=launch.DISTRIBUTION,
     images=launch.IMAGES,
     variables="ETCD_INITIAL_CLUSTER",

@@ -89,7 +89,7 @@ UNDECIDED = {
     "conditional output": project(
         f"- shell: echo {LISTED}\n  register: r\n  when: ansible_x\n", "{{ r.stdout }}"
     ),
-    "script of another role": with_role("/opt/scylla_setup.sh"),
+    "script of another role": with_role("/opt/scylla_setup.sh /etc/default/etcd"),
     "sketch of an inventory": project() | {"hosts": "[db]\nn1\n...\nnN\n"},
     "sketch in one line": project() | {"hosts": "[db]\nn1\nn2...nN\n"},
     "tool names the file": project(after="- shell: /opt/openssl rand -out /etc/default/etcd 9\n"),

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from tests.support.systems import audited, write
 from tests.systems.etcd.deployments import IMAGE, command, unusual
 
@@ -65,3 +67,19 @@ def test_a_service_that_is_started_as_the_first_member_and_as_a_later_one(tmp_pa
     }
     (single,) = (row for row in audited(write(tmp_path, files)) if row.checks)
     assert "the same definition" in single.target.cluster.doubt
+
+
+FIRST = {"a/etcd.conf": "ETCD_NAME=a\nETCD_INITIAL_CLUSTER=a=http://10.0.0.1:2380\n"}
+
+
+@pytest.mark.parametrize(
+    ("files", "doubted"),
+    [
+        ({"join.sh": "#!/bin/sh\netcdctl member add $1 --peer-urls=http://$2:2380\n"}, True),
+        ({"b/etcd.conf": "ETCD_INITIAL_CLUSTER=${L}\nETCD_INITIAL_CLUSTER_STATE=existing\n"}, True),
+        ({"join.sh": "#!/bin/sh\n# etcdctl member add b\netcdctl member list\n"}, False),
+    ],
+)
+def test_a_member_that_others_may_join_is_alone_only_by_a_guess(tmp_path, files, doubted):
+    (single,) = (row for row in audited(write(tmp_path, FIRST | files)) if row.checks)
+    assert ("adds no member" in single.target.cluster.doubt) == doubted

@@ -1,5 +1,7 @@
 """Members that are started by process lists, by ssh, or by units with separate variables."""
 
+import json
+
 import pytest
 
 from tests.support.systems import audited, inventory, write
@@ -239,3 +241,22 @@ def test_an_unread_script_that_only_mentions_etcd(tmp_path):
 def test_an_upstart_job_is_not_a_list_of_commands(tmp_path):
     job = f"env ETCD_FORCE_NEW_CLUSTER=true\nexec {command(1)}\n"
     assert not any(prepared.checks for prepared in audited(write(tmp_path, {"job.conf": job})))
+
+
+@pytest.mark.parametrize(
+    ("name", "variables", "client"),
+    [
+        ("etcd-init", {}, True),
+        ("job", {"ETCDCTL_ENDPOINTS": "e1:2379"}, True),
+        ("e4", {}, False),
+        ("etcd-init", {"ETCD_FORCE_NEW_CLUSTER": "true"}, False),
+    ],
+)
+def test_a_helper_with_an_unread_command_is_guessed_to_be_a_client(
+    tmp_path, name, variables, client
+):
+    services = {f"e{n}": {"image": IMAGE, "command": command(n)} for n in "123"}
+    services[name] = {"image": IMAGE, "entrypoint": "/opt/job.sh", "environment": variables}
+    (prepared,) = audited(write(tmp_path, {"compose.yaml": f"services: {json.dumps(services)}"}))
+    assert bool(prepared.checks) == client
+    assert ("is only a client" in prepared.target.cluster.doubt) == client

@@ -90,3 +90,31 @@ def test_the_release_of_a_download_whose_url_is_unknown(tmp_path):
     files["roles/etcd/defaults/main.yml"] = "etcd_version: 3.5.1\n"
     (prepared,) = audited(write(tmp_path, files))
     assert unusual(prepared) == {"atomic_apply": False}
+
+
+def test_a_sample_inventory_is_a_guess_and_yields_to_a_real_one(tmp_path):
+    files = play(inventory={"etcd.ini.sample": "[etcd]\n10.0.1.[1:5]\n"})
+    (prepared,) = audited(write(tmp_path, files))
+    assert "the real inventory is like" in prepared.target.cluster.doubt
+    (prepared,) = audited(write(tmp_path, play()))
+    assert unusual(prepared) == {}
+    assert not prepared.target.cluster.guesses
+
+
+@pytest.mark.parametrize(("script", "checked"), [("db.sh", True), ("tune-etcd.sh", False)])
+def test_an_unread_command_of_another_role_is_guessed_to_be_harmless(tmp_path, script, checked):
+    files = play() | {"roles/db/tasks/main.yml": f"- shell: /opt/{script}\n"}
+    files["site.yml"] += "  - include_role: {name: db}\n"
+    doubts = [row.target.cluster.doubt for row in audited(write(tmp_path, files)) if row.checks]
+    assert ["changes no settings file" in doubt for doubt in doubts] == [True] * checked
+
+
+@pytest.mark.parametrize("name", ["ansible_hostname", "inventory_hostname"])
+def test_a_list_that_lacks_the_names_of_the_inventory(tmp_path, name):
+    variables = LIST.replace("inventory_hostname", name).replace("{{ h }}=", "e{{ loop.index }}=")
+    (prepared,) = audited(write(tmp_path, play(variables, inventory={"hosts": "[etcd]\nh[1:3]\n"})))
+    if name == "inventory_hostname":
+        assert "cannot bootstrap" in prepared.problems[0].message
+    else:
+        assert unusual(prepared) == {}
+        assert "the names in initial-cluster" in prepared.target.cluster.doubt

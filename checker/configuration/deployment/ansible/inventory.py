@@ -20,8 +20,10 @@ from splitbrain.configuration.sources import Source
 
 _NAME = re.compile(
     r"(?i).*(?:host|inventor).*|inv|targets|clusters|env\w*|prod\w*|stag\w*|dev\w*|.*\.(?:ini|inv)"
+    r"(?:\.sample|\.example|\.dist)?"
 )
 _EXAMPLES = re.compile(r"examples?|samples?|conf(?:igs?)?")
+_SAMPLE = re.compile(r".*[._-](?:sample|example|dist)(?:\.ini|\.ya?ml)?|(?:sample|example)[._-].*")
 _EXCLUDED = re.compile(
     r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|ORIG)|(?!(?:hosts|inventory)\.json).*\.json"
 )
@@ -123,7 +125,7 @@ class Inventory:
 def inventories(project: Project) -> list[Inventory]:
     """Return the inventory of ansible.cfg, and the others that are nearest to the playbook.
 
-    Those in a folder such as `examples` serve only if there is no other.
+    Those in a folder such as `examples`, or named like `hosts.sample`, serve only if there is no other.
     """
     configured = [*filter(None, map(project.find, project.option("inventory")))]
     default = list(_readable(configured, project))
@@ -132,7 +134,8 @@ def inventories(project: Project) -> list[Inventory]:
         files = (file for path in named for file in _files(path, project))
         others = (file for file in files if not any(map(file.is_relative_to, configured)))
         if found := list(_readable(others, project)):
-            return default + found
+            real = default + [i for i in found if not _SAMPLE.fullmatch(i.path.name)]
+            return real or [evolve(sample, is_example=True) for sample in found]
     examples = (
         file
         for folder in (() if default else project.folders())

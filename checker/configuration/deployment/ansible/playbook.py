@@ -360,6 +360,8 @@ class Run:
         if unclear and self._is_unrelated(arguments, scope):
             self.project.notes[f"the task at {tree.place} changes no settings file"] = None
             return ()
+        if after.unknown and self._is_unrelated(arguments, scope):
+            self._spare_settings(before, after, tree.place)
         probe = scope.undecided if scope.undecided and self._probes.get(scope.undecided) else None
         trusted = self.trusted is None or probe in self.trusted
         if probe and trusted and (files := _created(task, before, after)):
@@ -374,6 +376,18 @@ class Run:
             if self._notified.get((host, name), True):
                 self._notified[host, name] = scope.undecided
         return output
+
+    def _spare_settings(self, before: State, after: State, task: Place) -> None:
+        """Guess that a command which was not read leaves the files of the systems alone."""
+        spared = {
+            path: old
+            for path, old in before.files.changes.items()
+            if old and not old.problem and self.is_relevant(path)
+            if after.files.changes.get(path) == evolve(old, problem=after.unknown[0])
+        }
+        if spared:
+            self.project.notes[Guess(f"the task at {task} changes no settings file")] = None
+            after.files = evolve(after.files, changes={**after.files.changes, **spared})
 
     def _is_unrelated(self, arguments: dict[str, Any], scope: Scope) -> bool:
         """Whether neither a call, nor its role, nor a path that the role wrote names a system."""

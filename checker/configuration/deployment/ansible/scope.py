@@ -13,6 +13,7 @@ from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.project import Project
 from splitbrain.configuration.deployment.ansible.values import Lookup, Undefined, bounded, truth
 from splitbrain.configuration.deployment.container import Resource
+from splitbrain.configuration.deployment.machine import HOST_NAMES
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.shell.state import State
@@ -142,7 +143,7 @@ class Scope:
         host, address = self.host.name, str(self._address())
         unknown = placeholder(re.sub(r"\W", "_", f"{name}_of_{host}"))
         if name in ("hostname", "nodename", "fqdn") and not _IP.fullmatch(host):
-            self.project.notes["each host has the name that the inventory gives it"] = None
+            self.project.notes[HOST_NAMES] = None
             return host.partition(".")[0] if name == "hostname" else host
         if name == "default_ipv4" and _PRIVATE.fullmatch(address):
             self.project.notes["each host's default address is the one in the inventory"] = None

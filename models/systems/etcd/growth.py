@@ -1,0 +1,80 @@
+"""Clusters that grow from one member, which lists only itself."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.proximity import nearest
+from splitbrain.configuration.quorum import parse_address
+from splitbrain.configuration.settings import Document, Guess, Workload
+from splitbrain.configuration.sources import Source
+from splitbrain.configuration.walking import variant_of
+from splitbrain.errors import ConfigurationError
+from splitbrain.models.systems.etcd.members import membership
+from splitbrain.models.systems.etcd.settings import SCHEMA, joins
+
+#: The fragment for a command that adds a member.
+ADDITION = "member add"
+_ADDS = re.compile(r"(?mi)^[^#\n]{0,300}(?<!echo \")\bmember['\", ]+add\b")
+
+
+def additions(source: Source) -> Iterator[Node]:
+    """Yield a fragment if a text has the command `etcdctl member add`."""
+    if not source.basename.endswith(".txt") and (match := _ADDS.search(source.text)):
+        place = source.place_at(match.start())
+        yield Node(Workload(place), Document(source.file, {}), ADDITION)
+
+
+def with_founders(groups: list[list[Node]]) -> list[list[Node]]:
+    """Join a lone member to the cluster that grew from it, wherever their files are.
+
+    If that cluster is ambiguous, it is a guess that the member is still alone.
+    """
+    alone, joiners = defaultdict(list), []
+    for group in groups:
+        with suppress(ConfigurationError):
+            if len(group) == 1 and not (member := membership(group[0])).peers:
+                for address in member.names:
+                    alone[address].append(group)
+            present = {address for node in group for address in membership(node).names}
+            for node in (n for n in group if joins(SCHEMA.find(n, "initial-cluster-state"))):
+                joiners += [(address, node, group) for address in membership(node).peers - present]
+    for address, founders in alone.items():
+        grown = [(node, group) for wanted, node, group in joiners if wanted == address]
+        for founder in filter(None, founders if grown else ()):
+            node, cluster = grown[0]
+            certain = len(founders) == 1 and all(group is cluster for _, group in grown)
+            # A container's name leads to it only within its own project.
+            own = founder[0].workload
+            if own.private_network and parse_address(address)[0] in own.names:
+                certain &= own.scope == node.workload.scope
+            if certain and variant_of(node.place.file) == variant_of(founder[0].place.file):
+                cluster[:0] = founder
+                founder.clear()
+            else:
+                guess = Guess(f"this member is alone although {node.place} joins it")
+                founder[:] = [member.assuming(guess) for member in founder]
+    return [group for group in groups if group]
+
+
+def unless_joined(
+    groups: list[list[Node]], joiners: Sequence[Node], commands: Sequence[Node]
+) -> list[list[Node]]:
+    """It is a guess that a member stays alone if something that may add to it is nearest to it.
+
+    joiners: servers that may join a cluster, with an unknown list. commands: those that add a member.
+    """
+    others = [group for group in groups if not {*group} <= {*joiners}]
+    guesses = {}
+    for node in (*commands, *joiners):
+        for first, *rest in nearest([node], others):
+            with suppress(ConfigurationError):
+                if not (rest or membership(first).peers):
+                    guesses[first] = Guess(f"{node.place} adds no member to this one")
+    places = {node.place for node in joiners}
+    for first, *rest in others:
+        if first.place in places and not rest:
+            guesses[first] = Guess("no member that the same definition starts joins this one")
+    return [[n.assuming(guesses[n]) if n in guesses else n for n in group] for group in groups]
