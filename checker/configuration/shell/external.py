@@ -39,6 +39,10 @@ TOOLS = re.compile(
     r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
 )
 _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
+#: An option of `su` that takes a value, and the value if it is attached.
+_SU_OPTION = re.compile(
+    r"(?s)(-[flmpP]*[cgGsw]|--(?:(?:session-)?command|shell|(?:supp-)?group|whitelist-environment))=?(.*)"
+)
 
 #: Wrapper -> its options that take a value, and the number of operands before the command.
 _WRAPPERS = {
@@ -55,10 +59,8 @@ _WRAPPERS = {
 def unwrap(words: Sequence[str]) -> list[str] | None:
     """Return the command that a wrapper runs, or None if `words` is no wrapper."""
     name, rest = basename(words[0]), list(words[1:])
-    if name in ("su", "runuser") and "-c" in rest[:-1]:
-        return ["bash", "-c", rest[rest.index("-c") + 1]]
-    if name == "su" and rest[1:] and not any(word.startswith("-") for word in rest[:2]):
-        return rest[1:]  # The user's shell runs it as a script.
+    if name in ("su", "runuser") and not {"-u", "--user"} & {*rest[:3]}:
+        return _switched(rest)
     if (
         name == "tmux"
         and rest[:1] in (["new"], ["new-session"], ["new-window"])
@@ -82,6 +84,27 @@ def unwrap(words: Sequence[str]) -> list[str] | None:
     while rest and rest[0].startswith("-"):
         del rest[: 2 if rest[0] in valued.split() else 1]
     return rest[operands:] or ([":"] if name == "exec" else None)
+
+
+def _switched(words: list[str]) -> list[str] | None:
+    """Return what `su` runs. Its options may follow its operands, and the last command counts."""
+    command, operands = None, []
+    while words:
+        word = words.pop(0)
+        if word == "--":
+            operands += words
+            break
+        if option := _SU_OPTION.fullmatch(word):
+            value = option[2] or (words.pop(0) if words else "")
+            command = value if option[1].endswith(("c", "command")) else command
+        elif not word.startswith("-"):
+            operands.append(word)
+    if command is not None:
+        return ["bash", "-c", command, *operands[1:]]
+    # The user's shell gets the other operands, so it runs the first as a script.
+    return (
+        ["bash", *operands[1:]] if "".join(operands[1:2]).startswith("-") else operands[1:] or None
+    )
 
 
 def remote_command(words: Sequence[str]) -> list[str]:
