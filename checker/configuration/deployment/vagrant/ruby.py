@@ -149,15 +149,23 @@ class Ruby:
                 self._private.pop(id(scope.get(name)), None)
                 return scope[name] if name in scope else self._function(name, [], node.place)
         receiver, name, arguments, code = node.parts
-        block = Block(self, code[0], code[1], variables, name == "for") if code else None
+        block = self._block(code, variables, name == "for") if code else None
         if receiver is not None:
             subject = self.value(receiver, variables)
             return self._method(subject, name, each(arguments), block, node.place)
         if block and name not in ("proc", "lambda"):
             raise UnknownValueError(node.place, f"{name} is not evaluated")
         if block:
-            return self._iterate(None, name, (), block, node.place)
+            return block
         return self._function(name, each(arguments), node.place)
+
+    def _block(self, code: Any, variables: Variables, shared: bool) -> Block:
+        """Return a literal block, or the value of a `&` argument."""
+        if not isinstance(code, Expression):
+            return Block(self, code[0], code[1], variables, shared)
+        if not isinstance(block := self.value(code, variables), Block):
+            raise UnknownValueError(code.place, "this block is only known at run time")
+        return block
 
     def _require_decided(self, place: Place) -> None:
         if self.undecided:
@@ -276,6 +284,12 @@ class Ruby:
     ) -> Any:
         if isinstance(subject, Object):
             return subject.call(name, arguments, block, place)
+        if isinstance(subject, Block):
+            if name != "call":
+                raise UnknownValueError(place, f"{name} is not evaluated")
+            return subject(*arguments)
+        if subject == placeholder("Proc") and name == "new" and block:
+            return block
         if subject == placeholder("Vagrant") and name == "configure" and block:
             return block(self.constants["config"])
         if name == "new" and not block and (new := created(subject, arguments, place)) is not None:
@@ -295,7 +309,7 @@ class Ruby:
         with suppress(*FAILURES):
             if is_unknown(subject):
                 return self._library.call(subject, name, arguments, place)
-            if name in ("each_with_index", "map", "times", "upto", "downto"):
+            if name in ("each", "each_with_index", "with_index", "map", "times", "upto", "downto"):
                 return items(subject, name, arguments)
             return METHODS[name](subject, *arguments)
         return placeholder(f"line_{place.line}")

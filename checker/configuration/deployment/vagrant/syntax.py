@@ -227,13 +227,16 @@ class _Ruby(Reader):
 
     def _call(self, syntax: Syntax) -> tuple[Any, ...]:
         receiver, name, arguments, code = fields(syntax, "receiver method arguments block")
-        given, block = _children(arguments), None
+        given = _children(arguments)
+        block: Any = None
         if code:
             names = self._names(_children(code.child_by_field_name("parameters")))
             block = names, *self._fields(code, "body")
         elif given and (method := re.fullmatch(r"&:(\w+\??)", text_of(given[-1]))):
             item = self._node(given.pop(), "name", "item")
             block = ["item"], self._node(syntax, "call", item, method[1], [], None)
+        elif given and given[-1].type == "block_argument" and _children(given[-1]):
+            block = self.expression(*_children(given.pop()))
         subject = self.expression(receiver) if receiver else None
         return "call", subject, text_of(name), self._arguments(given), block
 
