@@ -337,7 +337,8 @@ class Discovery:
         found = Found()
         for source in sources:
             commands = helm.of_commands(source) if provisioning.format_of(source) else ()
-            for release in (*helm.of_helmfile(source), *commands):
+            inflated = helm.of_kustomization(source, self.workspace)
+            for release in (*helm.of_helmfile(source), *inflated, *commands):
                 found.add(charts.read_release(release, self.systems, self.workspace))
         modules = [source for source in sources if source.file.endswith(".tf")]
         if any("helm_release" in source.text for source in modules):

@@ -1,4 +1,4 @@
-"""Helm releases, as Flux, Argo CD, k3s, helmfile and `helm install` declare them."""
+"""Helm releases, as Flux, Argo CD, k3s, helmfile, kustomize and `helm install` declare them."""
 
 import os
 import re
@@ -13,6 +13,7 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.deployment.container import Resource
 from splitbrain.configuration.deployment.declarations import command_folder, read_reference
+from splitbrain.configuration.deployment.kubernetes import kustomization
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.sources import Source
@@ -29,6 +30,8 @@ _SWITCH = re.compile(
     r"-[ig]|--(?:install|create-namespace|wait[\w-]*|atomic|debug|force|generate-name|devel|verify"
     r"|cleanup-on-fail|dependency-update|no-hooks|skip-[\w-]+|re\w+-values|replace|dry-run)|--[\w-]+=.*"
 )
+#: The fields of a kustomization that may change a chart's workloads.
+_EDITS = re.compile(r"patches|replicas|images|components|transformers|replacements")
 _UNAPPLIED = (
     *("valuesFrom", "valuesFile", "valuesFiles", "valueFiles", "valuesSecrets", "postRenderers"),
     *("fileParameters", "secrets", "valuesTemplate", "setTemplate", "setString", "inherit"),
@@ -146,6 +149,28 @@ def of_helmfile(source: Source) -> Iterator[Release]:
     for match in re.finditer(r"(?m)^[ \t-]*chart: *[\"']?([^\s\"']+)", source.text):
         chart = Tree(source.place_at(match.start()), match[1])
         yield Release(chart, (), (chart,))
+
+
+def of_kustomization(source: Source, workspace: Workspace) -> Iterator[Release]:
+    """Yield the charts that a kustomization inflates."""
+    if not kustomization.is_kustomization(source):
+        return
+    root = kustomization.parse(source)[0]
+    edits = [tree for key, tree in root.entries.items() if tree.data and _EDITS.match(key)]
+    for entry in kustomization.charts(root, workspace):
+        name, files = (
+            entry.get("name") or entry.get("chartName"),
+            entry.get("additionalValuesFiles"),
+        )
+        if "hashicorp" in (entry.get("repo") or entry.get("chartRepoUrl")).text:
+            name = evolve(name, data=f"hashicorp/{name.text}")
+        inline = entry.get("valuesInline") or entry.get("valuesLocal")
+        layers = (entry.get("valuesFile") or entry.get("values"), inline, *files.elements)
+        # With another strategy the file takes precedence, or is replaced.
+        merge = [entry.get("valuesMerge")] if inline else []
+        others = [tree for tree in merge if tree.text not in ("", "override")]
+        version = entry.get("version") or entry.get("chartVersion")
+        yield Release(name, layers, (*edits, *others), version or None)
 
 
 def of_commands(source: Source) -> Iterator[Release]:

@@ -10,7 +10,7 @@ from splitbrain.configuration.deployment.declarations import path_of
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.sources import Source
-from splitbrain.configuration.workspace import Workspace
+from splitbrain.configuration.workspace import Workspace, read_file
 from splitbrain.traces.characters import printable
 
 NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
@@ -74,6 +74,29 @@ def read_in(folder: Path, place: Place, workspace: Workspace) -> Source:
             place, f"{printable(str(folder))} must have exactly one kustomization file"
         )
     return workspace.read(paths[0])
+
+
+def charts(root: Tree, workspace: Workspace) -> list[Tree]:
+    """Return the entries that inflate a Helm chart."""
+    return [*root.get("helmCharts").elements, *_chart_generators(root, workspace)]
+
+
+def chart_fields(root: Tree, workspace: Workspace) -> set[Place]:
+    """Return the locations of the fields that only inflate Helm charts."""
+    keys = ["helmCharts", *["generators"] * bool(_chart_generators(root, workspace))]
+    return {root.get(key).place for key in keys if root.get(key).elements}
+
+
+def _chart_generators(root: Tree, workspace: Workspace) -> list[Tree]:
+    """Return the generators, if all are files beside the kustomization that inflate a chart."""
+    entries, folder = root.get("generators").elements, Path(root.place.file).parent
+    with suppress(InputError):
+        files = [locate(entry, folder, workspace) for entry in entries]
+        trees = [tree for file in files if file.is_file() for tree in load(read_file(file))]
+        inflate = all(tree.get("kind").text == "HelmChartInflationGenerator" for tree in trees)
+        if inflate and {*(file.parent for file in files)} <= {folder} and len(trees) >= len(files):
+            return trees
+    return []
 
 
 def is_inline(value: Tree) -> bool:
