@@ -18,6 +18,7 @@ from splitbrain.configuration.discovery import Discovery, is_loaded
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.images import tag_version
 from splitbrain.configuration.relevance import concerns, is_deployment
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.shell.state import State
@@ -27,24 +28,23 @@ from splitbrain.configuration.system import SystemSpec
 
 _SUPERVISOR = "/etc/supervisor"
 _STARTERS = (_SUPERVISOR, "/etc/init/")
+_ANY_EFFECT = "this command may change any setting"
 #: What was not applied, each with the text that shows which systems it concerns; None for any.
 Problems = dict[Diagnostic, str | None]
 
 
 def search(hosts: Sequence[Machine], problems: Problems, discovery: Discovery) -> Found:
     """Whatever was not applied on any host makes all nodes of its system unknown."""
-    found, nodes = Found(), []
-    for host in hosts:
-        workload, deployment = host.workload, _started(host)
-        deployment.resources += (
-            evolve(
-                call, workload=evolve(workload, place=call.tree.place, notes=call.workload.notes)
-            )
-            for call in host.calls
-            if any(call.kind in system.kinds for system in discovery.systems)
-        )
-        started = _resolve(deployment, host, discovery)
-        started.add(_configured(host, problems, started, discovery))
+    found, nodes, guesses = Found(), [], list[tuple[SystemSpec, Guess]]()
+    results = [(host, *_running(host, discovery)) for host in hosts]
+    serving = any(not (node.unknown or node.fragment) for _, r, _ in results for _, node in r.nodes)
+    for host, started, own_problems in results:
+        workload = host.workload
+        if serving and (guess := _as_client(host, started, discovery)):
+            concerned = discovery.systems if started.problems else [s for s, _ in started.nodes]
+            guesses += ((system, guess) for system in concerned)
+            started, own_problems = Found(), {}
+        problems |= own_problems
         nodes += [(s, _on_host(s, node, host)) for s, node in _once(started.nodes)]
         for problem in started.problems:
             attributed = any(system.mentioned(str(problem)) for system in discovery.systems)
@@ -58,9 +58,41 @@ def search(hosts: Sequence[Machine], problems: Problems, discovery: Discovery) -
     for system in discovery.systems:
         reasons = [p for p, text in problems.items() if text is None or system.mentioned(text)]
         own = [evolve(n, unknown=(*reasons, *n.unknown)) for s, n in nodes if s is system]
-        found.nodes += ((system, node) for node in own)
+        notes = dict.fromkeys(guess for s, guess in guesses if s is system)
+        found.nodes += ((system, node.assuming(*notes)) for node in own)
         found.problems += (p for p in reasons if p.rule == INVALID or not hosts if problems[p])
     return found
+
+
+def _running(host: Machine, discovery: Discovery) -> tuple[Found, Problems]:
+    """Return the nodes of a host, and its settings that could not be read."""
+    deployment, problems = _started(host), Problems()
+    deployment.resources += (
+        evolve(
+            call, workload=evolve(host.workload, place=call.tree.place, notes=call.workload.notes)
+        )
+        for call in host.calls
+        if any(call.kind in system.kinds for system in discovery.systems)
+    )
+    started = _resolve(deployment, host, discovery)
+    started.add(_configured(host, problems, started, discovery))
+    return started, problems
+
+
+def _as_client(host: Machine, started: Found, discovery: Discovery) -> Guess | None:
+    """Return a guess if a host runs no server, unless unknown code has rewritten its files."""
+    causes = {*started.problems, *(p for _, node in started.nodes for p in node.unknown)}
+    if not causes or not all(cause.message.startswith(_ANY_EFFECT) for cause in causes):
+        return None
+    files = host.state.files
+    changes = {
+        path: evolve(file, problem=None) if file and file.lines and file.problem in causes else file
+        for path, file in files.changes.items()
+    }
+    before = evolve(host, state=evolve(host.state, files=evolve(files, changes=changes)))
+    if any(_running(before, discovery)):
+        return None
+    return Guess(f"the command at {min(str(c.location) for c in causes)} makes no client a server")
 
 
 def _once(nodes: Sequence[tuple[SystemSpec, Node]]) -> list[tuple[SystemSpec, Node]]:
