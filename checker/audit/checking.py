@@ -111,7 +111,7 @@ def describe(prepared: Prepared, secrets: Secrets) -> Judgement:
         NO_VERDICT,
         cluster.place,
         version=cluster.version.text if cluster.version else "",
-        nodes=str(cluster.size or ""),
+        nodes=str(prepared.target.system.size(cluster) or ""),
         wrapping=(cluster.servers or cluster.nodes)[0].workload.wrapping,
         files=tuple(dict.fromkeys((*cluster.files, *(p.location.file for p in problems)))),
         diagnostics=(*problems, *map(secrets.clean, prepared.warnings)),

@@ -136,6 +136,8 @@ class Assembler:
             recognised = (named and name) or (alike and not process.argv)
             if recognised or (system.launch is None and (configured or has_file)):
                 return self._server(system, process)
+            if image and (presumed := system.presumed(process)):
+                return self._server(system, presumed)
         return []
 
     def _is_wrapper(self, system: SystemSpec, process: Process) -> bool:

@@ -55,6 +55,7 @@ class Process:
         empty or start with an option. An unresolved word or variable has `missing`.
     unknown: constructs that may change anything about the process, and were not applied.
     unknown_environment: sources that may set any variable, such as an absent `envFrom`.
+    before_stop: the command that runs before its container is stopped.
     """
 
     workload: Workload
@@ -65,6 +66,7 @@ class Process:
     environment: Mapping[str, Setting] = field(factory=dict)
     unknown: tuple[Diagnostic, ...] = ()
     unknown_environment: tuple[Diagnostic, ...] = ()
+    before_stop: tuple[Setting, ...] = ()
 
     @property
     def program(self) -> str:

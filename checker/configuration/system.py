@@ -152,6 +152,8 @@ class SystemSpec:
     member_sign: str = ""
     #: The guesses on which the reading of a server's process rests.
     guesses: Callable[[Process], Iterable[Guess]] = lambda process: ()
+    #: The number of servers of a cluster without a verdict; None if the files do not show it.
+    size: Callable[[Cluster], int | None] = lambda cluster: cluster.size
     #: The product that a cluster runs, if it is a fork such as OpenSearch.
     product: Callable[[Cluster], str] = lambda cluster: ""
     #: A node's identity and peers, for grouping.
@@ -192,6 +194,8 @@ class SystemSpec:
     command_line: Callable[[Process], CommandLine] = lambda process: CommandLine()
     #: Replaces the usual order of file, image and command line, for a server with other rules.
     launch: Callable[[Process, Workspace], Iterable[Node]] | None = None
+    #: The server that an unknown image presumably runs, because of the files that it is given.
+    presumed: Callable[[Process], Process | None] = lambda process: None
     #: Whether the server itself takes settings from variables.
     reads_environment: bool = True
     #: Like `programs`, for client commands. `tool` returns fragments for those that describe a cluster.

@@ -64,6 +64,7 @@ class Container:
 
     entrypoint, command: None keeps the image's.
     init: containers that run first. hooks: commands that run beside it (health checks, postStart).
+    before_stop: the command that runs before it is stopped.
     storage: of the paths that no mount covers. one_shot: it runs to completion, as a Job does.
     """
 
@@ -81,6 +82,7 @@ class Container:
     one_shot: bool = False
     unknown: tuple[Diagnostic, ...] = ()
     unknown_environment: tuple[Diagnostic, ...] = ()
+    before_stop: tuple[Setting, ...] = ()
 
 
 @frozen

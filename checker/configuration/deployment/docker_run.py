@@ -155,8 +155,8 @@ def _environment(
 
 def _mounts(options: _Options, files: FileSystem) -> Iterator[Mount]:
     for word in options.get("volume", ()):
-        source, target, *_ = word.text.split(":") if ":" in word.text else ("", word.text)
-        yield from _mount(word, source, target, files)
+        source, target, *modes = word.text.split(":") if ":" in word.text else ("", word.text)
+        yield from _mount(word, source, target, files, "ro" in ",".join(modes).split(","))
     for word in options.get("tmpfs", ()):
         yield _tmpfs(word, word.text.partition(":")[0])
     for option, folder in (("mount", "/"), ("config", "/"), ("secret", "/run/secrets/")):
@@ -176,16 +176,21 @@ def _mounts(options: _Options, files: FileSystem) -> Iterator[Mount]:
             elif keys.get("type") == "tmpfs":
                 yield _tmpfs(word, target)
             else:
-                yield from _mount(word, source, target, files)
+                locked = keys.get("readonly", keys.get("ro")) in ("", "true", "1")
+                yield from _mount(word, source, target, files, locked)
 
 
 def _tmpfs(word: Line, target: str) -> Mount:
     return Mount(word.place, target, storage=Storage("ephemeral", "a tmpfs", word.place))
 
 
-def _mount(word: Line, source: str, target: str, files: FileSystem) -> Iterator[Mount]:
+def _mount(
+    word: Line, source: str, target: str, files: FileSystem, read_only: bool
+) -> Iterator[Mount]:
     """Yield a mount, and over it one for each file in it that the script has changed."""
-    mount = Mount(word.place, target, storage=Storage("persistent", "a volume", word.place))
+    mount = Mount(
+        word.place, target, storage=Storage("persistent", "a volume", word.place, read_only)
+    )
     if word.conditions or not is_known(target):
         folder = target if is_known(target) else UNKNOWN.split(target)[0].rpartition("/")[0] or "/"
         yield evolve(mount, target=folder, absent="a volume that is chosen at run time")

@@ -232,7 +232,7 @@ def _run(container: Container, state: State, programs: Programs) -> list[Process
         )
         for launch in launches
     ]
-    return [_with_hook_edits(process, edited) for process in found]
+    return [_with_hook_edits(evolve(p, before_stop=container.before_stop), edited) for p in found]
 
 
 def _of_units(init: Process, files: FileSystem, programs: Programs) -> Iterator[Process]:

@@ -1,6 +1,7 @@
 """Turns the servers of a datacenter into the parameters of the model."""
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 
 from attrs import evolve
 
@@ -22,6 +23,7 @@ from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.consul.bootstrap import format_expectations
 from splitbrain.models.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON
+from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.inputs import JOIN, PEERS
 from splitbrain.models.systems.consul.servers import (
     all_joined,
@@ -92,6 +94,20 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
             ),
         )
     ]
+
+
+def evident_size(cluster: Cluster) -> int | None:
+    """Count the servers, unless some may be clients or the deployment may have more."""
+    agents = cluster.servers
+    if not cluster.size:
+        return None
+    if not all(is_server(node.document) for node in agents):
+        # The replicas of one workload have one role.
+        alike = len({(node.place, node.workload.name) for node in agents}) == 1
+        return cluster.size if alike and len(agents) > 1 else None
+    with suppress(InputError):
+        return cluster.size if _is_complete(agents) else None
+    return cluster.size if len(agents) > 1 else None
 
 
 def _live_voters(cluster: Cluster) -> list[Member]:
@@ -301,8 +317,9 @@ def _latent_risks(spec: CheckSpec, voters: Sequence[Node], given: Values) -> Ite
         fix = f"Set {EXPECT} to the number of servers instead."
         yield Diagnostic(LEFT_ON, "warning", spec.location(EXPECT), message, fix)
     leaves = spec.parameters.get("leave_on_terminate")
-    # The charts make servers leave on purpose, and stop them one at a time.
-    if leaves and leaves.value and "leave_on_terminate" not in given and not voters[0].volume:
+    # The charts and preStop hooks make servers leave on purpose, and stop them one at a time.
+    rolling = any(node.volume or (node.process and node.process.before_stop) for node in voters)
+    if leaves and leaves.value and "leave_on_terminate" not in given and not rolling:
         message = (
             "a server that stops gracefully is removed from the voters; after several have stopped,"
             " the rest may have no quorum until an operator recovers it"

@@ -72,6 +72,7 @@ _RENAMED = {
     "rejoin": "rejoin_after_leave",
     "syslog": "enable_syslog",
 }
+_LEAVE = re.compile(r"(?m)^[^#\n]*\bconsul leave\b")
 _LOCALITY = "/consul/extra-config/locality.json"
 _PATHS = ("config_file", "config_dir")
 #: The files that an image writes, by directory and name.
@@ -109,7 +110,7 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
             flags, problems = [f for f in flags if f.name not in _PATHS], (*absent[:1], *problems)
         settings = _settings(process, flags, built_in)
         empty = [*_left_empty(process, flags)]
-    document = merged(process.workload.place.file, settings)
+    document = merged(process.workload.place.file, (*settings, *_leaving(process)))
     if empty and not is_server(document) and all(s.form for s in document.settings.values()):
         problems = (
             *problems,
@@ -120,6 +121,12 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     if is_server(document) or problems or process.unknown:
         return [node.assuming(*guesses, *empty)]
     return _client(process, document, guesses)
+
+
+def _leaving(process: Process) -> Iterator[Setting]:
+    """A hook that runs `consul leave` has the effect of leave_on_terminate."""
+    if _LEAVE.search(" ".join(word.text for word in process.before_stop)):
+        yield Setting("leave_on_terminate", "true", process.before_stop[-1].place, form="preStop")
 
 
 def _client(process: Process, document: Document, guesses: Sequence[Guess]) -> list[Node]:

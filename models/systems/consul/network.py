@@ -17,6 +17,7 @@ from splitbrain.configuration.reachability import (
 from splitbrain.configuration.settings import items
 from splitbrain.models.systems.consul import pitfalls
 from splitbrain.models.systems.consul.servers import (
+    is_image_volume,
     joins,
     literal,
     servers_of,
@@ -47,10 +48,8 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 
 def _data_directory(node: Node) -> str:
     setting = node.document.settings.get("data_dir")
-    # The official image declares a volume there, which hides a mount of the folder above.
-    if node.process and node.storage("/consul/data") == node.storage("/consul"):
-        setting = None if setting and setting.text == "/consul/data" else setting
-    return setting.text if setting and not setting.missing else ""
+    path = setting.text if setting and not setting.missing else ""
+    return "" if is_image_volume(node, path) else path
 
 
 def _join_ports(servers: Sequence[Node]) -> Iterator[Diagnostic]:

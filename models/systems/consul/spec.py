@@ -9,8 +9,9 @@ from splitbrain.models.systems.consul import (
     hashi_up,
     inputs,
     network,
+    presumptions,
 )
-from splitbrain.models.systems.consul.checks import checks
+from splitbrain.models.systems.consul.checks import checks, evident_size
 from splitbrain.models.systems.consul.grouping import grouping
 from splitbrain.models.systems.consul.launch import (
     OFFICIAL,
@@ -40,6 +41,7 @@ SYSTEM = SystemSpec(
         ),
     ),
     checks=checks,
+    size=evident_size,
     findings=network.findings,
     storage=storage,
     grouping=grouping,
@@ -54,6 +56,7 @@ SYSTEM = SystemSpec(
     images=(OFFICIAL, bitnami.IMAGE, PROGRIUM, OTHER),
     programs=f"consul agent|{hashi_up.PROGRAM}|{RUN_CONSUL}",
     launch=launch,
+    presumed=presumptions.mounted_server,
     reads_environment=False,
     tools=rf"consul (?!agent)\S+|consul-(?:template|k8s\S*|dataplane)|{SUBCOMMANDS}",
     tool=inputs.join_command,

@@ -183,6 +183,7 @@ def _container(tree: Tree, pod: Pod, workload: Workload, unknown: list[Diagnosti
         with collecting(unknown):
             mounts.append(mount_of(entry, environment))
     image = tree.get("image").setting("image")
+    stop = tree.get("lifecycle", "preStop", "exec", "command").elements
     return Container(
         workload,
         image=mark_placeholders(
@@ -197,4 +198,5 @@ def _container(tree: Tree, pod: Pod, workload: Workload, unknown: list[Diagnosti
         storage=Storage("ephemeral", "the pod's own file system", tree.place),
         unknown=tuple(dict.fromkeys(unknown)),
         unknown_environment=tuple(environment.unread),
+        before_stop=tuple(Setting("preStop", word.text, word.place) for word in stop),
     )

@@ -2,7 +2,7 @@
 
 import re
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve
 
@@ -65,6 +65,10 @@ def _uploads(instance: Instance, host: Machine) -> Iterator[str]:
         yield f"--volume={path}:{upload['file']}"
 
 
+def _is_read_only(mount: Mapping[str, object]) -> bool:
+    return to_text(certain(mount.get("read_only"))) == "true"
+
+
 def _arguments(instance: Instance) -> Iterator[str]:
     def listed(name: str) -> list[str]:
         return [*map(to_text, collection(instance.argument(name) or []))]
@@ -77,10 +81,15 @@ def _arguments(instance: Instance) -> Iterator[str]:
         yield from (f"--network-alias={name}" for name in collection(network.get("aliases") or []))
         yield from [f"--ip={network['ipv4_address']}"] if network.get("ipv4_address") else ()
     for _, volume in instance.blocks("volumes"):
-        yield f"--volume={volume.get('host_path') or volume['volume_name']}:{volume['container_path']}"
+        source = volume.get("host_path") or volume["volume_name"]
+        yield f"--volume={source}:{volume['container_path']}" + ":ro" * _is_read_only(volume)
     for _, mount in instance.blocks("mounts"):
         given = (key for key in ("type", "source", "target") if mount.get(key))
-        yield "--mount=" + ",".join(f"{key}={certain(mount[key])}" for key in given)
+        yield (
+            "--mount="
+            + ",".join(f"{key}={certain(mount[key])}" for key in given)
+            + ",ro" * _is_read_only(mount)
+        )
     entrypoint = listed("entrypoint")
     yield from (f"--entrypoint={word}" for word in entrypoint[:1])
     yield from (to_text(instance.argument("image")), *entrypoint[1:], *listed("command"))

@@ -1,0 +1,40 @@
+"""The server that an unknown image presumably runs."""
+
+from contextlib import suppress
+from posixpath import dirname
+
+from attrs import evolve
+
+from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.process import Files, Process
+from splitbrain.configuration.settings import Guess, Setting
+from splitbrain.configuration.shell.filesystem import FileSystem
+from splitbrain.configuration.sources import Source
+from splitbrain.models.systems.consul.files import EXTENSIONS, directory, is_server, merged, read
+
+_DIRECTORIES = ("/consul/config", "/etc/consul.d", "/etc/consul")
+
+
+def mounted_server(process: Process) -> Process | None:
+    """Return the agent that loads a server's files, if a usual directory has them."""
+    place = process.workload.place
+    for folder in () if process.argv and not process.unknown else _DIRECTORIES:
+        with suppress(InputError):
+            sources = _mounted(process.files, folder) or directory(process.files, folder).values()
+            if is_server(merged(place.file, (s for source in sources for s in read(source)))):
+                words = ("consul", "agent", f"-config-dir={folder}")
+                guess = Guess(f"the image of {process.workload.name} runs {' '.join(words)}")
+                return evolve(
+                    process,
+                    workload=evolve(process.workload, notes=(*process.workload.notes, guess)),
+                    argv=tuple(Setting("command", word, place) for word in words),
+                    overrides_entrypoint=True,
+                )
+    return None
+
+
+def _mounted(files: Files, folder: str) -> list[Source]:
+    """Return the files that are mounted singly, which are known even if their directory is not."""
+    mounts = files.provided.mounts if isinstance(files, FileSystem) else ()
+    paths = (m.target for m in mounts if dirname(m.target) == folder)
+    return [*filter(None, (files.read(path) for path in paths if path.endswith(EXTENSIONS)))]

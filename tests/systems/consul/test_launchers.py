@@ -1,0 +1,150 @@
+"""Wrappers, hooks, mounts and closures around an agent."""
+
+import pytest
+
+from splitbrain.audit.checking import describe
+from splitbrain.configuration.secrets import Secrets
+from tests.support.systems import audited, inventory, write
+
+AGENT = "agent -server -bootstrap-expect=3 -retry-join=a"
+SERVER = 'server = true\nbootstrap_expect = 3\ndata_dir = "/d"\n'
+
+
+def only(tmp_path, files):
+    (cluster,) = audited(write(tmp_path, files))
+    assert not inventory(tmp_path).found.problems
+    return cluster
+
+
+def sized(cluster):
+    values = cluster.checks[0].values
+    return values["nodes"], values["bootstrap_expect"]
+
+
+@pytest.mark.parametrize(
+    "form",
+    [
+        "su consul word --command '{}'",
+        "su consul --command='{}'",
+        "su - consul -s /bin/sh -lc '{}'",
+        "su -c true consul --session-command '{}'",
+        "su consul -- -c '{}'",
+        "runuser -l consul -c'{}'",
+        "runuser -u consul -- {}",
+    ],
+)
+def test_the_command_of_su_is_found(tmp_path, form):
+    script = "#!/bin/sh\n" + form.format(f"consul {AGENT} -data-dir=/d")
+    assert sized(only(tmp_path, {"up.sh": script})) == (3, "3")
+
+
+def containers(mount):
+    command = ", ".join(f'"{word}"' for word in AGENT.split())
+    body = f'count = 3\nname = "c${{count.index}}"\nimage = "consul"\ncommand = [{command}]'
+    return {"main.tf": f'resource "docker_container" "c" {{\n{body}\n{mount}\n}}\n'}
+
+
+@pytest.mark.parametrize(
+    ("target", "locked", "starts"),
+    [("/consul/data", "true", False), ("/consul/data", "false", True), ("/consul", "true", True)],
+)
+@pytest.mark.parametrize(
+    "block",
+    [
+        'volumes {\nvolume_name = "v${count.index}"\ncontainer_path = "%s"\nread_only = %s\n}',
+        'mounts {\ntype = "volume"\ntarget = "%s"\nsource = "v${count.index}"\nread_only = %s\n}',
+    ],
+)
+def test_a_server_does_not_start_on_a_read_only_volume(tmp_path, block, target, locked, starts):
+    cluster = only(tmp_path, containers(block % (target, locked)))
+    assert any("read-only" in problem.message for problem in cluster.problems) != starts
+
+
+@pytest.mark.parametrize(("hook", "leaves"), [("consul leave", True), ("sleep 5", False)])
+def test_a_hook_makes_a_server_leave(tmp_path, hook, leaves):
+    stop = f"lifecycle: {{preStop: {{exec: {{command: [sh, -c, {hook}]}}}}}}"
+    container = f"{{name: c, image: consul, args: [{AGENT.replace(' ', ', ')}], {stop}}}"
+    spec = f"spec: {{replicas: 3, template: {{spec: {{containers: [{container}]}}}}}}"
+    manifest = f"apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: a}}\n{spec}"
+    assert only(tmp_path, {"a.yaml": manifest}).checks[0].values["leave_on_terminate"] == leaves
+
+
+def test_an_unknown_image_with_the_files_of_a_server_is_a_guess(tmp_path):
+    service = "{image: acme/stack, scale: 5, volumes: ['./s.hcl:/etc/consul.d/s.hcl']}"
+    cluster = only(tmp_path, {"compose.yaml": f"services:\n  a: {service}", "s.hcl": SERVER})
+    assert sized(cluster) == (5, "3")
+    assert cluster.target.cluster.guesses
+
+
+@pytest.mark.parametrize(
+    ("services", "size"),
+    [("a: {image: x/consul}, b: {image: x/consul}", ""), ("a: {image: x/consul, scale: 3}", "3")],
+)
+def test_agents_of_unknown_roles_are_not_counted(tmp_path, services, size):
+    cluster = only(tmp_path, {"compose.yaml": f"services: {{{services}}}"})
+    assert describe(cluster, Secrets()).nodes == size
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "%w[a b c].each.with_index(1) { |n, i| c.vm.define(n + i.to_s, &node) }",
+        "%w[a b c].each { |n| c.vm.define(n) { |m| node.call(m) } }",
+    ],
+)
+@pytest.mark.parametrize("closure", ["proc", "lambda", "Proc.new"])
+def test_closures_and_enumerators_define_machines(tmp_path, body, closure):
+    node = (
+        f'node = {closure} {{ |m| m.vm.provision :shell, inline: "consul {AGENT} -data-dir=/d" }}'
+    )
+    files = {"Vagrantfile": f'{node}\nVagrant.configure("2") do |c|\n{body}\nend'}
+    assert sized(only(tmp_path, files)) == (3, "3")
+
+
+def test_unknown_code_on_a_client_leaves_a_guess_with_the_servers(tmp_path):
+    tasks = (
+        "copy: {src: consul.service, dest: /etc/systemd/system/consul.service}",
+        "copy: {src: '{{ group_names[0] }}.hcl', dest: /etc/consul.d/a.hcl}",
+        "{shell: 'curl https://example.org/app | sh', when: inventory_hostname == 'd'}",
+    )
+    files = {
+        "site.yml": "- hosts: all\n  tasks:\n" + "".join(f"  - {task}\n" for task in tasks),
+        "hosts": "[server]\na\nb\nc\n[client]\nd\n",
+        "consul.service": "[Service]\nExecStart=/bin/consul agent -config-dir /etc/consul.d",
+        "server.hcl": SERVER + 'retry_join = ["a"]',
+        "client.hcl": 'data_dir = "/d"\nretry_join = ["a"]',
+    }
+    cluster = only(tmp_path, files)
+    assert sized(cluster) == (3, "3")
+    assert cluster.target.cluster.guesses
+
+
+CHART = (
+    "helmCharts:\n- {name: consul, repo: 'https://helm.releases.hashicorp.com', valuesFile: v.yaml"
+)
+GENERATOR = "apiVersion: builtin\nkind: HelmChartInflationGenerator\nmetadata: {name: c}\n"
+
+
+@pytest.mark.parametrize(
+    ("kustomization", "size"),
+    [(CHART + ", valuesInline: {server: {replicas: 5}}}", 5), ("generators: [consul.yaml]", 3)],
+)
+def test_kustomize_inflates_a_chart(tmp_path, kustomization, size):
+    files = {
+        "kustomization.yaml": kustomization,
+        "consul.yaml": GENERATOR + "chartName: consul\nvalues: v.yaml",
+        "v.yaml": "global: {name: consul}\nserver: {replicas: 3}",
+    }
+    assert sized(only(tmp_path, files)) == (size, str(size))
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"kustomization.yaml": CHART + "}\nreplicas: [{name: consul-server, count: 2}]"},
+        {"kustomization.yaml": CHART + "}", "b/kustomization.yaml": "resources: [..]"},
+    ],
+)
+def test_a_chart_that_kustomize_may_patch_is_reported(tmp_path, files):
+    files = files | {"v.yaml": "global: {name: consul}\nserver: {replicas: 3}"}
+    assert inventory(write(tmp_path, files)).found.problems
