@@ -113,4 +113,5 @@ def _refused(
         if started or any(provisioning.unread(own, [system], Found())):
             message = f"this deployment of {system.title} is not evaluated: {reason.message}"
             found.problems.append(unknown(reason.location, message, provisioning.UNREAD_FIX))
-    return found, {text.file for text in named if found.problems and scripts.is_script(text)}
+    run = (t for t in named if scripts.is_script(t) or re.match("# ?cloud-config", t.text))
+    return found, {text.file for text in run if found.problems}

@@ -49,7 +49,8 @@ def is_inert(command: str, workspace: Workspace) -> bool:
     for target in re.findall(r">+\s*([^\s&;|]+)", command):
         name = posixpath.basename(target.strip("'\""))
         settings = re.search(r"\.(?:hcl|json|ya?ml|conf|cfg|properties)$", name)
-        if settings or name in workspace.by_name or not is_known(name):
+        key = name.endswith((".pem", ".pub"))
+        if settings or name in workspace.by_name or not (key or is_known(name)):
             return False
     commands = re.split(r"[;|\n`]|(?<!>)&|\$\(", command)
     return all(_INERT.fullmatch(part.strip()) for part in commands)

@@ -90,7 +90,7 @@ def installed(files: FileSystem, workload: Workload, programs: Programs) -> Depl
         # The unit of a package is read only once it is edited.
         if match and file and file.lines and (file.problem or not file.is_stock):
             units.setdefault(match[1], {})[match[2] or ""] = path
-    deployment = Deployment()
+    deployment, files = Deployment(), evolve(files, wiped={})  # Only a unit runs at each start.
     for name, parts in units.items():
         paths = [parts[key] for key in sorted(parts)]
         result = _installed_unit(name, paths, files, workload, programs)

@@ -98,6 +98,8 @@ def _link(call: Call) -> None:
 def _remove(call: Call) -> None:
     state = call.state
     for path in call.options("rRfvd", "force", "recursive")[1]:
+        whole = state.files.resolve(path.removesuffix("/*"))
+        state.files = evolve(state.files, wiped={**state.files.wiped, whole: call.place})
         if is_known(path) or state.host:
             state.files = state.files.remove(path)
         else:

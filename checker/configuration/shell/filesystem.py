@@ -89,12 +89,14 @@ class FileSystem:
 
     changes: by resolved path; None for a deleted path.
     strays: glob patterns for writes to paths that are partly unknown.
+    wiped: the paths that `rm` has deleted in every branch, even if they were created again.
     """
 
     provided: Provided
     directory: str
     changes: Mapping[str, File | None] = field(factory=dict)
     strays: Mapping[str, Diagnostic] = field(factory=dict)
+    wiped: Mapping[str, Place] = field(factory=dict, eq=False)
 
     def read(self, path: str) -> Source | None:
         """Return a file, and mark the user's files from which it was made as used."""

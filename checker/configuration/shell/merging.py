@@ -112,6 +112,7 @@ class _Join:
             first.directory if first.directory == second.directory else placeholder("directory"),
             {path: self._file(first.at(path), second.at(path)) for path in paths},
             {**second.strays, **first.strays},
+            {path: place for path, place in first.wiped.items() if path in second.wiped},
         )
 
     def _file(self, first: File | None, second: File | None) -> File | None:

@@ -206,6 +206,8 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
             yield "the discovery service lists exactly these members"
         if not server.resolved("name", "initial-cluster", _TOKEN):
             yield "placeholders give each member its own name, and all the same list and token"
+        if place := server.wiped():
+            yield Guess(f"the command at {place} deletes the data only before the first start")
         if server.is_misnamed:
             yield Guess("the hosts have the names in initial-cluster, not those in the inventory")
         if server.text(_STATE) == "existing":

@@ -28,6 +28,7 @@ from splitbrain.models.systems.etcd.unread import ROLE, VARIABLES
 _OVERRIDES = re.compile(
     r"(?i)force.new.cluster|no.fsync|pre.vote|config.file|discovery|proxy|existing|=\w+://[^,]*,[^,]*="
 )
+_SHARED = ("initial-cluster-state", "force-new-cluster", "unsafe-no-fsync", "pre-vote")
 _CLIENT = re.compile(r"(?:^|[-_])(?:init|setup|seed\w+|backup|defrag|client|cli)\b|ctl\b")
 
 
@@ -48,7 +49,8 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
     embedded = ([node for node in nodes if node.document.format == name] for name in SIGNS)
-    groups = growth.with_founders(_with_listed_files(_without_copies(shared(rest))))
+    groups = [part for group in shared(rest) for part in _alternatives(group)]
+    groups = growth.with_founders(_with_listed_files(_without_copies(groups)))
     groups = growth.unless_joined(groups, [*filter(_may_join, rest)], additions)
     return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
 
@@ -123,6 +125,21 @@ def _loaded(node: Node, files: Sequence[Node]) -> list[Node]:
     folder = Path(node.place.file).parent
     paths = ((file, Path(file.place.file)) for file in files if file.document.format == kind)
     return [f for f, p in paths if folder in p.parents[:2] or p.parent.parent == folder.parent]
+
+
+def _alternatives(group: list[Node]) -> list[list[Node]]:
+    """Split templates that outnumber their members: one stands for all with its deciding values."""
+    with suppress(ConfigurationError):
+        files = [n for n in group if not (n.process or n.fragment or n.count or n.unknown)]
+        servers = [server for server in map(read_server, files) if server.peers and not server.name]
+        if len(servers) > max((len(server.peers) for server in servers), default=0):
+            first: dict[object, Node] = {}
+            for server in servers:
+                first.setdefault((*server.peers, *map(server.text, _SHARED)), server.node)
+            guess = Guess("all members are made from templates with these settings")
+            rest = [node for node in group if all(node is not s.node for s in servers)]
+            return [*([node.assuming(guess)] for node in first.values()), *filter(None, [rest])]
+    return [group]
 
 
 def _without_copies(groups: Sequence[list[Node]]) -> list[list[Node]]:

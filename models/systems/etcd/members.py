@@ -9,10 +9,13 @@ from attrs import frozen
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.deployment.machine import HOST_NAMES
+from splitbrain.configuration.deployment.scripts import WRAPPING
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
+from splitbrain.configuration.shell.filesystem import FileSystem
+from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.versions import EVER, Release
 from splitbrain.models.systems.etcd.launch import RELEASED
 from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables
@@ -93,7 +96,19 @@ class Server:
 
     def storage(self) -> Storage:
         """Return the storage of its data directory."""
-        return self._storage((self.text("data-dir") or f"{self.name}.etcd") + "/member")
+        return self._storage(self._member_directory)
+
+    def wiped(self) -> Place | None:
+        """Return the command that deletes its data at its start, unless it starts a whole cluster."""
+        files, node = self.node.files, self.node
+        if not isinstance(files, FileSystem) or (node.workload.wrapping == WRAPPING and node.count):
+            return None
+        path = files.resolve(self._member_directory)
+        return next((at for name, at in files.wiped.items() if below(path, name) is not None), None)
+
+    @property
+    def _member_directory(self) -> str:
+        return (self.text("data-dir") or f"{self.name}.etcd") + "/member"
 
     def _storage(self, path: str) -> Storage:
         """Unless the deployment sets a working directory, the release image's applies."""

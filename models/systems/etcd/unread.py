@@ -2,16 +2,13 @@
 
 import re
 
-from attrs import evolve
-
 from splitbrain.configuration import foreign
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError, unknown
-from splitbrain.configuration.formats.tree import load
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.templates import fill
-from splitbrain.models.systems.etcd.managed import version_of
+from splitbrain.models.systems.etcd import container_linux
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, recognise
 
 #: The format of an Ansible variables file, which matters only if no template or task was found.
@@ -24,8 +21,6 @@ _RESTORE = re.compile(
 _VARIABLES = re.compile(r"(?:^|/)(?:group_vars|host_vars|defaults|vars|molecule)/(?:[^/]+/)?[^/]+$")
 #: A file of a role, with the role's folder as a group.
 ROLE = re.compile(r"(.*/|)(?:templates?|files|defaults|vars|tasks)/(?:[^/]+/)?[^/]+$")
-#: What the transpiler of Container Linux replaces on each machine.
-_DYNAMIC = re.compile(r"\{(HOSTNAME|(?:PRIVATE|PUBLIC)_IPV[46])\}")
 _FIX = "Check the resulting unit or configuration file, or `etcdctl member list`."
 
 
@@ -44,7 +39,7 @@ def members(source: Source) -> list[Node] | None:
         return [Node(Workload(source.place()), Document(source.file, {}, kind), unknown=(problem,))]
     if not (match := _MEMBER.search(_RESTORE.sub(_blank, source.text))):
         return None
-    if node := _container_linux(source):
+    if node := container_linux.member(source):
         return [node]
     place = source.place_at(match.start())
     message = (
@@ -61,19 +56,3 @@ def members(source: Source) -> list[Node] | None:
 
 def _blank(match: re.Match[str]) -> str:
     return " " * len(match[0])
-
-
-def _container_linux(source: Source) -> Node | None:
-    """The keys of `etcd` become flags, unless the config also edits the unit or is a template."""
-    text = source.text
-    if not (re.search(r"(?m)^etcd:", text) and _DYNAMIC.search(text)):
-        return None
-    if foreign.template(text) or re.search(r"etcd-member|ETCD_|\$\{", text):
-        return None
-    section, settings = load(source)[0].get("etcd"), {}
-    for key, tree in section.entries.items():
-        setting = tree.setting(key.replace("_", "-"))
-        value, missing = _DYNAMIC.sub(r"${\1}", tree.text), tuple(_DYNAMIC.findall(tree.text))
-        settings[setting.name] = evolve(setting, value=value, missing=missing, form=FLAG)
-    workload = Workload(section.place, version=version_of(section.get("version")))
-    return Node(workload, Document(source.file, settings, FLAG))

@@ -5,7 +5,15 @@ import json
 import pytest
 
 from tests.support.systems import audited, inventory, write
-from tests.systems.etcd.deployments import ENVIRONMENT, IMAGE, command, compose, resource, unusual
+from tests.systems.etcd.deployments import (
+    ENVIRONMENT,
+    IMAGE,
+    command,
+    compose,
+    listing,
+    resource,
+    unusual,
+)
 
 UNIT = "[Service]\nEnvironmentFile=-/etc/etcd/etcd.conf\nExecStart=/usr/bin/etcd\n"
 
@@ -260,3 +268,48 @@ def test_a_helper_with_an_unread_command_is_guessed_to_be_a_client(
     (prepared,) = audited(write(tmp_path, {"compose.yaml": f"services: {json.dumps(services)}"}))
     assert bool(prepared.checks) == client
     assert ("is only a client" in prepared.target.cluster.doubt) == client
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ('Environment="ETCD_FORCE_NEW_CLUSTER=true"', [{"force_new_cluster": "true"}]),
+        ("Environment=ETCD_OPTS=--force-new-cluster", []),
+        ("EnvironmentFile=/run/etcd", []),
+    ],
+)
+def test_a_drop_in_of_etcd_member(tmp_path, line, expected):
+    lines = "".join(f"Environment={x}\n" for x in ENVIRONMENT.replace('"', "").split())
+    contents = (
+        f"[Service]\n{lines}Environment=ETCD_INITIAL_ADVERTISE_PEER_URLS=http://e1:2380\n{line}"
+    )
+    unit = {"name": "etcd-member.service", "dropins": [{"name": "a.conf", "contents": contents}]}
+    write(tmp_path, {"a.yaml": f"systemd:\n  units: {json.dumps([unit])}\n"})
+    assert [*map(unusual, audited(tmp_path))] == expected
+    assert bool(inventory(tmp_path).found.problems) != bool(expected)
+
+
+@pytest.mark.parametrize(
+    ("before", "doubted"),
+    [
+        ("rm -rf /data; mkdir /data", True),
+        ("rm -rf /data/*", True),
+        ("rm -rf /data/lost+found", False),
+        ("curl a || rm -rf /data", False),
+    ],
+)
+def test_a_start_command_that_deletes_the_data(tmp_path, before, doubted):
+    script = f"{before}; exec {command(2)} --data-dir /data"
+    (prepared,) = audited(write(tmp_path, compose(entrypoint=["sh", "-c"], command=[script])))
+    assert ("deletes the data" in prepared.target.cluster.doubt) == doubted
+
+
+def test_templates_for_several_sizes(tmp_path):
+    files = {
+        f"etcd{n}-{len(members)}.conf": f"ETCD_NAME=%node%\nETCD_INITIAL_CLUSTER={listing(members)}\n"
+        for members in ("123", "12345")
+        for n in members
+    }
+    rows = audited(write(tmp_path, files))
+    assert sorted(map(unusual, rows), key=len) == [{}, {"nodes": 5}]
+    assert all(row.target.cluster.guesses for row in rows)

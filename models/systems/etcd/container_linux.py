@@ -1,0 +1,74 @@
+"""Container Linux and Butane configs: the section `etcd`, and drop-ins of etcd-member.service."""
+
+import re
+
+from attrs import evolve
+
+from splitbrain.configuration import foreign
+from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.formats.tree import Tree, load
+from splitbrain.configuration.settings import Document, Setting, Workload
+from splitbrain.configuration.sources import Source
+from splitbrain.models.systems.etcd.managed import version_of
+from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, from_variables
+
+#: What the transpiler replaces on each machine.
+_DYNAMIC = re.compile(r"\{(HOSTNAME|(?:PRIVATE|PUBLIC)_IPV[46])\}")
+_UNIT = "etcd-member.service"
+_VARIABLE = re.compile(r"""Environment=("?)(?!ETCD_OPTS|ETCD_CONFIG_FILE)(\w+)=([^\s"'%\\]*)\1""")
+_INERT = re.compile(
+    r"(?:[#;\[]|(?:After|Before|Requires|Wants|Restart\w*|Timeout\w+|Limit\w+)=).*|"
+)
+
+
+def member(source: Source) -> Node | None:
+    """Return the member of a config, unless it is a template or configures etcd in several ways."""
+    text = re.sub(r"(?m)^#.*", "", source.text)
+    if foreign.template(text) or "${" in text:
+        return None
+    if re.search(r"(?m)^etcd:", text):
+        plain = _DYNAMIC.search(text) and not re.search(r"etcd-member|ETCD_", text)
+        return _section(load(source)[0].get("etcd")) if plain else None
+    if re.search(r"(?m)^systemd:", text) and _UNIT in text:
+        return _drop_ins(load(source)[0])
+    return None
+
+
+def _section(section: Tree) -> Node:
+    """The keys become flags."""
+    settings = {}
+    for key, tree in section.entries.items():
+        setting = tree.setting(key.replace("_", "-"))
+        value, missing = _DYNAMIC.sub(r"${\1}", tree.text), tuple(_DYNAMIC.findall(tree.text))
+        settings[setting.name] = evolve(setting, value=value, missing=missing, form=FLAG)
+    workload = Workload(section.place, version=version_of(section.get("version")))
+    return Node(workload, Document(section.place.file, settings, FLAG))
+
+
+def _drop_ins(root: Tree) -> Node | None:
+    """Read drop-ins that only set variables, if nothing else in the config may change the unit."""
+    units = [u for u in root.get("systemd", "units").elements if u.get("name").text == _UNIT]
+    others = str(root.get("storage").unlocated())
+    if (
+        len(units) != 1
+        or units[0].get("contents")
+        or root.get("ignition")
+        or "etcd-member" in others
+    ):
+        return None
+    variables = {}
+    for drop_in in sorted(units[0].get("dropins").elements, key=lambda x: x.get("name").text):
+        if not drop_in.get("contents"):
+            return None
+        source = drop_in.get("contents").source("")
+        for number, line in enumerate(map(str.strip, source.text.split("\n")), 1):
+            if match := _VARIABLE.fullmatch(line):
+                variables[match[2]] = Setting(match[2], match[3], source.place(number))
+            elif not _INERT.fullmatch(line):
+                return None
+    tag, place = variables.pop("ETCD_IMAGE_TAG", None), units[0].place
+    variables.pop("ETCD_SSL_DIR", None)
+    settings = from_variables(variables.values())
+    workload = Workload(place, version=version_of(Tree(tag.place, tag.text)) if tag else None)
+    listed = "initial-cluster" in settings
+    return Node(workload, Document(place.file, settings, ENVIRONMENT_FILE)) if listed else None
