@@ -38,6 +38,7 @@ def test_no_search_leaves_its_arrays():
     names = (
         "table/test_agreement", "table/test_random", "table/test_capacities", "search/test_symmetry",
         "search/test_recovery", "search/test_livelock", "oracle/test_oracle",
+        "table/shards/test_compression", "table/shards/test_equivalence",
     )  # fmt: skip
     done = python("-m", "pytest", "-qx", *(f"tests/{name}.py" for name in names))
     assert done.returncode == 0, done.stdout[-2000:] + done.stderr[:2000]

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from splitbrain.errors import SplitbrainError
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.compiler import object_code
-from splitbrain.table.native.instructions import entry, lowest, take
+from splitbrain.table.native.instructions import entry, load_word, lowest, store_word, take
 from splitbrain.table.native.kernel import Kernel, device, inlined, kernel
 from splitbrain.table.native.kernel_cache import ENTRY
 from splitbrain.table.native.link import load
@@ -270,6 +270,22 @@ def untyped(codes):  # type: ignore[no-untyped-def]
 @kernel
 def flat_entry(table: Int32_2D, at: int) -> int:
     return entry(table, at)
+
+
+@kernel
+def shift_word(words: Int64_1D, source: int, target: int) -> None:
+    store_word(words, target, load_word(words, source))
+
+
+@pytest.mark.parametrize("is_compiled", [True, False])
+def test_a_word_at_any_byte_offset(is_compiled):
+    words = Block("int64", 3)
+    words.flat.cast("B")[:] = bytes(range(200, 224))
+    if is_compiled:
+        compiled(shift_word)(words.head, 13, 3)
+    else:
+        shift_word.function(array_of(words), 13, 3)
+    assert list(bytes(words.flat)) == [*range(200, 203), *range(213, 221), *range(211, 224)]
 
 
 def test_an_entry_is_counted_in_c_order():

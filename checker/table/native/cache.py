@@ -25,7 +25,7 @@ _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,
     "recovery": ("recovery",), "beyond_bounds": ("recovery",), "unaided": ("recovery",),
-    "dfs": ("dfs",), "shards": (),
+    "dfs": ("dfs",), "shards": (), "deltas": (),
     "random_walks": (*_BREADTH_FIRST, "random"),
 }  # fmt: skip
 

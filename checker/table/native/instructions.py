@@ -36,6 +36,16 @@ def entry(array: Any, at: int) -> Any:
     return int(array.flat[at])
 
 
+def load_word(array: Any, offset: int) -> Any:
+    """The word at any byte offset of an int64 array."""
+    return int.from_bytes(array.data.cast("B")[offset : offset + 8], "little", signed=True)
+
+
+def store_word(array: Any, offset: int, word: int) -> None:
+    """Write a word at any byte offset of an int64 array."""
+    array.data.cast("B")[offset : offset + 8] = word.to_bytes(8, "little", signed=True)
+
+
 def prefetch(array: Any, at: int) -> None:
     """Ask for the entry `at` of an array, counted in C order, before it is needed: waiting times for
     memory overlap."""

@@ -9,7 +9,7 @@ from llvmlite import ir
 
 from splitbrain.table.native import instructions
 from splitbrain.table.native.arithmetic import BIT, WORD, Number, choose
-from splitbrain.table.native.memory import address, flat_place, tell_kind
+from splitbrain.table.native.memory import address, flat_place, tell_kind, word_place
 
 
 def call_intrinsic(builder: ir.IRBuilder, function: Any, given: list[Any]) -> Number | None:
@@ -29,6 +29,13 @@ def call_intrinsic(builder: ir.IRBuilder, function: Any, given: list[Any]) -> Nu
         case instructions.entry:
             place = flat_place(builder, given[0], given[1].bits)
             return Number(builder.sext(tell_kind(builder.load(place), place.type.pointee), WORD))
+        case instructions.load_word:
+            place = word_place(builder, given[0], given[1].bits)
+            return Number(tell_kind(builder.load(place, align=1), WORD))
+        case instructions.store_word:
+            place = word_place(builder, given[0], given[1].bits)
+            tell_kind(builder.store(given[2].bits, place, align=1), WORD)
+            return Number(WORD(0))
         case instructions.prefetch:
             return _prefetch(builder, builder.gep(address(builder, given[0]), [given[1].bits]))
     return None

@@ -92,6 +92,14 @@ def flat_place(builder: ir.IRBuilder, array: Array, at: Any) -> Any:
     return builder.gep(address(builder, array), [at], inbounds=True)
 
 
+def word_place(builder: ir.IRBuilder, array: Array, offset: Any) -> Any:
+    """The address of the word at any byte offset of an int64 array."""
+    for byte in (0, 7) if CHECKS_BOUNDS else ():
+        flat_place(builder, array, builder.ashr(builder.add(offset, WORD(byte)), WORD(3)))
+    start = builder.bitcast(address(builder, array), TYPES["int8"].as_pointer())
+    return builder.bitcast(builder.gep(start, [offset], inbounds=True), WORD.as_pointer())
+
+
 def _check_bound(builder: ir.IRBuilder, number: Any, bound: Any) -> None:
     with builder.if_then(builder.icmp_unsigned(">=", number, bound), likely=False):
         signature = ir.FunctionType(ir.VoidType(), [])

@@ -13,6 +13,7 @@ from splitbrain.table.kernels.worklists import FULL
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import SuccessorBuffers, WorkerBuffers
 from splitbrain.table.shards.pages import Page, read_rows, read_units
+from splitbrain.table.shards.recycling import recycled
 from splitbrain.table.shards.storage import INLINE, Bits, Held, Rows, joined, layout_of
 from splitbrain.table.tabulate.tables import Miss
 
@@ -120,11 +121,13 @@ class Expander:
         is_new = self._is_new.part(0, top)
         recent = Block("int64", min(1 << top.bit_length(), RECENT))
         count = flag_candidates(buffers.keys, self._states, recent, is_new)
-        parents, units = Block("int32", count), Block("int64", count * self._sleep_sets, 2)
+        parents, units = recycled("int32", count), recycled("int64", count * self._sleep_sets, 2)
         sizes, actions = Block("int64", len(self._rows)), Block("int64", snapshot.actions)
 
         def select(rows: Block) -> bfs.States:
-            out = bfs.States(rows=Block("int64", count, self._words), parents=parents, units=units)
+            out = bfs.States(
+                rows=recycled("int64", count, self._words), parents=parents, units=units
+            )
             bfs.commit_new_states(
                 out, self._states, buffers.successors.replace(rows=rows),
                 is_new.shaped(1, top), 0, sizes, actions,

@@ -19,6 +19,7 @@ from splitbrain.table.kernels.bfs import States
 from splitbrain.table.kernels.shards import keep_new_states
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import WorkerBuffers
+from splitbrain.table.shards.compression import compress
 from splitbrain.table.shards.expander import Blocked, Expanded, Expander, Snapshot, Task
 from splitbrain.table.shards.pages import Page, even_size, write_pages
 from splitbrain.table.shards.shard import DiskShard, MemoryShard, Shard, route
@@ -136,8 +137,11 @@ class Host:
     def _begin_round(self) -> None:
         scratch = self._settings.scratch
         self._hold: Store = ScratchFile(scratch).append if scratch else Held
-        self._hold_units: Store = ScratchFile(scratch).append if scratch else self._share
+        self._hold_units: Store = ScratchFile(scratch).append if scratch else self._share_rows
         self._candidates, self._flags = {}, []
+
+    def _share_rows(self, rows: Block) -> Handle:
+        return together(self._share)([rows])[0]
 
     def _map(self, function: Callable[..., T], *arguments: Iterable[Any]) -> list[T]:
         apply = self._pool.map if self._threads > 1 else map
@@ -156,7 +160,9 @@ class Host:
 
     def _route(self, keys: Block) -> tuple[list[Rows], Block]:
         batches, places = route(keys, self._bits, self._ranges[-1][1])
-        return [Rows(self._bits, self._hold(batch)) for batch in batches], places
+        own = range(*self._ranges[self._index])
+        handles = [self._hold(b) if at in own else compress(b) for at, b in enumerate(batches)]
+        return [Rows(self._bits, handle) for handle in handles], places
 
     def _parcels(self, batches: dict[int, list[Rows]]) -> list[Handle]:
         """One parcel for each host, or none if there are no batches."""

@@ -7,7 +7,16 @@ from operator import attrgetter
 import attrs
 
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.shards.storage import Bits, Handle, Rows, StoreAll, joined, spans
+from splitbrain.table.shards.storage import (
+    Bits,
+    Handle,
+    Item,
+    Rows,
+    StoreAll,
+    joined,
+    layout_of,
+    spans,
+)
 
 
 @attrs.frozen
@@ -28,6 +37,13 @@ class Page:
     first: int = 0
     #: The host that has written the page, and reads it fastest.
     host: int = 0
+
+    @property
+    def size(self) -> int:
+        """The bytes of the stored rows and parents."""
+        if isinstance(rows := self.rows.handle, Item):
+            return rows.size + 4 * self.count
+        return self.count * (8 * layout_of(self.rows.bits).words + 4)
 
     def clipped(self, begin: int, end: int) -> "Page":
         """The part of the page within these state numbers."""

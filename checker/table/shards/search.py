@@ -28,7 +28,8 @@ from splitbrain.table.shards.coordinator import Coordinator, Place
 from splitbrain.table.shards.fleet import Fleet, HostLostError, LocalFleet
 from splitbrain.table.shards.host import Settings
 from splitbrain.table.shards.pages import write_pages
-from splitbrain.table.shards.storage import DamagedError, File, layout_of, separately, together
+from splitbrain.table.shards.recycling import release_unused
+from splitbrain.table.shards.storage import DamagedError, File, separately, together
 from splitbrain.table.shards.window import WindowedSearch
 
 #: The number of states at which a search moves to a cluster. Most table entries are known by then.
@@ -77,8 +78,7 @@ class ShardedSearch(WindowedSearch):
         monitor, reason = self.workspace.monitor, StopReason("sharded")
         if exploration.complete:
             monitor.recoveries |= {p.name: Recovery(stopped=reason) for p in monitor.recoverable}
-        pages = self.pages.between(0, self.pages.size)
-        states = sum(page.count * (8 * layout_of(page.rows.bits).words + 4) for page in pages)
+        states = sum(page.size for page in self.pages.between(0, self.pages.size))
         return attrs.evolve(
             exploration,
             stored=states + (self._coordinator.used if self._coordinator else 0),
@@ -101,6 +101,7 @@ class ShardedSearch(WindowedSearch):
     def exhaust(self) -> StopReason | None:
         """Run to the end. Returns why the search is not complete, if it is not."""
         with ExitStack() as stack:
+            stack.callback(release_unused)
             stack.callback(self._clean_up)
             if policy := self._request.checkpoints:
                 self._checkpoint = PagedCheckpoint(self, policy)

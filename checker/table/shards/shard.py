@@ -10,6 +10,7 @@ from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.kernels import shards as k
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.state_store import StateStore
+from splitbrain.table.shards.recycling import recycled
 from splitbrain.table.shards.storage import (
     INLINE,
     Bits,
@@ -27,7 +28,7 @@ PIECE = 1 << 15
 
 def route(keys: Block, bits: Bits, shards: int) -> tuple[list[Block], Block]:
     """Split keys by shard, keeping their order. Also returns each key's index in the result."""
-    out, places = Block("int64", *keys.shape), Block("int32", len(keys))
+    out, places = recycled("int64", *keys.shape), recycled("int32", len(keys))
     ends = Block("int64", shards)
     k.sort_by_shard(keys, _routes(bits), out, places, ends)
     return [out.part(begin, end) for begin, end in pairwise((0, *ends.flat))], places

@@ -18,6 +18,7 @@ from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.state_store import repacked
 from splitbrain.table.search.workers import WorkerPool
+from splitbrain.table.shards.compression import Compressed, compress
 
 #: The widths of the fields of a row, which determine its `RowLayout`.
 Bits = tuple[int, ...]
@@ -48,14 +49,15 @@ class Held(NamedTuple):
 
 
 class Item(NamedTuple):
-    """One of several arrays that are stored as one value."""
+    """One of several handles that are stored as one value. size: the bytes of its content."""
 
     whole: Handle
     at: int
+    size: int
 
     def read(self) -> Any:
         """Return the array."""
-        return self.whole.read()[self.at]
+        return self.whole.read()[self.at].read()
 
 
 #: Stores several arrays, and returns a handle for each.
@@ -68,11 +70,16 @@ def separately(store: Store) -> StoreAll:
 
 
 def together(share: Callable[[Any], Handle]) -> StoreAll:
-    """Share all arrays as one value, because each value has a fixed cost on a cluster."""
+    """Share all arrays as one value, because each value has a fixed cost on a cluster.
+
+    Arrays of rows are compressed.
+    """
 
     def store(blocks: Sequence[Block]) -> list[Handle]:
-        whole = share(blocks)
-        return [Item(whole, at) for at in range(len(blocks))]
+        items = [compress(block) if len(block.shape) == 2 else Held(block) for block in blocks]
+        whole = share(items)
+        arrays = [item.data if isinstance(item, Compressed) else item.value for item in items]
+        return [Item(whole, at, array.flat.nbytes) for at, array in enumerate(arrays)]
 
     return store
 

@@ -1,0 +1,32 @@
+"""Reuses the memory of short-lived arrays, because the system clears every page that it hands out."""
+
+import ctypes
+import weakref
+from collections import defaultdict
+from math import prod
+
+from splitbrain.table.native.buffer import LINE, WIDTHS, Block
+
+#: Memory to which nothing refers, by its size, which is a power of two.
+_unused: defaultdict[int, list[Block]] = defaultdict(list)
+
+
+def recycled(kind: str, *shape: int) -> Block:
+    """An array with arbitrary content. Its memory is reused once no view of it is left."""
+    size = WIDTHS[kind] * prod(shape)
+    room = max(1 << size.bit_length(), LINE)
+    unused = _unused[room]
+    try:
+        memory = unused.pop()
+    except IndexError:
+        memory = Block("int8", room)
+    owner = (ctypes.c_char * room).from_buffer(memory.flat)
+    weakref.finalize(owner, unused.append, memory)
+    return Block.over(kind, shape, memoryview(owner).cast("B")[:size], ctypes.addressof(owner))
+
+
+def release_unused() -> None:
+    """Return the unused memory to the system. Existing arrays return theirs with their last view."""
+    for unused in list(_unused.values()):
+        unused.clear()
+    _unused.clear()
