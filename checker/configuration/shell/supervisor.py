@@ -4,9 +4,11 @@ import configparser
 import posixpath
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from fnmatch import fnmatchcase
 
+from splitbrain.configuration.deployment.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.shell.call import Call
 from splitbrain.configuration.shell.text import Line, Text, flatten, placeholder
@@ -40,21 +42,44 @@ def _programs(call: Call, path: str, main: bool = False) -> Iterator[Line]:
     if not (file and call.state.files.read(path)):
         raise KeyError(path)
 
-    def expand(match: re.Match[str]) -> str:
-        return call.state.value(match[2]) if match[1] else placeholder(match[2])
-
     parser = configparser.RawConfigParser(strict=False, inline_comment_prefixes=";#")
-    parser.read_string(re.sub(r"%\((ENV_)?(\w+)\)\d*[sd]", expand, flatten(file.lines)))
+    parser.read_string(flatten(file.lines))
+    # The variables of an included file would reach the programs of all files.
+    if parser.has_option("supervisord", "environment") and (
+        not main or parser.has_section("include")
+    ):
+        raise ValueError(path)
+    inherited = parser.get("supervisord", "environment", fallback="")
     for name in (name for name in parser if name.startswith("program:")):
         program = parser[name]
-        single = program.getint("numprocs", 1) == 1 and program.getboolean("autostart", True)
-        if not single or parser.has_option("supervisord", "environment"):
+        first, count = program.getint("numprocs_start", 0), program.getint("numprocs", 1)
+        if count > MAX_REPLICAS or not program.getboolean("autostart", True):
             raise ValueError(name)
-        pairs = re.findall(r"""\w+=(?:"[^"]*"|'[^']*'|[^,\s]*)""", program.get("environment", ""))
-        command = shlex.join(shlex.split(" ".join(("env", *pairs, program["command"]))))
         place = next((line.place for line in file.lines if f"[{name}]" in line.text), call.place)
-        yield Line(f"(cd {shlex.quote(program.get('directory', '.'))}; {command})\n", place)
+        for number in range(first, first + count):
+            own = {"program_name": name.partition(":")[2], "process_num": number}
+            variables, command, folder = (
+                _expanded(call, text, own | {"here": posixpath.dirname(path) or "."})
+                for text in (
+                    f"{inherited},{program.get('environment', '')}",
+                    program["command"],
+                    program.get("directory", "."),
+                )
+            )
+            pairs = re.findall(r"""\w+=(?:"[^"]*"|'[^']*'|[^,\s]*)""", variables)
+            command = shlex.join(shlex.split(" ".join(("env", *pairs, command))))
+            yield Line(f"(cd {shlex.quote(folder)}; {command})\n", place)
     if main:
-        yield from _included(
-            call, parser.get("include", "files", fallback=""), posixpath.dirname(path)
-        )
+        patterns = _expanded(call, parser.get("include", "files", fallback=""), {"here": "."})
+        yield from _included(call, patterns, posixpath.dirname(path))
+
+
+def _expanded(call: Call, text: str, own: Mapping[str, object]) -> str:
+    def expand(match: re.Match[str]) -> str:
+        if match[1]:
+            return call.state.value(match[2])
+        with suppress(TypeError, KeyError):
+            return match[0] % own
+        return placeholder(match[2])
+
+    return re.sub(r"%\((ENV_)?(\w+)\)\d{0,2}[sd]", expand, text)

@@ -344,6 +344,7 @@ IMAGES = (
         version=lambda tag: "0.10.1",
         settings=_spotify,
     ),
+    ImageSpec("johnnypark/kafka-zookeeper", complete=True, settings=_spotify),
     ImageSpec(
         "ubuntu/kafka",
         files=("/etc/kafka/server.properties",),

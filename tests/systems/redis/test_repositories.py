@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from splitbrain.configuration.settings import Guess
 from tests.support.systems import audited, inventory, write
 from tests.systems.redis.deployments import (
     assert_values,
@@ -234,3 +235,49 @@ def test_roles_assigned_through_docker_exec(tmp_path):
     (check,) = checks_in(tmp_path, files)
     assert not check.spec.unspecified
     assert_values(check, replicas=2)
+
+
+CREATE = "redis-cli --cluster create n0:6379 n1:6379 n2:6379\n"
+
+
+@pytest.mark.parametrize(
+    ("file", "command", "replicas"),
+    [
+        ("add.sh", "redis-cli --cluster add-node n3:6379 n0:6379 --cluster-slave", 1),
+        ("README.md", "    redis-cli -h n3 CLUSTER REPLICATE <id>", 1),
+        ("add.sh", "redis-cli --cluster add-node n3:6379 n0:6379", 0),
+    ],
+)
+def test_replicas_that_another_file_attaches_are_a_guess(tmp_path, file, command, replicas):
+    nodes = {f"n{n}": {"command": f"{NODE} 6379"} for n in range(6)}
+    (check,) = checks_in(tmp_path, compose(**nodes) | {"create.sh": CREATE, file: command})
+    assert_values(check, nodes=3, replicas=replicas)
+    assert check.spec.size == 3 + 3 * replicas
+    assert any(isinstance(note, Guess) for note in check.spec.assumptions) == bool(replicas)
+
+
+@pytest.mark.parametrize(("files", "guessed"), [(1, True), (6, False), (9, True)])
+def test_plain_files_imply_replicas_only_if_there_are_six(tmp_path, files, guessed):
+    texts = {f"{n}/redis.conf": f"cluster-enabled yes\nport 700{n}" for n in range(files)}
+    (check,) = checks_in(tmp_path, texts)
+    assert any(isinstance(note, Guess) for note in check.spec.assumptions) == guessed
+
+
+def test_numbered_programs_of_supervisord(tmp_path):
+    programs = """[supervisord]
+environment=MASTER="6379"
+[program:master]
+command=redis-server --port 6379
+[program:replica]
+command=sh -c "redis-server --port 70%(process_num)02d --replicaof 127.0.0.1 $MASTER"
+numprocs=2
+[program:sentinel]
+command=redis-sentinel %(here)s/%(program_name)s%(process_num)d.conf
+numprocs=3
+numprocs_start=1
+"""
+    monitor = "sentinel monitor m 127.0.0.1 6379 2\nport 2637"
+    files = {f"conf/sentinel{n}.conf": monitor + n for n in "123"}
+    files |= compose(all={"command": "supervisord -c /c/all.conf", "volumes": ["./conf:/c"]})
+    (check,) = checks_in(tmp_path, files | {"conf/all.conf": programs})
+    assert_values(check, nodes=3, replicas=2)

@@ -28,3 +28,8 @@ def test_standalone_enabled_is_new_in_3_5(tmp_path, version, starts):
     service = {"image": f"zookeeper:{version}", "volumes": ["./z:/conf/zoo.cfg"]}
     (row,) = rows(tmp_path, {"z": service}, z="dataDir=/d\nclientPort=1\nstandaloneEnabled=false")
     assert bool(row.problems) != starts
+
+
+def test_an_image_of_both_systems_is_one_broker(tmp_path):
+    (row,) = rows(tmp_path, {"kafka": {"image": "johnnypark/kafka-zookeeper:2.6.0"}})
+    assert row.target.system.title == "Kafka" and row.checks[0].spec.single

@@ -163,10 +163,10 @@ def _cluster(
 def _guessed_replicas(
     shape: Topology, sizes: dict[str, Value], servers: Sequence[Node], given: Values
 ) -> Iterator[Guess]:
-    """Only six deployed nodes, the documented minimum, imply one replica for each master."""
+    """Only six nodes, the documented minimum, imply one replica for each master."""
     unstated = sizes["replicas"].origin.kind == "assumed" and not shape.shards
     usual = "nodes" in sizes and len(servers) == 6
-    if unstated and not usual and "replicas" not in given and any(n.process for n in servers):
+    if unstated and not usual and "replicas" not in given:
         yield Guess("each master has one replica")
 
 

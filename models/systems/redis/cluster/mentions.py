@@ -18,8 +18,12 @@ from splitbrain.models.systems.redis.settings import MEMBER, REPLICAS, named, wo
 #: The fragment, and its only setting: the replicas per master, then the number of nodes if known.
 MENTION = "mentioned create command"
 #: The setting of a fragment for a command that adds nodes later, or creates a second cluster.
+#: Its value is empty unless the text attaches replicas.
 LATER = "mentioned later command"
 _LATER = re.compile(r"(?i)cluster\s+replicate\s|(?:--cluster|redis-trib\S*)\s+add-node\s")
+_ATTACHES = re.compile(
+    r"(?i)cluster\s+replicate\s|\sadd-node\s(?:\\\s|.){0,300}--(?:cluster-)?(?:slave|replica)\b"
+)
 _COMMAND = re.compile(
     r"(?:--cluster|redis-trib(?:\.rb)?)\s+create\b((?:\\[ \t]*\r?\n|[^\n]){0,2000})"
 )
@@ -37,7 +41,8 @@ def references(source: Source) -> Iterator[Node]:
     second = commands[1:2] if source.file.endswith(".sh") else []
     for match in [*_LATER.finditer(source.text), *second][:1]:
         place = source.place_at(match.start())
-        yield make_node(Workload(place), [Setting(LATER, "", place)], MENTION)
+        value = "replicas" if _ATTACHES.search(source.text) else ""
+        yield make_node(Workload(place), [Setting(LATER, value, place)], MENTION)
     for match in commands:
         before = source.text[max(0, match.start() - 200) : match.start()].rpartition("\n")[2]
         given = _COUNT.search(f"{before} {match[0]}")

@@ -9,7 +9,7 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import ContradictionError, Diagnostic, InputError, Place
-from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.models.systems.redis.cluster import mentions
 from splitbrain.models.systems.redis.data import bounded
 from splitbrain.models.systems.redis.roles import Address
@@ -115,7 +115,9 @@ def topologies(nodes: Sequence[Node]) -> list[Topology]:
             for line, replicas, masters in (mentions.shapes(nodes, count) if servers else ())
         ]
     added = [line for node in nodes for line in named(node, ADDED_REPLICA)]
-    return [_with_added(_planned(node, count), added) for node in reversed(planned.values())]
+    later = [line for node in nodes for line in named(node, mentions.LATER) if line.value]
+    created = (_with_added(_planned(node, count), added) for node in reversed(planned.values()))
+    return [_with_spare(shape, len(servers), later) for shape in created]
 
 
 def _reject_copies(nodes: Sequence[Node]) -> None:
@@ -141,6 +143,21 @@ def _with_added(shape: Topology, lines: Sequence[Setting]) -> Topology:
         replicas=len(joined) // count,
         shards=tuple((*shard, *joined[at::count]) for at, shard in enumerate(shape.shards)),
         assumptions=(*shape.assumptions, "add-node gives each master a replica in turn"),
+    )
+
+
+def _with_spare(shape: Topology, servers: int, later: Sequence[Setting]) -> Topology:
+    """Take the nodes that a cluster of masters leaves out for replicas, if a command attaches some."""
+    masters = len(shape.shards)
+    if shape.replicas or not (later and 0 < 2 * masters <= servers):
+        return shape
+    guess = Guess(f"{later[0].place} gives each master an equal share of the other nodes")
+    return evolve(
+        shape,
+        rule=f"{masters} masters among {servers} nodes",
+        replicas=servers // masters - 1,
+        shards=(),
+        assumptions=(*shape.assumptions, guess),
     )
 
 
