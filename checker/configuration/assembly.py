@@ -80,7 +80,7 @@ class Assembler:
         for system in candidates:
             if _matches(system.tools, words) or _matches(system.tools, arguments):
                 return _tool(system, process)
-        if not any(self._images(image)):
+        if not any(spec.dedicated for spec in self._images(image)):
             return self._lookalike(process)
         system = candidates[0]
         if self._starts_default(system, arguments, image):

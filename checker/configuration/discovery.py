@@ -40,7 +40,10 @@ from splitbrain.configuration.walking import PROSE
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
 
-_COPY = re.compile(r"\.(?:sample|example|orig|bak|bk|backup|old|dist)$|[._-]sample\.\w+$|~$")
+_COPY = re.compile(
+    r"\.(?:sample|example|orig|bak|bk|backup|old|dist)$|[._-]sample\.\w+$|~$"
+    r"|[._-]example\.(?:conf|cfg|properties)$"
+)
 _BACKUP = "a backup or sample; name it to check it"
 
 

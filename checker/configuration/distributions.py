@@ -59,7 +59,8 @@ class BaseImage:
     """What a script finds in an image.
 
     directory: the working directory; "" if it is unknown.
-    stock: settings files that a script may copy or edit. absent: matches paths that do not exist.
+    stock: settings files that a script may copy or edit, and scripts that it may run.
+    absent: matches paths that do not exist.
     entrypoint, command: what runs by default, for a deployment that replaces the entry point's file.
     inherited: matches the further variables that it, or Kubernetes, may set.
     """

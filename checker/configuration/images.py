@@ -37,6 +37,7 @@ class ImageSpec:
     scripts: a pattern for the paths of the image's scripts that start the server.
     libraries: a pattern for the paths of its scripts that change nothing beyond `settings`.
     base: version -> what a deployment's own scripts find in the image.
+    dedicated: any unknown command in it may start the server.
     """
 
     repository: str
@@ -47,6 +48,7 @@ class ImageSpec:
     scripts: str = r"(?:.*/)?docker-entrypoint\.sh"
     libraries: str = ""
     base: Callable[[Release], BaseImage] = lambda release: BaseImage()
+    dedicated: bool = True
 
     def matches(self, repository: str) -> bool:
         """Whether a repository belongs to this family."""

@@ -61,6 +61,8 @@ def overlooked(
         text = lower_text(path)
         for system in [*wanted]:
             line = 0 if name in read[system] else _signed_line(system, text)
+            if not line and name not in read[system] and _INFRASTRUCTURE.search(text):
+                line = _naming_line(system, text, found) if _PROGRAM.search(name) else 0
             if not (line or read[system]):
                 line = _deploying_line(system, path.relative_to(root).as_posix(), text)
             if line and (_INFRASTRUCTURE.search(text) or not is_reported(system)):
@@ -83,6 +85,13 @@ def _is_reported(system: SystemSpec, found: Found) -> bool:
 
 def _signed_line(system: SystemSpec, text: str) -> int:
     return _first_line(re.finditer(system.member_sign, text), text)
+
+
+def _naming_line(system: SystemSpec, text: str, found: Found) -> int:
+    """Return the line that names a settings file which no known deployment uses."""
+    plain = (n for owner, n in found.nodes if owner is system and not (n.process or n.fragment))
+    names = {re.escape(Path(node.place.file).name.lower()) for node in plain if not node.count}
+    return _first_line(re.finditer(rf"\b(?:{'|'.join(names)})\b", text), text) if names else 0
 
 
 def _deploying_line(system: SystemSpec, path: str, text: str) -> int:

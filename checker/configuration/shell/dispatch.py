@@ -118,7 +118,7 @@ class Dispatcher:
             folders = [] if state.host else f"{state.value('PATH')}:{_PATH}".split(":")
             paths = [f"{folder}/{path}" for folder in folders if is_known(folder)]
         for candidate in paths:
-            file = state.files.get(candidate)
+            file = state.files.get(candidate) or state.files.stock(candidate, state.place)
             if file and not file.problem and not file.directory:
                 first = flatten(file.lines[:1])
                 other = first.startswith("#!") and not re.search(r"\b(?:ba|a|da|k|z)?sh\b", first)

@@ -35,7 +35,8 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
     mentions = [node for node in nodes if node.fragment == MENTION]
     nodes = _without_service_copies([node for node in nodes if node.fragment != MENTION])
     hosts: dict[Hashable, Group] = defaultdict(list)
-    for number, group in enumerate(shared(nodes)):
+    parts = (part for group in shared(nodes) for part in _by_mode(group))
+    for number, group in enumerate(parts):
         hosts[_host_key(group) or number] += group
     groups = [_without_stock_image(_without_original(group)) for group in hosts.values()]
     groups = _with_creation(_with_added_nodes(groups))
@@ -61,6 +62,14 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
             group += _instances(group, free, role)
         joined.update(group)
     return [group for group in groups if "sentinel" in _roles(group) or group[0] not in joined]
+
+
+def _by_mode(group: Group) -> list[Group]:
+    """Separate the files of a Redis Cluster from those of sentinels that only lie among them."""
+    if any(node.process for node in group) or not {"cluster", "sentinel"} <= _roles(group):
+        return [group]
+    others = [node for node in group if not node.fragment and _role(node) != "cluster"]
+    return [[node for node in group if node not in others], others]
 
 
 def _without_service_copies(nodes: Sequence[Node]) -> Group:

@@ -16,6 +16,7 @@ from splitbrain.configuration.images import ImageSpec, tag_version
 from splitbrain.configuration.java import split_options
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Guess, Setting, integer, require_variables
+from splitbrain.models.systems.zookeeper import pulsar
 from splitbrain.models.systems.zookeeper.settings import MYID
 from splitbrain.traces.characters import printable
 
@@ -295,6 +296,7 @@ IMAGES = (
         r"(?:.*/)?kubernetes-zookeeper", version=lambda tag: tag_version(tag.partition("-")[2])
     ),
     OFFICIAL,
+    pulsar.IMAGE,
     evolve(
         OFFICIAL,
         repository="(?:.*/)?hyperledger/fabric-zookeeper",

@@ -47,6 +47,7 @@ _STOCK_FILE = re.compile(
     r"\S*(?:strimzi|apache)\S*/kafka\S* (?:\./|\S*kafka/)?config/zookeeper\.properties"
 )
 _OWN_OPTIONS = ("SERVER_JVMFLAGS", "JVMFLAGS")
+_PULSAR_OPTIONS = ("OPTS", "PULSAR_MEM", "PULSAR_GC", "PULSAR_EXTRA_OPTS")
 
 
 def recognise(source: Source) -> bool:
@@ -92,9 +93,10 @@ def command_line(process: Process) -> CommandLine:
     """Return the file that a start command names, and the Java properties that matter."""
     image = process.image.text if process.image else ""
     from_kafka = process.program.startswith("zookeeper") or "cp-zookeeper" in image
+    own = _PULSAR_OPTIONS if process.program == "pulsar" else _OWN_OPTIONS
     properties = (
         option if option.name == ANY_PROPERTY else evolve(option, name=f"-D{option.name}")
-        for option in system_properties(process, _KAFKA_OPTIONS if from_kafka else _OWN_OPTIONS)
+        for option in system_properties(process, _KAFKA_OPTIONS if from_kafka else own)
     )
     file = _configuration_file(process)
     settings = tuple(option for option in properties if SCHEMA.spec(option.name))
@@ -109,6 +111,8 @@ def command_line(process: Process) -> CommandLine:
 def _configuration_file(process: Process) -> Setting | None:
     if process.program.startswith("zookeeper.properties"):
         return process.argv[0]  # The image's entry point is the server.
+    if process.program == "pulsar":
+        return process.environment.get("PULSAR_ZK_CONF")
     arguments = [word for word in split_command(process)[1] if word.text != "-daemon"]
     if process.program.startswith(("java", "zookeeper-server-start")):
         return next(iter(arguments), None)

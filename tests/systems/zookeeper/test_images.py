@@ -13,7 +13,7 @@ def rows(folder, services, **files):
 @pytest.mark.parametrize(
     "service",
     [
-        {"image": "apachepulsar/pulsar", "command": "bin/pulsar zookeeper"},
+        {"image": "acme/pulsar", "command": "bin/pulsar zookeeper"},
         {"image": "registry.example/zookeeper-with-tls-3.8"},
     ],
 )
@@ -33,3 +33,37 @@ def test_standalone_enabled_is_new_in_3_5(tmp_path, version, starts):
 def test_an_image_of_both_systems_is_one_broker(tmp_path):
     (row,) = rows(tmp_path, {"kafka": {"image": "johnnypark/kafka-zookeeper:2.6.0"}})
     assert row.target.system.title == "Kafka" and row.checks[0].spec.single
+
+
+APPLY = "bin/apply-config-from-env.py conf/zookeeper.conf"
+GENERATE = "bin/generate-zookeeper-config.sh conf/zookeeper.conf"
+
+
+def pulsar(folder, *scripts, **variables):
+    image = {"image": "apachepulsar/pulsar:3.1.1"}
+    server = image | {
+        "command": ["bash", "-c", " && ".join((*scripts, "exec bin/pulsar zookeeper"))],
+        "environment": {"ZOOKEEPER_SERVERS": "a,b,c", **variables},
+    }
+    broker = "bin/apply-config-from-env.py conf/broker.conf && ./wait.py && bin/pulsar broker"
+    services = {name: server | {"hostname": name} for name in "abc"}
+    return rows(folder, services | {"broker": image | {"command": ["bash", "-c", broker]}})
+
+
+@pytest.mark.parametrize(
+    ("scripts", "variables", "synced"),
+    [
+        ((APPLY, GENERATE), {}, True),
+        ((APPLY, GENERATE), {"forceSync": "no"}, False),
+        ((APPLY, GENERATE), {"PULSAR_PREFIX_forceSync": "no"}, False),
+        ((GENERATE,), {"forceSync": "no"}, True),
+    ],
+)
+def test_pulsar_applies_the_scripts_that_the_command_runs(tmp_path, scripts, variables, synced):
+    (row,) = pulsar(tmp_path, *scripts, **variables)
+    assert not row.problems
+    assert (row.checks[0].values["nodes"], row.checks[0].values["force_sync"]) == (3, synced)
+
+
+def test_pulsar_without_its_scripts_is_standalone(tmp_path):
+    assert [bool(row.checks[0].spec.single) for row in pulsar(tmp_path)] == [True] * 3

@@ -152,9 +152,8 @@ def require_static(project: Project) -> None:
     for path in project.option("inventory"):
         for source in map(project.read, project.walk(path)):
             if re.search(r"\A#!|(?m:^plugin:)", source.text):
-                raise UnknownValueError(
-                    source.place(), "this inventory lists its hosts at run time"
-                )
+                reason = f"the inventory {source.file} lists its hosts at run time"
+                raise UnknownValueError(project.place, f"this playbook is not evaluated: {reason}")
 
 
 def _is_candidate(path: Path, project: Project) -> bool:

@@ -1,0 +1,55 @@
+"""Files beside a cluster that must neither add a row nor take its verdict."""
+
+import pytest
+
+from tests.support.systems import audited, inventory, write
+from tests.systems.redis.deployments import nodes_conf
+
+ZOO = "dataDir=/d\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n" + "".join(
+    f"server.{n}=z{n}:2888:3888\n" for n in "123"
+)
+SHARDS = nodes_conf("11", "11", "11").replace("192.0.2.1", "127.0.0.1")
+LAYOUTS = {
+    "comment of another format": {"zoo.cfg": f"{ZOO};oraclePath=/o\n//forceSync=no\n"},
+    "tests in the sources of a release": {
+        "conf/zoo.cfg": ZOO,
+        "bin/zkEnv.sh": "",
+        "pom.xml": "",
+        "server/pom.xml": "",
+        "server/src/test/check.sh": "./edit zoo.cfg\nzkServer.sh start zoo.cfg\n",
+    },
+    "example": {
+        "conf/sentinel.conf": "sentinel monitor m 192.0.2.1 6379 2\n",
+        "sentinel-example.conf": "sentinel monitor other 6379 2\n",
+    },
+    "state file in a release": {
+        "7010/redis.conf": "port 7010\ncluster-enabled yes\n",
+        "7010/nodes.conf": SHARDS,
+        "redis-5.0.5/nodes-7020.conf": SHARDS,
+        "redis-5.0.5/runtest-sentinel": "",
+        "redis-5.0.5/sentinel.conf": "port 26379\nsentinel monitor mymaster 127.0.0.1 6379 2\n",
+    },
+}
+
+
+@pytest.mark.parametrize("files", LAYOUTS.values(), ids=LAYOUTS)
+def test_one_row_with_a_verdict(tmp_path, files):
+    (row,) = audited(write(tmp_path, files))
+    assert len({check.spec.model for check in row.checks}) == 1
+    assert not inventory(tmp_path).found.problems
+
+
+def test_a_dynamic_inventory_is_reported_with_its_playbook(tmp_path):
+    files = {
+        "ansible.cfg": "[defaults]\ninventory = ec2.py\n",
+        "ec2.py": "#!/usr/bin/python\n# Also lists Redis.\n",
+        "site.yml": "- hosts: all\n  tasks:\n  - apt: name=elasticsearch\n",
+    }
+    (problem,) = inventory(write(tmp_path, files)).found.problems
+    assert problem.location.file.endswith("site.yml") and "ec2.py" in problem.message
+
+
+def test_a_program_that_edits_a_settings_file_is_reported(tmp_path):
+    files = {"zoo.cfg": ZOO, "stack.ts": "import 'aws-cdk-lib';\nedit(read('zoo.cfg'));\n"}
+    (problem,) = inventory(write(tmp_path, files)).found.problems
+    assert str(problem.location).endswith("stack.ts:2")
