@@ -116,10 +116,10 @@ def _is_derived(parent: str, name: str, markers: Sequence[str]) -> bool:
     """Whether a folder holds a build's copies of resources, or the code of a vendored release."""
     if output := _BUILD_OUTPUT.fullmatch(f"{parent}/{name}"):
         return os.path.isdir(f"{output[1]}src/main/resources")
-    # So is a module of a release's sources.
-    projects = (f"{parent}/{name}/pom.xml", f"{parent}/pom.xml")
-    code = name in _RELEASE_FOLDERS or all(map(os.path.exists, projects))
-    return code and any(os.path.exists(f"{parent}/{marker}") for marker in markers)
+    roots = [Path(parent)] if name in _RELEASE_FOLDERS else []
+    if name in ("src", "tests"):
+        roots += Path(parent).parents[:2]  # A release's sources may be divided into modules.
+    return any(os.path.exists(f"{root}/{marker}") for root in roots for marker in markers)
 
 
 def _is_candidate(name: str) -> bool:

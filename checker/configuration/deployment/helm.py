@@ -82,7 +82,8 @@ def of_resource(resource: Resource) -> Iterator[Release]:
     """Yield the releases that a custom resource installs."""
     spec = resource.tree.get("spec")
     patches = [Tree(problem.location) for problem in resource.unknown]
-    if resource.kind in ("HelmRelease", "HelmChart"):
+    spec = spec.get("forProvider") or spec  # Crossplane
+    if resource.kind in ("HelmRelease", "HelmChart", "HelmRequest", "HelmApp", "Release"):
         chart = spec.get("chart", "spec", "chart") or spec.get("chart", "name") or spec.get("chart")
         files = _unapplied(spec.get("chart", "spec"))
         yield _declared(chart or spec.get("chartRef", "name"), spec, *patches, *files)

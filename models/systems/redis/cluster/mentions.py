@@ -41,8 +41,8 @@ def references(source: Source) -> Iterator[Node]:
     second = commands[1:2] if source.file.endswith(".sh") else []
     for match in [*_LATER.finditer(source.text), *second][:1]:
         place = source.place_at(match.start())
-        value = "replicas" if _ATTACHES.search(source.text) else ""
-        yield make_node(Workload(place), [Setting(LATER, value, place)], MENTION)
+        added = "replicas" if _ATTACHES.search(source.text) else ""
+        yield make_node(Workload(place), [Setting(LATER, added, place)], MENTION)
     for match in commands:
         before = source.text[max(0, match.start() - 200) : match.start()].rpartition("\n")[2]
         given = _COUNT.search(f"{before} {match[0]}")
