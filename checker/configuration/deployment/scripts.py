@@ -161,9 +161,17 @@ def _run(source: Source, state: State, programs: Programs) -> tuple[State, tuple
     started = _starts(chosen.launches)
     possible = {place for place in _starts(end.launches) if place.file == source.file}
     varies = verbs and not _doubts(end) <= _doubts(chosen)  # Another subcommand starts them too.
-    if chosen is end or varies or not started or not started >= possible:
+    # A script that starts nothing may write a manifest, which another subcommand removes.
+    idle = not started and (bool(_starts(end.launches)) or not _writes_manifest(chosen))
+    if chosen is end or varies or idle or not started >= possible:
         return end, ()
     return chosen, (f"{source.file} is run with {', then '.join(verbs) or 'no arguments'}",)
+
+
+def _writes_manifest(end: State) -> bool:
+    return any(
+        file and "/kubernetes/manifests/" in path for path, file in end.files.changes.items()
+    )
 
 
 def _on_first_run(launch: Launch, source: Source) -> Launch:

@@ -14,6 +14,7 @@ SIGNS = {
     "k3s": r"--cluster-init(?![\w-]|=false)|cluster[-_]init\"?(?:: +|=)\W?true",
     "RKE2": r"(?:start|enable|--now|name:) \W?rke2-server\W",
     "RKE": r"role:\s*[\[-][\s\[\"'-]*(?:(?:controlplane|worker)[\s,\"'-]+)*etcd[\s,\]\"']",
+    "Kubespray": r"\[k8s[-_]cluster:children\]",
     "kOps": r"etcdmembers:\s+- ",
 }
 _COMMENT = re.compile(r"(?m)(?:^|[ \t])#.*")
@@ -26,7 +27,8 @@ def references(source: Source) -> Iterator[Node]:
     if source.basename.endswith(".txt") or _OTHER.search(code := _without_comments(source.text)):
         return
     for name, sign in SIGNS.items():
-        if match := re.search(sign, code, re.IGNORECASE):
+        match = re.search(sign, code, re.IGNORECASE)
+        if match and (name != "Kubespray" or "[etcd" in code):
             place = source.place_at(match.start())
             message = f"{name} runs etcd itself, with members and settings that are not read"
             problems = (unknown(place, message, _FIX),)

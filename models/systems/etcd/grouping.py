@@ -48,8 +48,11 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n.assuming(guesses[n]) if n in guesses else n for n in rest if not _is_base_image(n)]
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
-    embedded = ([node for node in nodes if node.document.format == name] for name in SIGNS)
+    # Playbooks that are in the files account for an inventory like Kubespray's.
+    signs = (name for name in SIGNS if not (rest and name == "Kubespray"))
+    embedded = ([node for node in nodes if node.document.format == name] for name in signs)
     groups = [part for group in shared(rest) for part in _alternatives(group)]
+    groups = [part for group in groups for part in _without_strays(group)]
     groups = growth.with_founders(_with_listed_files(_without_copies(groups)))
     groups = growth.unless_joined(groups, [*filter(_may_join, rest)], additions)
     return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
@@ -139,6 +142,18 @@ def _alternatives(group: list[Node]) -> list[list[Node]]:
             guess = Guess("all members are made from templates with these settings")
             rest = [node for node in group if all(node is not s.node for s in servers)]
             return [*([node.assuming(guess)] for node in first.values()), *filter(None, [rest])]
+    return [group]
+
+
+def _without_strays(group: list[Node]) -> list[list[Node]]:
+    """Split off a host's file whose name is not listed, if other files have all listed members."""
+    with suppress(ConfigurationError):
+        servers = [*map(read_server, group)]
+        unlisted = (s for s in servers if len(s.peers) > 1 and s.name and s.name not in s.peers)
+        strays = [server.node for server in unlisted if not server.node.count]
+        rest = [node for node in group if node not in strays]
+        if strays and len(rest) >= max(len(server.peers) for server in servers):
+            return [rest, strays]
     return [group]
 
 

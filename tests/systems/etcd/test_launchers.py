@@ -14,6 +14,7 @@ from tests.systems.etcd.deployments import (
     resource,
     unusual,
 )
+from tests.systems.etcd.test_grown import pod
 
 UNIT = "[Service]\nEnvironmentFile=-/etc/etcd/etcd.conf\nExecStart=/usr/bin/etcd\n"
 
@@ -313,3 +314,19 @@ def test_templates_for_several_sizes(tmp_path):
     rows = audited(write(tmp_path, files))
     assert sorted(map(unusual, rows), key=len) == [{}, {"nodes": 5}]
     assert all(row.target.cluster.guesses for row in rows)
+
+
+def test_a_further_file_with_an_unlisted_name_has_its_own_row(tmp_path):
+    files = {f"etcd{n}.conf": ENVIRONMENT.replace('"e1"', f"e{n}") for n in "123x"}
+    cluster, stray = audited(write(tmp_path, files))
+    assert unusual(cluster) == {}
+    assert "cannot bootstrap" in stray.problems[0].message
+
+
+def test_a_subcommand_that_only_writes_a_static_pod(tmp_path):
+    script = (
+        f'#!/bin/bash\ncase "${{1:-}}" in\n  start) cat >/etc/kubernetes/manifests/etcd.yaml <<EOF\n'
+        f"{pod(1, '123')}EOF\n;;\n  clean) rm -rf /etc/kubernetes/manifests/* ;;\nesac\n"
+    )
+    (prepared,) = audited(write(tmp_path, {"setup.sh": script}))
+    assert unusual(prepared) == {}

@@ -118,3 +118,21 @@ def test_a_list_that_lacks_the_names_of_the_inventory(tmp_path, name):
     else:
         assert unusual(prepared) == {}
         assert "the names in initial-cluster" in prepared.target.cluster.doubt
+
+
+def test_a_list_that_is_built_in_a_namespace(tmp_path):
+    variables = (
+        "{% set ns = namespace(items=[]) %}{% for h in groups.etcd %}"
+        "{% set _ = ns.items.append(h ~ '=http://' ~ h ~ ':2380') %}{% endfor %}"
+        "ETCD_NAME={{ inventory_hostname }}\nETCD_INITIAL_CLUSTER={{ ns.items | join(',') }}\n"
+    )
+    (prepared,) = audited(write(tmp_path, play(variables)))
+    assert unusual(prepared) == {}
+
+
+def test_an_inventory_of_kubespray_is_reported_without_its_roles(tmp_path):
+    hosts = {"hosts": "[etcd]\n10.0.0.[1:3]\n[k8s_cluster:children]\netcd\n"}
+    (prepared,) = audited(write(tmp_path, hosts))
+    assert "Kubespray runs etcd" in prepared.problems[0].message
+    (prepared,) = audited(write(tmp_path, play(inventory=hosts)))
+    assert unusual(prepared) == {}

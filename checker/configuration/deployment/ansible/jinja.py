@@ -320,6 +320,10 @@ class Template:
             case nodes.Getattr(node=nodes.Name(name=name), attr="append" | "insert" as method):
                 if not self.conditions:
                     return self._apply(getattr(list, method), node, self._variable(name))
+            case nodes.Getattr(
+                node=nodes.Getattr(node=nodes.Name(name=name)) as owner, attr="append"
+            ) if name in self.local and not self.conditions:
+                return self._apply(list.append, node, self._value(owner))
             case nodes.Getattr(node=nodes.Name(name=name), attr="update") if (
                 name in self.local and not self.conditions
             ):

@@ -46,7 +46,7 @@ _METADATA = ("user-data", "user_data")
 #: The names of arguments, blocks and metadata that pass code to a machine.
 _CODE = re.compile(
     r"(?i).*(?:user.?data|custom_?data|startup.?script|cloud.?(?:init|config)|ignition"
-    r"|container.declaration)(?!_replace_on_change).*|extension"
+    r"|container.declaration)(?!_replace_on_change).*|extension|cicustom"
 )
 _MACHINES = re.compile(
     r".*(?:instance|machine|server|droplet|domain|device|_vm|vm_qemu)(?:_v\d|_request)?"
@@ -143,7 +143,8 @@ def _code(block: Body, path: str = "") -> Iterator[tuple[str, Place]]:
     """Yield the dotted names of the arguments and blocks that pass code to a machine."""
     yield from ((path + k, v.place) for k, v in block.attributes.items() if _CODE.fullmatch(k))
     for inner in block.blocks:
-        if _CODE.fullmatch(inner.labels[-1]):
+        # Proxmox has a block for the drive that holds cloud-init's data.
+        if _CODE.fullmatch(inner.labels[-1]) and not path.startswith("disks."):
             yield path + inner.labels[-1], inner.place
         yield from _code(inner, f"{path}{inner.labels[0]}.")
 
