@@ -1,6 +1,7 @@
 """Files beside a cluster that must neither add a row nor take its verdict."""
 
 import pytest
+import yaml
 
 from tests.support.systems import audited, inventory, write
 from tests.systems.redis.deployments import nodes_conf
@@ -52,3 +53,19 @@ def test_a_program_that_edits_a_settings_file_is_reported(tmp_path):
     files = {"zoo.cfg": ZOO, "stack.ts": "import 'aws-cdk-lib';\nedit(read('zoo.cfg'));\n"}
     (problem,) = inventory(write(tmp_path, files)).found.problems
     assert str(problem.location).endswith("stack.ts:2")
+
+
+VALUES = {"cluster": {"nodes": 6, "replicas": 1}}
+
+
+@pytest.mark.parametrize(
+    ("kind", "spec"),
+    [
+        ("HelmRequest", {"chart": "bitnami/redis-cluster", "values": VALUES}),
+        ("Release", {"forProvider": {"chart": {"name": "redis-cluster"}, "values": VALUES}}),
+    ],
+)
+def test_releases_of_further_controllers(tmp_path, kind, spec):
+    manifest = {"apiVersion": "a.io/v1", "kind": kind, "metadata": {"name": "r"}, "spec": spec}
+    (row,) = audited(write(tmp_path, {"release.yaml": yaml.dump(manifest)}))
+    assert row.checks[0].spec.size == 6

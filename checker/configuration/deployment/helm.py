@@ -83,7 +83,7 @@ def of_resource(resource: Resource) -> Iterator[Release]:
     spec = resource.tree.get("spec")
     patches = [Tree(problem.location) for problem in resource.unknown]
     spec = spec.get("forProvider") or spec  # Crossplane
-    if resource.kind in ("HelmRelease", "HelmChart", "HelmRequest", "HelmApp", "Release"):
+    if resource.kind in ("HelmRelease", "HelmChart", "HelmRequest", "Release"):
         chart = spec.get("chart", "spec", "chart") or spec.get("chart", "name") or spec.get("chart")
         files = _unapplied(spec.get("chart", "spec"))
         yield _declared(chart or spec.get("chartRef", "name"), spec, *patches, *files)
