@@ -62,7 +62,10 @@ VALUES = {"cluster": {"nodes": 6, "replicas": 1}}
     ("kind", "spec"),
     [
         ("HelmRequest", {"chart": "bitnami/redis-cluster", "values": VALUES}),
-        ("Release", {"forProvider": {"chart": {"name": "redis-cluster"}, "values": VALUES}}),
+        (
+            "Release",
+            {"forProvider": {"chart": {"name": "bitnami/redis-cluster"}, "values": VALUES}},
+        ),
     ],
 )
 def test_releases_of_further_controllers(tmp_path, kind, spec):
