@@ -158,7 +158,10 @@ class Instance:
         if self.kind == "module":
             return self.child.output(name)
         if self.kind == "template_file" and name == "rendered":
-            return self.module.render(self.argument("template"), self.argument("vars") or {})
+            text = self.argument("template")
+            if self.block.named("vars"):  # Before 0.12, `$$` was an escape everywhere.
+                text = Argument(re.sub(r"\$\$(?!\{)", "$", text), origin(text, self.block.place))
+            return self.module.render(text, self.argument("vars") or {})
         if self.kind == "docker_image" and name in ("image_id", "latest"):
             return placeholder("image") if self.argument("build") else self.argument("name")
         if self.kind.endswith("cloudinit_config") and name == "rendered":

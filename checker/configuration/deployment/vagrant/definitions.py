@@ -197,6 +197,8 @@ def definitions(ruby: Ruby) -> list[Definition]:
     """Evaluate a Vagrantfile. Raises InputError, LimitError and the errors of `FAILURES`."""
     root = ruby.constants["config"] = Definition(ruby, "default", ruby.source.place())
     ruby.value(parse(ruby.source), ChainMap())
+    for block in ruby.configurations:
+        block(root)
     machines = []
     # As in Vagrant, a machine's blocks run after the whole file, and its provisioners run last.
     for name, blocks in list(root.machines.items()):

@@ -81,13 +81,17 @@ class Object:
 
 @define
 class Ruby:
-    """undecided: the location of a run-time condition that encloses the current statement."""
+    """undecided: the location of a run-time condition that encloses the current statement.
+
+    configurations: the blocks of `Vagrant.configure`, which run after the whole file.
+    """
 
     source: Source
     workspace: Workspace
     constants: dict[str, Any] = field(factory=dict)
     notes: dict[str, None] = field(factory=dict)
     undecided: Place | None = None
+    configurations: list[Block] = field(factory=list)
     _functions: dict[str, Expression] = field(factory=dict)
     _library: Library = Factory(lambda s: Library(s.source, s.workspace, s.notes), takes_self=True)
     #: By their `id`, the strings that only one variable refers to. `<<` may replace these.
@@ -291,7 +295,9 @@ class Ruby:
         if subject == placeholder("Proc") and name == "new" and block:
             return block
         if subject == placeholder("Vagrant") and name == "configure" and block:
-            return block(self.constants["config"])
+            if self.undecided:
+                return block(self.constants["config"])
+            return self.configurations.append(block)
         if name == "new" and not block and (new := created(subject, arguments, place)) is not None:
             return new
         if name == "new" and subject == placeholder("Array") and [*map(type, arguments)] == [int]:
