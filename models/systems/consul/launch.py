@@ -44,7 +44,8 @@ OFFICIAL = ImageSpec(
     complete=True,
     scripts=_START,
     base=lambda release: BaseImage(
-        inherited=r"(?:CONSUL|PRODUCT|\w*BASE)_VERSION|\w*_SERVICE_HOST"
+        absent=r"/consul/(?:config|data)/.+",
+        inherited=r"(?:CONSUL|PRODUCT|\w*BASE)_VERSION|\w*_SERVICE_HOST",
     ),
 )
 #: Their entry point runs `consul agent -config-dir=/config`.

@@ -20,6 +20,10 @@ _CLOSES = re.compile(r"\W+end(?:if|for)?\b")
 _SILENT = re.compile(r"\{#|<%#|\W+(?:set\b.*=|raw\b|endraw\b)")
 _ROLE = re.compile(r'\bserver"?\s*[:=]\s*true\b')
 _ROLE_TEST = re.compile(r"(?i)\W+if [^=<>!]*(?:server|master)(?:(?! and | or |not).)*")
+#: A test that counts or compares servers, or asks for the first, is true for only some of them.
+_NO_ROLE_TEST = re.compile(
+    r"(?i) not |!=|[<>]=? *\w|== *(?:\d|false)|\[0\]|\b(?:length|count|first)\b"
+)
 #: A list of addresses to join, on one line or several, that tags help to write.
 _JOINS = re.compile(
     r"""(_join(?:_wan)?"?\s*[:=]\s*)\[((?:\{\{[^{}]*\}\}|\{%[^%]*%\}|<%[^%]*%>|[^\]{<])*)\]"""
@@ -90,7 +94,7 @@ def _branch(parts: Iterator[str], source: Source) -> tuple[str, str]:
 def _choice(tag: str, branches: list[str], inline: bool) -> str:
     """inline: the block begins inside a value."""
     servers = [branch for branch in branches if _ROLE.search(branch)]
-    if not servers and _ROLE_TEST.fullmatch(tag) and " not " not in tag:
+    if not servers and _ROLE_TEST.fullmatch(tag) and not _NO_ROLE_TEST.search(tag[2:]):
         servers = branches[:1]
     if len(servers) == 1:
         return "".join(branch if branch is servers[0] else _blank(branch) for branch in branches)

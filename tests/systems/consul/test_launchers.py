@@ -148,3 +148,53 @@ def test_kustomize_inflates_a_chart(tmp_path, kustomization, size):
 def test_a_chart_that_kustomize_may_patch_is_reported(tmp_path, files):
     files = files | {"v.yaml": "global: {name: consul}\nserver: {replicas: 3}"}
     assert inventory(write(tmp_path, files)).found.problems
+
+
+def test_a_vagrantfile_is_configured_after_it_is_loaded(tmp_path):
+    step = f'm.vm.provision :shell, inline: "consul {AGENT} -data-dir=/d"'
+    machine = f'c.vm.define("n#{{i}}") {{ |m| {step} }}'
+    text = f'Vagrant.configure("2") do |c|\nn.times {{ |i| {machine} }}\nend\ndef n\n3\nend'
+    assert sized(only(tmp_path, {"Vagrantfile": text})) == (3, "3")
+
+
+def test_an_old_template_escapes_every_dollar(tmp_path):
+    template = 'data "template_file" "t" {\ntemplate = "${file("t.sh")}"\nvars {\nn = 3\n}\n}'
+    machine = (
+        'resource "aws_instance" "a" {\ncount = 3\nuser_data = data.template_file.t.rendered\n}'
+    )
+    script = f"#!/bin/bash\nh=$$(hostname)\nconsul {AGENT} -data-dir=/d -node=$${{h}}\n"
+    assert sized(only(tmp_path, {"main.tf": f"{template}\n{machine}\n", "t.sh": script})) == (
+        3,
+        "3",
+    )
+
+
+def test_the_official_image_starts_without_settings(tmp_path):
+    write_once = f"[ -f /consul/config/a.hcl ] || cat >/consul/config/a.hcl <<END\n{SERVER}END"
+    service = "{image: consul, scale: 3, entrypoint: sh /up.sh, volumes: ['./up.sh:/up.sh']}"
+    files = {
+        "compose.yaml": f"services:\n  a: {service}",
+        "up.sh": f"{write_once}\ndocker-entrypoint.sh agent",
+    }
+    assert sized(only(tmp_path, files)) == (3, "3")
+
+
+@pytest.mark.parametrize(
+    "test",
+    [
+        "servers == 6",
+        "servers | length > 2",
+        "host == servers[0]",
+        "is_server != true",
+        "server == false",
+    ],
+)
+def test_a_condition_that_is_no_role_chooses_no_branch(tmp_path, test):
+    branches = "bootstrap_expect = 3\n{% else %}\nbootstrap_expect = 1\n{% endif %}"
+    text = f"server = true\n{{% if {test} %}}\n{branches}"
+    assert only(tmp_path, {"consul.hcl.j2": text}).problems
+
+
+def test_a_cookbook_library_is_reported(tmp_path):
+    code = "node.normal['consul']['bootstrap_expect'] = size"
+    assert inventory(write(tmp_path, {"libraries/server.rb": code})).found.problems
