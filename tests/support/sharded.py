@@ -3,6 +3,7 @@
 import copyreg
 import io
 import pickle
+from contextlib import contextmanager
 from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -14,6 +15,7 @@ from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
 from splitbrain.search.sharding import Sharding
 from splitbrain.table.native.buffer import Block
+from splitbrain.table.shards import recycling
 from splitbrain.table.shards.fleet import LocalFleet
 from splitbrain.table.shards.search import ShardedSearch
 from splitbrain.table.shards.transfer import Replica, reduce_block
@@ -48,6 +50,16 @@ class PicklingFleet(LocalFleet):
         return super().share(copied(value))
 
 
+@contextmanager
+def recycling_memory():
+    """Reuse memory as a host on Ray does."""
+    recycling.start_recycling()
+    try:
+        yield
+    finally:
+        recycling._unused = None
+
+
 def policy(question, directory, resume=False):
     return CheckpointPolicy(directory, {}, ModelCode(type(question.protocol)), resume=resume)
 
@@ -70,7 +82,7 @@ def on_hosts(question, shards=3, threshold=1, task_size=256, fleet=PicklingFleet
         return fleet(settings, [1] * shards, question.workers, search.poll)
 
     sharding = Sharding(cluster="auto", threshold=threshold, task_size=task_size)
-    with pytest.MonkeyPatch.context() as patch:
+    with pytest.MonkeyPatch.context() as patch, recycling_memory():
         patch.setattr(ShardedSearch, "_open_fleet", open_fleet)
         return told(attrs.evolve(question, sharding=sharding, **changes).tables())
 

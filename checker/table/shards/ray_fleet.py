@@ -21,6 +21,7 @@ from splitbrain.table.search.workers import split
 from splitbrain.table.shards.expander import Snapshot
 from splitbrain.table.shards.fleet import HostLostError
 from splitbrain.table.shards.host import Host, Settings
+from splitbrain.table.shards.recycling import start_recycling
 from splitbrain.table.shards.storage import Handle, Held
 from splitbrain.table.shards.transfer import Replica, pickled_size, reduce_block
 
@@ -81,6 +82,7 @@ class HostActor:
     def start(self, settings: Settings, threads: list[int], index: int, neighbours: int) -> None:
         """Create the host. threads: of each host. neighbours: the number of hosts on this node."""
         Block.granule = LARGE_PAGE
+        start_recycling()
         memory = resident() + int(obtainable() * MEMORY_SHARE / neighbours)
         settings = attrs.evolve(settings, memory=min(memory, settings.memory or memory))
         post = partial(share, settings, self._post)

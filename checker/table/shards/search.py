@@ -28,7 +28,6 @@ from splitbrain.table.shards.coordinator import Coordinator, Place
 from splitbrain.table.shards.fleet import Fleet, HostLostError, LocalFleet
 from splitbrain.table.shards.host import Settings
 from splitbrain.table.shards.pages import write_pages
-from splitbrain.table.shards.recycling import release_unused
 from splitbrain.table.shards.storage import DamagedError, File, separately, together
 from splitbrain.table.shards.window import WindowedSearch
 
@@ -101,7 +100,6 @@ class ShardedSearch(WindowedSearch):
     def exhaust(self) -> StopReason | None:
         """Run to the end. Returns why the search is not complete, if it is not."""
         with ExitStack() as stack:
-            stack.callback(release_unused)
             stack.callback(self._clean_up)
             if policy := self._request.checkpoints:
                 self._checkpoint = PagedCheckpoint(self, policy)
