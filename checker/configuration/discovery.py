@@ -41,7 +41,8 @@ from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
 
 _COPY = re.compile(
-    r"\.(?:sample|example|orig|bak|bk|backup|old|dist)$|[._-]sample\.\w+$|~$"
+    r"\.(?:sample|example|orig(?:in|inal)?|ba?c?k(?:u?p)?\d*|old|dist|(?:rpm)?save|rpmnew|dpkg-\w+)$"
+    r"|[._-]sample\.\w+$|~$"
     r"|[._-]example\.(?:conf|cfg|properties)$"
 )
 _BACKUP = "a backup or sample; name it to check it"

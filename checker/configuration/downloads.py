@@ -11,6 +11,8 @@ from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.workspace import Workspace, read_file
 
+_OF_ROLE = ("templates", "files")
+
 
 def versioned(process: Process, workspace: Workspace, program: str) -> Workload:
     """Return the workload, with the version of its image or the only one that its files name."""
@@ -27,7 +29,12 @@ def versioned(process: Process, workspace: Workspace, program: str) -> Workload:
         found[tag_version(given.text)] = given.place
     with suppress(InputError):
         places = workload.place, *(word.place for word in process.argv[:1])
-        for source in map(read_file, filter(None, (workspace.find(p.file, p) for p in places))):
+        paths = [*filter(None, (workspace.find(p.file, p) for p in places))]
+        # A role's file that is read on its own runs what the role's tasks download.
+        for path in [p for p in paths[:1] if p.parent.name in _OF_ROLE and not workload.scope]:
+            tasks = sorted(path.parent.parent.glob("tasks/*.y*ml"))
+            paths += filter(None, (workspace.find(task, workload.place) for task in tasks))
+        for source in map(read_file, paths):
             found |= {m[1]: source.place_at(m.start()) for m in pattern.finditer(source.text)}
     return (
         evolve(workload, version=Setting("version", *found.popitem()))

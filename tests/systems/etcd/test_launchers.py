@@ -330,3 +330,22 @@ def test_a_subcommand_that_only_writes_a_static_pod(tmp_path):
     )
     (prepared,) = audited(write(tmp_path, {"setup.sh": script}))
     assert unusual(prepared) == {}
+
+
+def test_a_unit_of_a_role_has_the_release_that_the_role_downloads(tmp_path):
+    files = {
+        "roles/etcd/templates/etcd.service": f"[Service]\nExecStart=/bin/{command(1)}\n",
+        "roles/etcd/tasks/a.yml": "- unarchive: {src: etcd-v3.5.1-linux-amd64.tar.gz, dest: /}\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"atomic_apply": False}
+
+
+def test_tags_and_backups_get_no_row(tmp_path):
+    files = {
+        "etcd.conf": ENVIRONMENT,
+        "etcd.conf.rpmsave": "ETCD_LISTEN_CLIENT_URLS=http://localhost:2379\n",
+        "infra/a.tf": 'resource "google_compute_instance" "a" {\n  tags = ["etcd"]\n}\n',
+    }
+    assert [*map(unusual, audited(write(tmp_path, files)))] == [{}]
+    assert not inventory(tmp_path).found.problems
