@@ -166,7 +166,7 @@ def test_a_sample_is_a_guess(tmp_path):
 def test_a_dynamic_inventory_is_reported_beside_a_static_one(tmp_path):
     files = {"ansible.cfg": "[defaults]\ninventory = aws.yml\n", "aws.yml": "plugin: aws_ec2\n"}
     (problem,) = inventory(write(tmp_path, role(WRITE) | files)).found.problems
-    assert problem.location.file.endswith("aws.yml")
+    assert "aws.yml lists its hosts" in problem.message
 
 
 @pytest.mark.parametrize(("flags", "rows"), [("", 1), ("--force-new-cluster", 2)])
