@@ -1,7 +1,9 @@
 """The release of a program that a script or a Dockerfile downloads."""
 
 import re
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from pathlib import Path
 
 from attrs import evolve
 
@@ -30,14 +32,26 @@ def versioned(process: Process, workspace: Workspace, program: str) -> Workload:
     with suppress(InputError):
         places = workload.place, *(word.place for word in process.argv[:1])
         paths = [*filter(None, (workspace.find(p.file, p) for p in places))]
-        # A role's file that is read on its own runs what the role's tasks download.
-        for path in [p for p in paths[:1] if p.parent.name in _OF_ROLE and not workload.scope]:
-            tasks = sorted(path.parent.parent.glob("tasks/*.y*ml"))
-            paths += filter(None, (workspace.find(task, workload.place) for task in tasks))
-        for source in map(read_file, paths):
-            found |= {m[1]: source.place_at(m.start()) for m in pattern.finditer(source.text)}
+        for group in (paths, _nearby(process, paths, workspace)):
+            for source in map(read_file, group):
+                found |= {m[1]: source.place_at(m.start()) for m in pattern.finditer(source.text)}
+            if found:
+                break
     return (
         evolve(workload, version=Setting("version", *found.popitem()))
         if len(found) == 1
         else workload
     )
+
+
+def _nearby(process: Process, paths: Sequence[Path], workspace: Workspace) -> Iterator[Path]:
+    """Yield the tasks of a file's role, or the scripts that may install a host's program."""
+    # The variables of a playbook give the release later.
+    played = "Ansible" in process.workload.wrapping or any(
+        path.name == "Vagrantfile" and "ansible" in workspace.text(path) for path in paths
+    )
+    for folder in () if played or process.image else (path.parent for path in paths[:1]):
+        tasks = folder.parent.glob("tasks/*.y*ml") if folder.name in _OF_ROLE else ()
+        for path in sorted((*tasks, *folder.glob("*.sh"), *folder.parent.glob("*.sh"))[:50]):
+            if workspace.text(path):
+                yield path

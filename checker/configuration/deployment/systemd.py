@@ -235,7 +235,9 @@ def _run(state: State, service: _Service, programs: Programs, installed: bool) -
             state.give_up(
                 unknown(setting.place, f"{name} may replace any file, and is not applied")
             )
-    template = not (installed or any("Environment" in name for name in service))
+    paths = [setting.text.lstrip("-") for setting in service.get("EnvironmentFile", ())]
+    lacking = not all(map(state.files.get, paths))
+    template = not installed and (lacking or not any("Environment" in name for name in service))
     for name in ("ExecStartPre", "ExecStart", "ExecStartPost"):
         for setting in service.get(name, ()):
             _environment(service, state)
@@ -299,7 +301,7 @@ def _environment_file(setting: Setting, state: State) -> None:
 def _command(text: str, state: State, template: bool) -> list[str]:
     """Split a command line. `$NAME` as a whole word is split again; `${NAME}` never is.
 
-    template: the unit is not installed and has no variables, so those in its flags are to be filled in.
+    template: the unit is not installed and lacks variables, so those in its flags are unknown.
     """
 
     def value(name: str) -> str:
@@ -311,7 +313,7 @@ def _command(text: str, state: State, template: bool) -> list[str]:
         if ":" in prefixes:
             words.append(word)
         elif template and "-" in (word[:1], "".join(words[-1:])[:1]) and "${" in word:
-            words.append(re.sub(r"\$\{(\w+)\}", lambda m: placeholder(m[1]), word))
+            words.append(re.sub(r"\$\{(\w+)\}", lambda m: value(m[1]) or placeholder(m[1]), word))
         elif re.fullmatch(r"\$\w+", word):
             words += _split(value(word[1:]))
         else:

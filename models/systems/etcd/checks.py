@@ -206,6 +206,8 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
             yield "the discovery service lists exactly these members"
         if not server.resolved("name", "initial-cluster", _TOKEN):
             yield "placeholders give each member its own name, and all the same list and token"
+        if lacks_environment_file(server.node) and not server.resolved("name"):
+            yield Guess("the absent EnvironmentFile only sets the variables that the unit names")
         if place := server.wiped():
             yield Guess(f"the command at {place} deletes the data only before the first start")
         if server.is_misnamed:

@@ -147,6 +147,9 @@ def read_server(node: Node) -> Server:
         if not _URL.fullmatch(url):
             require_variables([setting])
             require_filled(setting)
+            if re.fullmatch(r"[A-Z_]+", entry):
+                message = f"initial-cluster has the placeholder {entry}: render the template first"
+                raise UnknownValueError(setting.place, message)
             message = f"entry {len(peers) + 1} of initial-cluster is not NAME=http://HOST:PORT"
             raise InputError(setting.place, f"{message}: etcd does not start")
         if re.search(_BLANK, url) and any(url in urls for urls in peers.values()):
