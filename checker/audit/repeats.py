@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from attrs import evolve
 
 from splitbrain.audit.entries import Entry, Kind, nearest
-from splitbrain.configuration.diagnostics import UNKNOWN, Diagnostic
+from splitbrain.configuration.diagnostics import INVALID, UNKNOWN, Diagnostic
 from splitbrain.failures.preparation import Check, Prepared
 
 _ARCHIVE = re.compile(r"(?i)[._]?(?:archived?|deprecated|obsolete|unused|old)")
@@ -95,6 +95,7 @@ def merge_originals(entries: Sequence[Entry]) -> None:
             nearest(part, rows, _is_made_from)
             or nearest(part, rows, _supersedes)
             or nearest(part, rows, _does_without)
+            or nearest(part, rows, _has_no_use_for)
         ):
             owner.take(part)
 
@@ -133,6 +134,15 @@ def _does_without(owner: Entry, part: Entry) -> bool:
         for entry in members
     )
     return unused and owner.kind is Kind.DEPLOYMENT and not owner.is_single and owner.contains(part)
+
+
+def _has_no_use_for(owner: Entry, part: Entry) -> bool:
+    """Whether a settings file on which no server starts lies unused in a deployment's project."""
+    unused = part.kind is Kind.SETTINGS and bool(part.row) and not (part.parts or part.is_sized)
+    refused = unused and all(problem.rule == INVALID for problem in part.problems)
+    return (
+        refused and owner.kind is Kind.DEPLOYMENT and not owner.is_single and owner.contains(part)
+    )
 
 
 def with_copies(row: Prepared, copies: Sequence[Entry]) -> Prepared:

@@ -62,6 +62,7 @@ class BaseImage:
     stock: settings files that a script may copy or edit, and scripts that it may run.
     absent: matches paths that do not exist.
     entrypoint, command: what runs by default, for a deployment that replaces the entry point's file.
+    wrapper: the name of an entry point that runs any other command, and writes no settings.
     inherited: matches the further variables that it, or Kubernetes, may set.
     """
 
@@ -72,6 +73,7 @@ class BaseImage:
     entrypoint: str = ""
     command: str = ""
     inherited: str = r"\w*_(?:HOME|DIR|VERSION|CONF|CONFIG|CONF_FILE|SERVICE_HOST)"
+    wrapper: str = ""
 
 
 _OPERATING_SYSTEM = re.compile(

@@ -1,7 +1,7 @@
 """What decides the verdicts of some nodes, and a second attempt for Compose projects without one."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Container, Sequence
 from os.path import dirname
 
 from splitbrain.configuration.cluster import Node
@@ -44,9 +44,13 @@ def with_samples(
     notes: dict[str, list[str]] = defaultdict(list)
     for source in projects if found.nodes else ():
         notes[dirname(source.file)] += samples.provide(source, workspace)
-    sampled = _by_project(search().nodes) if any(notes.values()) else {}
+    nodes = search().nodes if any(notes.values()) else []
     workspace.generated = generated
-    for key, entries in _by_project(found.nodes).items():
+    # A sample may activate profiles, so that a file has other projects.
+    scopes = {node.workload.scope for _, node in nodes}
+    regrouped = {n.place.file for _, n in found.nodes if n.workload.scope not in scopes}
+    sampled = _by_project(nodes, regrouped)
+    for key, entries in _by_project(found.nodes, regrouped).items():
         guesses = notes[dirname(entries[0][1].workload.place.file)]
         if guesses and _is_better(sampled.get(key, []), entries):
             _replace(found, entries, sampled[key], guesses)
@@ -92,8 +96,10 @@ def _is_better(sampled: _Entries, plain: _Entries) -> bool:
     return after is not None and (before != after or joined)
 
 
-def _by_project(nodes: Iterable[tuple[SystemSpec, Node]]) -> dict[object, _Entries]:
+def _by_project(nodes: _Entries, whole: Container[str] = ()) -> dict[object, _Entries]:
+    """whole: the files whose projects are taken together."""
     projects: dict[object, _Entries] = defaultdict(list)
     for system, node in nodes:
-        projects[system, node.workload.scope].append((system, node))
+        file = node.place.file
+        projects[system, file if file in whole else node.workload.scope].append((system, node))
     return projects

@@ -5,11 +5,43 @@ import yaml
 
 from tests.support.systems import audited, inventory, write
 from tests.systems.redis.deployments import nodes_conf
+from tests.systems.redis.services import compose
 
 ZOO = "dataDir=/d\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n" + "".join(
     f"server.{n}=z{n}:2888:3888\n" for n in "123"
 )
 SHARDS = nodes_conf("11", "11", "11").replace("192.0.2.1", "127.0.0.1")
+CONFIG_MAP = """apiVersion: v1
+kind: ConfigMap
+metadata: {name: c}
+data:
+  redis.conf: |
+    cluster-enabled yes
+    appendonly yes
+"""
+STATEFUL_SET = """apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: r}
+spec:
+  replicas: 6
+  template:
+    spec:
+      containers:
+      - {name: r, image: redis, args: [/c/redis.conf], volumeMounts: [{name: c, mountPath: /c}]}
+      volumes: [{name: c, configMap: {name: c}}]
+"""
+SENTINEL = {
+    "image": "redis",
+    "entrypoint": ["tini", "--", "docker-entrypoint.sh"],
+    "command": ["start.sh"],
+    "env_file": ".env",
+    "volumes": ["./start.sh:/usr/local/bin/start.sh"],
+}
+SERVICES = {
+    "master": {"image": "redis"},
+    "replica": {"image": "redis", "command": "redis-server --replicaof master 6379"},
+    **{name: SENTINEL | {"profiles": [name]} for name in "abc"},
+}
 LAYOUTS = {
     "comment of another format": {"zoo.cfg": f"{ZOO};oraclePath=/o\n//forceSync=no\n"},
     "tests in the sources of a release": {
@@ -21,6 +53,21 @@ LAYOUTS = {
     "example": {
         "conf/sentinel.conf": "sentinel monitor m 192.0.2.1 6379 2\n",
         "sentinel-example.conf": "sentinel monitor other 6379 2\n",
+    },
+    "unused file on which no server starts": {
+        **compose(n={"command": "redis-server --cluster-enabled yes", "scale": 6}),
+        "replica.conf": "cluster-enabled yes\nslaveof n 6379\n",
+    },
+    "ConfigMaps that differ in the last line break": {
+        "a.yaml": CONFIG_MAP,
+        "b.yaml": CONFIG_MAP.rstrip(),
+        "c.yaml": STATEFUL_SET,
+    },
+    "script behind the entry point, and profiles from a sample": {
+        "compose.yml": yaml.dump({"services": SERVICES}),
+        ".env.example": "COMPOSE_PROFILES=a,b,c\nQUORUM=2\n",
+        "start.sh": 'echo "sentinel monitor m master 6379 $QUORUM" > /data/s.conf\n'
+        "exec docker-entrypoint.sh redis-server /data/s.conf --sentinel\n",
     },
     "state file in a release": {
         "7010/redis.conf": "port 7010\ncluster-enabled yes\n",

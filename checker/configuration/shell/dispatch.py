@@ -251,6 +251,8 @@ class Dispatcher:
         elif (lines := self.script(call.words[0], state, search=not shell)) is not None:
             self._use(lines, state)
             return self._child(lines, call.words, shell or flatten(lines[:1]), state)
+        elif self._hands_over(call):
+            return self.command(call.arguments, state, functions=False)
         elif self.programs.is_server(words, self.image):
             if (file := state.files.get(call.words[0])) and "/" in words[0]:
                 state.give_up(file.problem or _UNAVAILABLE)
@@ -260,6 +262,13 @@ class Dispatcher:
         elif not (external.SILENT.fullmatch(call.name) or archives.interpret(call, self.programs)):
             self._unrecognised(call, bool(shell))
         return [state]
+
+    def _hands_over(self, call: Call) -> bool:
+        """Whether an image's entry point that writes no settings only runs the user's script."""
+        own = self.programs.base_image(self.image).wrapper
+        if call.name != own or not call.arguments or call.state.files.get(call.words[0]):
+            return False
+        return self.script(call.arguments[0], call.state) is not None
 
     def _runs_container(self, call: Call) -> bool:
         """Whether a host's script has the name of a server, which it starts in a container."""

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.formats.line_format import options, split
 from splitbrain.configuration.formats.registry import PARSERS
@@ -107,7 +107,30 @@ def _official(process: Process, file: Document | None) -> Iterator[Setting]:
     )
 
 
+def _add_on(process: Process, file: Document | None) -> Iterator[Setting]:
+    """The image of Kubernetes' logging add-on finds its peers through a Service."""
+    place, variables = process.workload.place, process.environment
+    if file or not (5,) <= process.workload.release < (7,):
+        message = "the start script of this image may write any discovery setting"
+        raise UnknownValueError(place, message)
+    built_in = {
+        names.CLUSTER: "kubernetes-logging",
+        names.HOSTS: "elasticsearch-logging",
+        names.MINIMUM: "2",
+        names.DATA_PATH: "/data",
+    }
+    yield from (Setting(name, value, place, form="image") for name, value in built_in.items())
+    yield from _renamed(
+        variables, {"MINIMUM_MASTER_NODES": names.MINIMUM, "NODE_MASTER": names.MASTER}
+    )
+    if process.workload.release >= (6,):
+        yield from _official(process, file)
+
+
 def _library(process: Process, file: Document | None) -> Iterator[Setting]:
+    if process.image and process.image.text.startswith(("k8s.gcr.io/", "registry.k8s.io/")):
+        yield from _add_on(process, file)
+        return
     for setting in _official(process, file):
         if process.workload.release >= (6,):
             yield setting
@@ -196,6 +219,7 @@ IMAGES = (
         settings=_official,
         base=_base,
     ),
+    ImageSpec(r"google[-_]containers/elasticsearch", (_ELASTIC_FILE,), True, settings=_add_on),
     ImageSpec(
         r"amazon/opendistro-for-elasticsearch",
         (_ELASTIC_FILE,),

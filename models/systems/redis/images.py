@@ -199,6 +199,7 @@ _OFFICIAL = BaseImage(
     absent=r"(?:/usr/local)?/etc/redis/.*|/\w*\.env",
     entrypoint="/usr/local/bin/docker-entrypoint.sh",
     command="redis-server",
+    wrapper="docker-entrypoint.sh",
 )
 IMAGES = (
     ImageSpec(r"(?:(?:amd64|arm\w+)/)?redis", complete=True, base=lambda release: _OFFICIAL),

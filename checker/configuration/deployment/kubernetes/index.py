@@ -53,9 +53,7 @@ class Index:
                 name.place, f"{title} is not in the files", "Add its manifest to the check."
             )
         if id(found) not in self._data:
-            contents = {
-                frozenset((key, value.text) for key, value in item.data().items()) for item in found
-            }
+            contents = {frozenset(_texts(item)) for item in found}
             self._data[id(found)] = found[0].data() if len(contents) == 1 else None
         if (data := self._data[id(found)]) is None:
             places = ", ".join(str(item.tree.place) for item in found[:3])
@@ -114,6 +112,12 @@ class Index:
                     ]:
                         return selected
         return []
+
+
+def _texts(item: Object) -> Iterator[tuple[str, str]]:
+    """Yield the entries of a ConfigMap or Secret. A file's last line may lack its line break."""
+    for key, value in item.data().items():
+        yield key, value.text.rstrip("\n") if "\n" in value.text.strip() else value.text
 
 
 def _labels(item: Object) -> dict[str, str]:
