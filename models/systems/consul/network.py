@@ -24,15 +24,15 @@ from splitbrain.models.systems.consul.servers import (
 )
 from splitbrain.models.systems.consul.settings import ADDRESSES, JOINS, SCHEMA
 
+_PEER_PORT = re.compile(r"ports\.(?:server|serf_lan)")
 _GOSSIP_KEY = re.compile(r"[A-Za-z0-9+/]{22,43}=*")
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     """Yield what contradicts the model's assumptions."""
     servers = servers_of(cluster)
-    apart = are_apart(servers) or any(
-        is_remote_ip(host) for node in servers for host in joins(node)
-    )
+    remote = any(is_remote_ip(host) for node in servers for host in joins(node))
+    apart = are_apart(servers) or remote or not _may_share_host(servers)
     for node in servers:
         settings = node.document.settings
         yield from temporary_directory(node, settings.get("data_dir"))
@@ -42,8 +42,31 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     yield from shared_directory({n: path for n in servers if (path := _data_directory(n))})
     yield from _join_ports(servers)
     yield from _identities(servers)
+    yield from _shared_address(servers)
     yield from _gossip_keys(servers)
     yield from pitfalls.findings(servers)
+
+
+def _endpoint(node: Node) -> tuple[str, ...]:
+    """Return the address that a server advertises, and its ports if it sets them."""
+    ports = (s.text for name, s in node.document.settings.items() if _PEER_PORT.fullmatch(name))
+    return literal(node, "advertise_addr") or literal(node, "bind_addr"), *ports
+
+
+def _may_share_host(servers: Sequence[Node]) -> bool:
+    """Whether several servers can run on one host, where they need their own addresses or ports."""
+    endpoints = {*map(_endpoint, servers)}
+    local = any(is_loopback(host) for node in servers for host in joins(node))
+    return local or len(endpoints) > 1 or any(len(endpoint) > 1 for endpoint in endpoints)
+
+
+def _shared_address(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    endpoints = [_endpoint(node) for node in servers if node.count]
+    for node in servers:
+        if is_remote_ip(_endpoint(node)[0]) and endpoints.count(_endpoint(node)) > 1:
+            setting = next(filter(None, map(node.document.settings.get, ADDRESSES)))
+            message = "several servers advertise the same address and port, so only one is reached"
+            yield unreachable(setting.place, message, "Give each its own.")
 
 
 def _data_directory(node: Node) -> str:

@@ -198,3 +198,22 @@ def test_a_condition_that_is_no_role_chooses_no_branch(tmp_path, test):
 def test_a_cookbook_library_is_reported(tmp_path):
     code = "node.normal['consul']['bootstrap_expect'] = size"
     assert inventory(write(tmp_path, {"libraries/server.rb": code})).found.problems
+
+
+def unreachable(cluster):
+    return any(d.rule == "network/unreachable" for d in cluster.checks[0].spec.diagnostics)
+
+
+@pytest.mark.parametrize(
+    ("more", "fails"),
+    [("", True), ('retry_join = ["127.0.0.2"]', False), ("ports { serf_lan = 9301 }", False)],
+)
+def test_servers_with_one_loopback_address_cannot_meet(tmp_path, more, fails):
+    text = f'{SERVER}advertise_addr = "127.0.0.1"\n{more}'
+    assert unreachable(only(tmp_path, {"server.hcl": text})) == fails
+
+
+@pytest.mark.parametrize(("flags", "fails"), [("", True), ("-serf-lan-port=930$n", False)])
+def test_servers_need_their_own_address_or_port(tmp_path, flags, fails):
+    run = f"docker run --net=host --name c$n consul {AGENT} -advertise=10.0.0.1 {flags}"
+    assert unreachable(only(tmp_path, {"up.sh": f"for n in 1 2 3; do {run}; done"})) == fails
