@@ -11,6 +11,7 @@ from attrs import Factory, define, evolve, field
 
 from splitbrain.configuration import charts, provisioning
 from splitbrain.configuration.assembly import Assembler
+from splitbrain.configuration.bystanders import without_bystanders
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import (
     command_files,
@@ -255,6 +256,7 @@ class Discovery:
                 for source in mount.files.values():
                     if nodes or source.place() not in mounted:
                         mounted[source.place()] = None if nodes else (source, workload)
+        found.nodes = without_bystanders(found.nodes)
         for process in deployment.processes:
             found.nodes += assembler.nodes(process)
         found.nodes += self._resources(deployment.resources)

@@ -119,3 +119,28 @@ def test_releases_of_further_controllers(tmp_path, kind, spec):
     manifest = {"apiVersion": "a.io/v1", "kind": kind, "metadata": {"name": "r"}, "spec": spec}
     (row,) = audited(write(tmp_path, {"release.yaml": yaml.dump(manifest)}))
     assert row.checks[0].spec.size == 6
+
+
+@pytest.mark.parametrize(("name", "is_server"), [("api", False), ("broker-2", True)])
+def test_an_application_may_share_a_brokers_variables(tmp_path, name, is_server):
+    services = {
+        "kafka": {"image": "wurstmeister/kafka", "env_file": "shared.env"},
+        name: {"image": "acme/private", "env_file": "shared.env"},
+    }
+    files = {
+        "compose.yml": yaml.dump({"services": services}),
+        "shared.env": "KAFKA_ADVERTISED_HOST_NAME=kafka\nKAFKA_ZOOKEEPER_CONNECT=z:2181\n",
+    }
+    assert any(row.problems for row in audited(write(tmp_path, files))) == is_server
+
+
+@pytest.mark.parametrize(("quorum", "decided"), [("2", True), ("$MASTER", False)])
+def test_an_image_gets_the_variables_that_it_requires(tmp_path, quorum, decided):
+    files = {
+        "Dockerfile": 'FROM redis:7\nCOPY start.sh /\nENTRYPOINT ["/start.sh"]\n',
+        "start.sh": 'if [ -z "$MASTER" ]; then\n  echo "required"\n  exit 1\nfi\n'
+        f'echo "sentinel monitor m $MASTER 6379 {quorum}" > /data/s.conf\n'
+        "exec redis-sentinel /data/s.conf\n",
+    }
+    (row,) = audited(write(tmp_path, files))
+    assert bool(row.checks) == decided

@@ -2,7 +2,7 @@
 
 import posixpath
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -56,13 +56,33 @@ def is_dockerfile(source: Source) -> bool:
     return first[:5].upper().startswith(("FROM ", "ARG ")) and bool(_FROM.search(source.text))
 
 
+_REQUIRED = re.compile(
+    r"""-z "?\$\{?(\w+)(?::?-)?\}?"? \]\]? *(?:[;\n]\s*then|&& \{)"""
+    r"""\s+(?:echo\b[^;\n]*[;\n]\s*){0,5}exit [1-9]"""
+)
+
+
 def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment:
     """Describe a container that runs the image unchanged. The number of replicas is unknown."""
     folder, place = Path(source.file).parent, source.place()
     workload = Workload(place, WRAPPING, printable(folder.absolute().name))
-    return Deployment(
-        [Container(workload, build=Build(place, context_of(source, workspace), source))]
-    )
+    build = Build(place, context_of(source, workspace), source)
+    required = _required_variables(source, build.context, workspace)
+    return Deployment([Container(workload, build=build, environment=dict(required))])
+
+
+def _required_variables(
+    source: Source, context: Path, workspace: Workspace
+) -> Iterator[tuple[str, Setting]]:
+    """Yield the variables without which a copied script exits. Whoever runs the image sets them."""
+    for name in re.findall(r"(?mi)^(?:COPY|ADD) +(?:--\S+ +)*([\w./-]+\.sh) ", source.text):
+        with suppress(InputError):
+            if path := workspace.find(context / name, source.place()):
+                script = evolve(workspace, used=set()).read(path)
+                for match in _REQUIRED.finditer(script.text):
+                    if not re.search(rf"(?m)^(?:ENV |\s+).*\b{match[1]}[ =]", source.text):
+                        place, variable = script.place_at(match.start()), match[1]
+                        yield variable, Setting(variable, f"${{{variable}}}", place, (variable,))
 
 
 def context_of(source: Source, workspace: Workspace) -> Path:

@@ -219,7 +219,12 @@ IMAGES = (
         settings=_official,
         base=_base,
     ),
-    ImageSpec(r"google[-_]containers/elasticsearch", (_ELASTIC_FILE,), True, settings=_add_on),
+    ImageSpec(
+        r"(?:google[-_]containers|fluentd[-_]elasticsearch)/elasticsearch",
+        (_ELASTIC_FILE,),
+        True,
+        settings=_add_on,
+    ),
     ImageSpec(
         r"amazon/opendistro-for-elasticsearch",
         (_ELASTIC_FILE,),

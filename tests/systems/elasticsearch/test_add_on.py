@@ -15,7 +15,9 @@ def row(folder, image, **variables):
     return found
 
 
-@pytest.mark.parametrize("registry", ["k8s.gcr.io", "gcr.io/google-containers"])
+@pytest.mark.parametrize(
+    "registry", ["k8s.gcr.io", "gcr.io/google-containers", "gcr.io/fluentd-elasticsearch"]
+)
 @pytest.mark.parametrize(("variables", "minimum"), [({}, 2), ({"MINIMUM_MASTER_NODES": "1"}, 1)])
 def test_the_minimum_comes_from_a_variable(tmp_path, registry, variables, minimum):
     (check,) = row(tmp_path, f"{registry}/elasticsearch:v6.3.0", **variables).checks
