@@ -14,10 +14,10 @@ from splitbrain.configuration.provisioning import UNREAD_FIX
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.traces.characters import printable
 
-#: Documentation, logs, backups, and the tests of a program with their CI services.
+#: Documentation, schemas, logs, backups, and the tests of a program with their CI services.
 _NO_DEPLOYMENT = re.compile(
-    r"(?i)(?:\.(?:md|mdx|markdown|rst|adoc|org|html?|ipynb|log|out|patch|diff|svg|drawio|bak|orig)"
-    r"|~|[._-](?:test|spec)\.\w+|(?-i:(?:Tests?|IT))\.\w+)$|(?:^|/)(?:testdata/|test_|readme)"
+    r"(?i)(?:\.(?:schema\.json|md|mdx|markdown|rst|adoc|org|html?|ipynb|log|out|patch|diff|svg|drawio"
+    r"|bak|orig)|~|[._-](?:test|spec)\.\w+|(?-i:(?:Tests?|IT))\.\w+)$|(?:^|/)(?:testdata/|test_|readme)"
     r"|(?:^|/)\.(?:idea|github|circleci|gitlab-ci|travis)\b"
 )
 #: Libraries with which a program deploys servers.

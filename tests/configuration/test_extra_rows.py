@@ -144,3 +144,9 @@ def test_an_image_gets_the_variables_that_it_requires(tmp_path, quorum, decided)
     }
     (row,) = audited(write(tmp_path, files))
     assert bool(row.checks) == decided
+
+
+def test_a_web_console_and_a_schema_are_no_servers(tmp_path):
+    files = compose(console={"image": "lmenezes/elasticsearch-kopf"})
+    files["config.schema.json"] = '{"properties": {"seed_hosts": {"type": "array"}}}'
+    assert not inventory(write(tmp_path, files)).found

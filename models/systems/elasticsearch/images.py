@@ -39,7 +39,7 @@ _BITNAMI = {
 #: Other programs whose images are named after the server.
 _COMPANIONS = (
     "kibana|logstash|curator|exporter|head|hq|dump|proxy|operator|dashboard|beat|setup|cerebro|ui$"
-    "|fluent|benchmark|init|client|mcp|connector"
+    "|fluent|benchmark|init|client|mcp|connector|kopf"
 )
 
 
