@@ -75,6 +75,7 @@ def glob(pattern: str, files: FileSystem) -> list[str]:
             posixpath.join(path, name)
             for path in paths
             for name in files.list(path or ".")
+            or (() if files.get(path) else files.provided.copied(path))
             if (name[0] != "." or component[0] == ".") and patterns.matches_glob(component, name)
         ]
         limit(len(paths), MAX_WORDS)

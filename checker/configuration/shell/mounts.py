@@ -86,6 +86,14 @@ class Provided:
             self._cache[path] = self._on_host(path) if in_tree else self._in_container(path)
         return self._cache[path]
 
+    def copied(self, path: str) -> list[str]:
+        """List the tree's folder of which a host's folder is a copy, unless a package may own it."""
+        if self.guest or not self.host or not re.match(r"/(?:tmp|srv|home|root|vagrant)/", path):
+            return []
+        folder = self.workspace.counterpart(path, self.place)
+        names = self._on_disk(folder, self.place) if folder else None
+        return sorted(names) if isinstance(names, list) else []
+
     def _on_host(self, path: str) -> Entry:
         if local := self.local(path):
             return self._on_disk(local, self.place)
