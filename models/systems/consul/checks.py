@@ -106,7 +106,9 @@ def evident_size(cluster: Cluster) -> int | None:
         alike = len({(node.place, node.workload.name) for node in agents}) == 1
         return cluster.size if alike and len(agents) > 1 else None
     with suppress(InputError):
-        return cluster.size if _is_complete(agents) else None
+        # A server whose start is unknown may be missing from the count.
+        enough = cluster.size >= max(expectation(node).value for node in agents)
+        return cluster.size if enough and _is_complete(agents) else None
     return cluster.size if len(agents) > 1 else None
 
 

@@ -1,5 +1,6 @@
 """Settings and layouts outside the model that keep Consul servers from forming a quorum."""
 
+import re
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration import routing
@@ -18,6 +19,7 @@ from splitbrain.configuration.reachability import readiness_deadlock, unreachabl
 from splitbrain.models.systems.consul.servers import expectation, joins
 from splitbrain.models.systems.consul.settings import ADDRESSES
 
+_PLACEHOLDER = re.compile(r"[A-Z_]*IP[A-Z_]*\d*")
 _PITFALLS = (
     Pitfall(
         "retry_max", below(10), "a starting server exits after that many failed retries to join"
@@ -49,6 +51,7 @@ def _route(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     advertised = by_name(node, "advertise_addr")
     peers = {*joins(node), plain(advertised)}
     yield from routing.unpublished(node, servers, peers, ports, node.place)
+    yield from _renumbered(node, servers, ports)
     variables = node.process.environment if node.process else {}
     chosen = (s for name in ADDRESSES if (s := by_name(node, name)) and plain(s) != "0.0.0.0")
     fix = "Set advertise_addr."
@@ -63,3 +66,22 @@ def _route(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
             " unless one is chosen"
         )
         yield unreachable(node.place, message, fix, "warning")
+
+
+def _renumbered(node: Node, servers: Sequence[Node], ports: Sequence[str]) -> Iterator[Diagnostic]:
+    """A server advertises its own port numbers, also with the address of its host."""
+    advertised, published = by_name(node, "advertise_addr"), node.workload.published or ()
+    host = plain(advertised)
+    outside = routing.is_machine(host, servers) or _PLACEHOLDER.fullmatch(
+        advertised.text if advertised else ""
+    )
+    if not (advertised and outside and routing.is_bridged(node)):
+        return
+    translated = any(name.startswith("advertise_addrs.") for name in node.document.settings)
+    for port in () if translated else ports:
+        outer = {number for number, inner in published if inner == port}
+        if outer and port not in outer and all(map(str.isdecimal, outer)):
+            message = (
+                f"the server advertises port {port} of its host, but publishes it as {min(outer)}"
+            )
+            yield unreachable(advertised.place, message, "Use the same number on both sides.")

@@ -217,3 +217,32 @@ def test_servers_with_one_loopback_address_cannot_meet(tmp_path, more, fails):
 def test_servers_need_their_own_address_or_port(tmp_path, flags, fails):
     run = f"docker run --net=host --name c$n consul {AGENT} -advertise=10.0.0.1 {flags}"
     assert unreachable(only(tmp_path, {"up.sh": f"for n in 1 2 3; do {run}; done"})) == fails
+
+
+@pytest.mark.parametrize(
+    ("address", "port", "fails"),
+    [
+        ("10.0.0.$n", 9301, True),
+        ("IP$n", 9301, True),
+        ("10.0.0.$n", 8301, False),
+        ("172.17.0.$n", 9301, False),
+    ],
+)
+def test_an_advertised_port_keeps_its_number(tmp_path, address, port, fails):
+    ports = f"-p 8300:8300 -p {port}:8301"
+    run = f"docker run --net=n {ports} --name c$n consul {AGENT} -advertise={address}"
+    assert unreachable(only(tmp_path, {"up.sh": f"for n in 1 2 3; do {run}; done"})) == fails
+
+
+def test_a_pattern_matches_the_copy_of_a_folder(tmp_path):
+    script = "cp /srv/consul/*.hcl /etc/consul.d/\nconsul agent -config-dir /etc/consul.d"
+    cluster = only(tmp_path, {"consul/up.sh": script, "consul/a.hcl": SERVER})
+    assert sized(cluster) == (3, "3")
+    assert cluster.target.cluster.servers[0].process
+
+
+def test_fewer_servers_than_expected_are_not_the_size(tmp_path):
+    service = f"{{image: consul, scale: 2, command: {AGENT}, env_file: absent}}"
+    cluster = only(tmp_path, {"compose.yaml": f"services:\n  a: {service}"})
+    assert cluster.problems
+    assert not describe(cluster, Secrets()).nodes
