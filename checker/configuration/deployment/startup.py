@@ -12,7 +12,7 @@ from splitbrain.configuration.deployment.container import Container, Mount, Prog
 from splitbrain.configuration.diagnostics import InputError, Place, unknown
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Setting
-from splitbrain.configuration.shell import external, processes
+from splitbrain.configuration.shell import external, processes, supervisor
 from splitbrain.configuration.shell.filesystem import IMAGE_DIRECTORY, File, FileSystem
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import Provided, below
@@ -258,7 +258,7 @@ def _with_hook_edits(process: Process, edited: dict[str, Place]) -> Process:
 
 def _needs_interpretation(words: list[str], interpreter: Interpreter, state: State) -> bool:
     return not (words[0].startswith("-") or words[0].endswith(".conf")) and bool(
-        posixpath.basename(words[0]) in (*external.SHELLS, "supervisord")
+        posixpath.basename(words[0]) in (*external.SHELLS, *supervisor.NAMES)
         or external.unwrap(words)
         or interpreter.dispatcher.script(words[0], state) is not None
         or (external.is_script(words[:1]) and ("/" in words[0] or words[0].endswith(".sh")))

@@ -230,7 +230,7 @@ class Dispatcher:
             self._launch("server", call)
         elif self.programs.is_tool(words):
             self._launch("tool", call)
-        elif call.name == "supervisord" and (started := supervisor.script(call)):
+        elif call.name in supervisor.NAMES and (started := supervisor.script(call)):
             # The programs start together, so none prepares the files of another.
             ends = [
                 join(self._child((line,), call.words, "bash", evolve(state, launches=())))

@@ -1,4 +1,4 @@
-"""The programs that supervisord starts."""
+"""The programs that supervisord, runit and s6 start."""
 
 import configparser
 import posixpath
@@ -16,6 +16,9 @@ from splitbrain.configuration.shell.text import Line, Text, flatten, placeholder
 _MAIN = ("supervisord.conf", "/etc/supervisord.conf", "/etc/supervisor/supervisord.conf")
 #: What the main files of Debian's, Red Hat's and Alpine's packages include.
 _PACKAGED = "/etc/supervisor/conf.d/*.conf /etc/supervisord.d/*.ini /etc/supervisor.d/*.ini"
+#: Supervisors that start the script `run` in each subfolder of their last argument.
+_SCANNERS = ("runsvdir", "s6-svscan", "svscan")
+NAMES = ("supervisord", *_SCANNERS)
 
 
 def script(call: Call) -> Text:
@@ -23,11 +26,20 @@ def script(call: Call) -> Text:
     option = re.search(r" (?:-n?c ?|--configuration[ =])(\S+)", " ".join(call.words))
     path = option[1] if option else next(filter(call.state.files.get, _MAIN), _MAIN[-1])
     try:
+        if call.name in _SCANNERS:
+            return tuple(_services(call, call.words[-1]))
         if path in _MAIN and not call.state.files.get(path):
             return tuple(_included(call, _PACKAGED, "/"))
         return tuple(_programs(call, path, main=True))
     except (InputError, configparser.Error, ValueError, KeyError):
         return ()
+
+
+def _services(call: Call, directory: str) -> Iterator[Line]:
+    for folder in (f"{directory}/{name}" for name in call.state.files.list(directory)):
+        if call.state.files.get(f"{folder}/down"):
+            raise ValueError(folder)  # Another command may start it.
+        yield Line(f"(cd {shlex.quote(folder)}; ./run)\n", call.place)
 
 
 def _included(call: Call, patterns: str, base: str) -> Iterator[Line]:

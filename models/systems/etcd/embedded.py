@@ -14,7 +14,7 @@ SIGNS = {
     "k3s": r"--cluster-init(?![\w-]|=false)|cluster[-_]init\"?(?:: +|=)\W?true",
     "RKE2": r"(?:start|enable|--now|name:) \W?rke2-server\W",
     "RKE": r"role:\s*[\[-][\s\[\"'-]*(?:(?:controlplane|worker)[\s,\"'-]+)*etcd[\s,\]\"']",
-    "Kubespray": r"\[k8s[-_]cluster:children\]",
+    "Kubespray": r"\[(?:k8s[-_]cluster:children|kube_control_plane)\]|kube_control_plane:\s+hosts:",
     "kOps": r"etcdmembers:\s+- ",
 }
 _COMMENT = re.compile(r"(?m)(?:^|[ \t])#.*")
@@ -28,13 +28,19 @@ def references(source: Source) -> Iterator[Node]:
         return
     for name, sign in SIGNS.items():
         match = re.search(sign, code, re.IGNORECASE)
-        if match and (name != "Kubespray" or "[etcd" in code):
+        if match and (name != "Kubespray" or _is_inventory(source, code)):
             place = source.place_at(match.start())
             message = f"{name} runs etcd itself, with members and settings that are not read"
             problems = (unknown(place, message, _FIX),)
             yield Node(
                 Workload(place, name=name), Document(source.file, {}, name), unknown=problems
             )
+
+
+def _is_inventory(source: Source, code: str) -> bool:
+    """Whether a file is an inventory with a group `etcd`, as opposed to a script that writes one."""
+    plain = re.fullmatch(r"[\w-]+(?:\.ini|\.ya?ml)?", source.basename)
+    return bool(plain and re.search(r"(?m)^\[etcd|^ *etcd:\s+(?:hosts|children):", code))
 
 
 def _without_comments(text: str) -> str:

@@ -48,14 +48,26 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n.assuming(guesses[n]) if n in guesses else n for n in rest if not _is_base_image(n)]
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
-    # Playbooks that are in the files account for an inventory like Kubespray's.
-    signs = (name for name in SIGNS if not (rest and name == "Kubespray"))
-    embedded = ([node for node in nodes if node.document.format == name] for name in signs)
+    signs = [node for node in nodes if not _is_played(node, rest)]
+    embedded = ([node for node in signs if node.document.format == name] for name in SIGNS)
     groups = [part for group in shared(rest) for part in _alternatives(group)]
     groups = [part for group in groups for part in _without_strays(group)]
     groups = growth.with_founders(_with_listed_files(_without_copies(groups)))
     groups = growth.unless_joined(groups, [*filter(_may_join, rest)], additions)
     return [*_by_role([_unless_mixed(group, groups) for group in groups]), *filter(None, embedded)]
+
+
+def _is_played(inventory: Node, members: Sequence[Node]) -> bool:
+    """Whether the project of an inventory like Kubespray's has the files of its members too."""
+    if inventory.document.format != "Kubespray":
+        return False
+    folders = Path(inventory.place.file).absolute().parents
+    project = next((f.parent for f in folders[:3] if f.name.startswith("inventor")), folders[0])
+    return any(
+        Path(node.place.file).absolute().is_relative_to(project)
+        or node.workload.scope.endswith(f" {inventory.place.file}")
+        for node in members
+    )
 
 
 def _without_helpers(nodes: Sequence[Node]) -> list[Node]:

@@ -1,6 +1,7 @@
 """kubeadm's ClusterConfiguration, on its own or in Cluster API's KubeadmControlPlane."""
 
 from collections.abc import Iterable
+from os.path import basename
 
 from attrs import evolve
 
@@ -27,6 +28,7 @@ _BUNDLED = {
     (1, 23): "",
     (1, 23, 14): "3.5.1",
 }
+_CERTIFICATE_KEYS = {"apiVersion", "kind", "etcd", "apiServer"}
 _MEMORY = ("/dev/shm/", "/run/", "/var/run/")
 _FIX = "Check the static pods in /etc/kubernetes/manifests."
 
@@ -41,6 +43,10 @@ def members(item: Resource) -> Iterable[Node]:
         return ()
     local = cluster.get("etcd", "local")
     settings = {**environment(local.get("extraEnvs")), **options(local.get("extraArgs"))}
+    # `kubeadm init phase certs` takes such a file, and starts nothing.
+    certifies = "cert" in basename(root.place.file) and {*root.entries} <= _CERTIFICATE_KEYS
+    if certifies and not settings:
+        return ()
     if path := settings.get("config-file"):
         raise UnknownValueError(path.place, "config-file replaces all flags and is not read", _FIX)
     kubernetes = spec.get("version") if counted else root.get("kubernetesVersion")

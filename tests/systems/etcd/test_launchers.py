@@ -370,3 +370,17 @@ def test_a_unit_whose_name_is_in_an_absent_file(tmp_path):
 def test_a_word_in_capitals_is_a_placeholder_for_the_list(tmp_path):
     (prepared,) = audited(write(tmp_path, {"etcd.conf": "ETCD_INITIAL_CLUSTER=NODES_VAL\n"}))
     assert prepared.problems[0].rule == "input/unknown"
+
+
+@pytest.mark.parametrize("down", [False, True])
+def test_a_service_of_runit(tmp_path, down):
+    files = compose(entrypoint=["runsvdir", "-P", "/sv"], command=[], volumes=["./sv:/sv"])
+    files["sv/etcd/run"] = f"#!/bin/sh\nexec chpst -u etcd {command(2)} --force-new-cluster\n"
+    rows = audited(write(tmp_path, files | ({"sv/etcd/down": ""} if down else {})))
+    assert rows[0].problems if down else [*map(unusual, rows)] == [{"force_new_cluster": "2"}]
+
+
+@pytest.mark.parametrize(("more", "rows"), [("", 0), ("controlPlaneEndpoint: a:6443\n", 1)])
+def test_a_kubeadm_file_for_certificates_starts_no_member(tmp_path, more, rows):
+    text = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\napiServer: {}\n"
+    assert len(audited(write(tmp_path, {"certs.yaml": text + more}))) == rows

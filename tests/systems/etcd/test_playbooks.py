@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.systems import audited, write
+from tests.support.systems import audited, inventory, write
 from tests.systems.etcd.deployments import unusual
 
 LIST = (
@@ -136,3 +136,16 @@ def test_an_inventory_of_kubespray_is_reported_without_its_roles(tmp_path):
     assert "Kubespray runs etcd" in prepared.problems[0].message
     (prepared,) = audited(write(tmp_path, play(inventory=hosts)))
     assert unusual(prepared) == {}
+
+
+def test_an_inventory_of_kubespray_is_reported_beside_another_project(tmp_path):
+    files = {f"db/{name}": text for name, text in play().items()}
+    files["k/inventory/hosts"] = "[kube_control_plane]\nm1\n[etcd:children]\nkube_control_plane\n"
+    assert sorted(bool(row.problems) for row in audited(write(tmp_path, files))) == [False, True]
+
+
+@pytest.mark.parametrize(
+    "line", ['cfg.InitialCluster = strings.Join(a, ",")', 'b.WriteString(" -initial-cluster ")']
+)
+def test_a_go_program_that_lists_members_is_reported(tmp_path, line):
+    assert inventory(write(tmp_path, {"main.go": f"package main\n{line}\n"})).found.problems

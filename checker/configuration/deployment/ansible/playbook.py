@@ -49,7 +49,7 @@ from splitbrain.configuration.shell.filesystem import File, FileSystem
 from splitbrain.configuration.shell.merging import join
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.shell.state import State
-from splitbrain.configuration.shell.text import Text, is_known, known, placeholder
+from splitbrain.configuration.shell.text import Text, flatten, is_known, known, placeholder
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 
@@ -382,7 +382,7 @@ class Run:
         spared = {
             path: old
             for path, old in before.files.changes.items()
-            if old and not old.problem and self.is_relevant(path)
+            if old and not old.problem and self.is_relevant(f"{path} {flatten(old.lines)}")
             if after.files.changes.get(path) == evolve(old, problem=after.unknown[0])
         }
         if spared:
