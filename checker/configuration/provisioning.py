@@ -64,6 +64,8 @@ _WORKLOAD = re.compile(
     r"""(?mi)(?<![a-z])(?:image|chart|chart_ref)"?[ \t]*[:=][ \t]*["']?([\w./:@-]+)"""
     r"""|^(?:resource|job)\s+"([\w-]+)"|"docker_image"[^}]{0,200}?name\s*=\s*"([^"]+)|Type\W+(AWS::[\w:]+)"""
     r"|\bkubectl +(?:apply|create) .*-f +\W?https?://\S+/([\w.-]+)\.ya?ml\b"
+    r"|\bkubectl +(?:apply|create) .*-f +(?:\S*/)?([\w.-]+)"
+    r"-(?:controller|statefulset|deployment)\.ya?ml"
 )
 #: Patterns for the words of a line that installs software, which other files may configure.
 _INSTALLATION = re.compile(

@@ -150,3 +150,33 @@ def test_a_web_console_and_a_schema_are_no_servers(tmp_path):
     files = compose(console={"image": "lmenezes/elasticsearch-kopf"})
     files["config.schema.json"] = '{"properties": {"seed_hosts": {"type": "array"}}}'
     assert not inventory(write(tmp_path, files)).found
+
+
+@pytest.mark.parametrize(("port", "rows"), [(2184, 1), (2181, 2)])
+def test_local_servers_with_overlapping_lists_are_one_ensemble(tmp_path, port, rows):
+    def settings(client_port, servers):
+        lines = (f"server.{n}=127.0.0.1:288{n}:388{n}\n" for n in range(1, servers + 1))
+        return f"dataDir=/d\ninitLimit=5\nsyncLimit=2\nclientPort={client_port}\n{''.join(lines)}"
+
+    files = {f"zoo{n}.cfg": settings(2180 + n, 3) for n in (1, 2, 3)}
+    assert len(audited(write(tmp_path, files | {"zoo4.cfg": settings(port, 5)}))) == rows
+
+
+@pytest.mark.parametrize("system", ["zookeeper", "kafka", "elasticsearch"])
+def test_an_image_with_a_dotted_name_is_reported(tmp_path, system):
+    (row,) = audited(write(tmp_path, compose(a={"image": f"acme/acme.{system}"})))
+    assert row.problems
+
+
+def test_an_absent_manifest_is_reported(tmp_path):
+    files = {"up.sh": "kubectl create -f redis-sentinel-controller.yaml\n"}
+    assert inventory(write(tmp_path, files)).found.problems
+
+
+def test_one_redis_cluster_in_a_folder_for_each_host(tmp_path):
+    node = {"command": "redis-server --cluster-enabled yes"}
+    files = {
+        f"redis-cluster-{n}/compose.yml": compose(m=node, s=node)["compose.yml"] for n in "123"
+    }
+    (row,) = audited(write(tmp_path, files))
+    assert row.checks[0].spec.size == 6

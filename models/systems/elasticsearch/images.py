@@ -257,7 +257,7 @@ IMAGES = (
         for product in ("elasticsearch", "opensearch")
     ),
     ImageSpec(
-        rf"(?:.*/)?(?![^/]*(?:{_COMPANIONS}))(?:[^/]+[-_])?(?:elasticsearch|opensearch|es-?cluster)(?:[-_][^/]+)?",
+        rf"(?:.*/)?(?![^/]*(?:{_COMPANIONS}))(?:[^/]+[-_.])?(?:elasticsearch|opensearch|es-?cluster)(?:[-_][^/]+)?",
         (
             _ELASTIC_FILE,
             _OPENSEARCH_FILE,

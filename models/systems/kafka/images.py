@@ -355,7 +355,7 @@ IMAGES = (
     ImageSpec("(?:.*/)?k8skafka", _STOCK_FILES, complete=True, version=lambda tag: "0.10.2"),
     ImageSpec("strimzi/kafka", _STOCK_FILES, complete=True, version=tags.kafka_version),
     ImageSpec(
-        rf"(?:.*/)?(?![^/]*(?:{_CLIENTS}))(?:[^/]*[-_])?kafka(?:-broker|-server|-kraft)?",
+        rf"(?:.*/)?(?![^/]*(?:{_CLIENTS}))(?:[^/]*[-_.])?kafka(?:-broker|-server|-kraft)?",
         version=tags.private_version,
         settings=_other,
     ),

@@ -229,7 +229,8 @@ def _host_key(group: Group) -> Hashable:
     path = Path(servers[0].place.file).absolute()
     area = roles.shared_folder(path.parent), variant_of(str(path))
     if _roles(group) == {"cluster"}:
-        return area
+        # Two nodes are no cluster, so folders that differ by a number are those of hosts.
+        return re.sub(r"\d+$", "", area[0]), area[1]
     addresses = _monitored(group)
     remote = all(not (roles.is_service_name(host) or is_local(host)) for host, _ in addresses)
     return (area, frozenset(addresses)) if addresses and remote else None

@@ -1,5 +1,6 @@
 """Connection strings, which show the servers that a deployment takes for one ensemble."""
 
+import os
 import re
 from collections.abc import Iterator, Sequence
 
@@ -10,6 +11,7 @@ from splitbrain.configuration.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import Grouping
+from splitbrain.configuration.walking import variant_of
 from splitbrain.models.systems.zookeeper.servers import membership
 
 CLIENT, _CONNECT = "connection string", "zookeeper.connect"
@@ -52,11 +54,36 @@ def _without_idle_files(nodes: Sequence[Node]) -> list[Node]:
     return [node for node in nodes if node not in idle]
 
 
+def _join_local(groups: list[list[Node]]) -> list[list[Node]]:
+    """Join the files of one folder whose lists overlap, if their servers can run side by side."""
+
+    def values(group: Sequence[Node], name: str) -> set[str]:
+        settings = (s for node in group for s in node.document.settings.values())
+        return {f"{s.name}={s.text}" for s in settings if s.name.startswith(name)}
+
+    folders: dict[object, list[list[Node]]] = {}
+    for group in groups:
+        if any(node.count or membership(node).peers for node in group):
+            continue
+        file, lines = group[0].place.file, values(group, "server.")
+        earlier = folders.setdefault((os.path.dirname(file), variant_of(file)), [])
+        for other in earlier if len(lines) > 1 else ():
+            ports = values(other, "clientPort") & values(group, "clientPort")
+            if len(lines & values(other, "server.")) > 1 and not ports:
+                other += group
+                group.clear()
+                break
+        else:
+            earlier.append(group)
+    return list(filter(None, groups))
+
+
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Join the standalone servers that one connection string lists: they were meant to be one."""
     nodes = without_launchers(nodes, ("zoo.cfg", "zookeeper.properties"))
     nodes = _without_idle_files(without_init_scripts(nodes))
     groups = join_hosts(shared([node for node in nodes if node.fragment != CLIENT]), membership)
+    groups = _join_local(groups)
     by_file: dict[str, list[list[Node]]] = {}
     for group in groups:
         by_file.setdefault(group[0].place.file, []).append(group)

@@ -349,7 +349,7 @@ IMAGES = (
         scripts=r"(?:/usr/bin/)?start-zk\.sh",
     ),
     ImageSpec(
-        r"(?!johnnypark/kafka-)(?:.*/)?(?:[\w.]+-)*zookeeper(?:-server)?",
+        r"(?!johnnypark/kafka-)(?:.*/)?(?:[\w.-]+[-._])?zookeeper(?:-server)?",
         ("/conf/zoo.cfg", "/opt/zookeeper/conf/zoo.cfg", "/etc/zookeeper/conf/zoo.cfg"),
         version=_no_version,
     ),
