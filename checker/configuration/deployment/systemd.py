@@ -314,6 +314,8 @@ def _command(text: str, state: State, template: bool) -> list[str]:
             words.append(word)
         elif template and "-" in (word[:1], "".join(words[-1:])[:1]) and "${" in word:
             words.append(re.sub(r"\$\{(\w+)\}", lambda m: value(m[1]) or placeholder(m[1]), word))
+        elif template and "$" in word and re.fullmatch(r"--[\w-]+", "".join(words[-1:])):
+            words.append(re.sub(r"\$(\w+)", lambda m: value(m[1]) or placeholder(m[1]), word))
         elif re.fullmatch(r"\$\w+", word):
             words += _split(value(word[1:]))
         else:

@@ -384,3 +384,9 @@ def test_a_service_of_runit(tmp_path, down):
 def test_a_kubeadm_file_for_certificates_starts_no_member(tmp_path, more, rows):
     text = "apiVersion: kubeadm.k8s.io/v1beta4\nkind: ClusterConfiguration\napiServer: {}\n"
     assert len(audited(write(tmp_path, {"certs.yaml": text + more}))) == rows
+
+
+def test_a_unit_with_the_variables_of_a_shell_is_a_template(tmp_path):
+    unit = f"[Service]\nExecStart=/bin/etcd --name $NAME --initial-cluster {listing()}\n"
+    (prepared,) = audited(write(tmp_path, {"etcd.service": unit}))
+    assert unusual(prepared) == {}
