@@ -20,6 +20,7 @@ from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
 from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.launch import ABSENT, CLIENT
+from splitbrain.models.systems.consul.run_consul import with_sizes
 from splitbrain.models.systems.consul.servers import (
     addresses,
     expectation,
@@ -37,7 +38,7 @@ _MAX_FOUNDERS = 50
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Servers that join each other are one cluster, even if their names or datacenters conflict."""
     groups: list[list[Node]] = []
-    for group in shared(_without_parts(nodes)):
+    for group in shared(_without_parts(with_sizes(nodes))):
         # Only recent groups are tried, which keeps large trees linear.
         for other in groups[-8:]:
             if _are_neighbours(group, other) and (_joins(group, other) or _joins(other, group)):

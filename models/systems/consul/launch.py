@@ -17,7 +17,7 @@ from splitbrain.configuration.settings import Document, Guess, Setting, require_
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
-from splitbrain.models.systems.consul import bitnami, hashi_up, optional_flags
+from splitbrain.models.systems.consul import bitnami, hashi_up, optional_flags, run_consul
 from splitbrain.models.systems.consul.empty_mounts import emptied
 from splitbrain.models.systems.consul.files import (
     EXTENSIONS,
@@ -78,15 +78,13 @@ _LOCALITY = "/consul/extra-config/locality.json"
 _PATHS = ("config_file", "config_dir")
 #: The files that an image writes, by directory and name.
 _BuiltIn = Mapping[str, Mapping[str, Source]]
-#: The start script of HashiCorp's Terraform modules.
-RUN_CONSUL = "run-consul"
 ABSENT = "Add it to the checked folder, or check a copy of it."
 
 
 def launch(process: Process, workspace: Workspace) -> list[Node]:
     """Return the server that a process runs; nothing for a client agent. Raises InputError."""
-    if process.program == RUN_CONSUL:
-        return _run_consul(process)
+    if process.program == run_consul.PROGRAM:
+        return run_consul.nodes(process)
     process = hashi_up.as_agent(process) if process.program == "hashi-up" else process
     image = split_reference(process.image.text)[0] if process.image else ""
     problems = process.unknown_environment
@@ -152,13 +150,6 @@ def _is_mirror(process: Process, reference: str) -> bool:
 def _states_role(flags: Sequence[Setting]) -> bool:
     """Whether a command needs no file to bootstrap or to join."""
     return any(flag.name in ("-dev", "bootstrap", EXPECT, *JOINS) for flag in flags)
-
-
-def _run_consul(process: Process) -> list[Node]:
-    if all(word.text != "--client" for word in process.argv):
-        message = f"{RUN_CONSUL} asks the cloud for the size of the cluster at run time"
-        raise UnknownValueError(process.argv[0].place, message, "Check the file that it writes.")
-    return []
 
 
 def _command(process: Process, image: str) -> tuple[list[Setting], dict[str, dict[str, Source]]]:

@@ -10,6 +10,7 @@ from splitbrain.models.systems.consul import (
     inputs,
     network,
     presumptions,
+    run_consul,
 )
 from splitbrain.models.systems.consul.checks import checks, evident_size
 from splitbrain.models.systems.consul.grouping import grouping
@@ -17,7 +18,6 @@ from splitbrain.models.systems.consul.launch import (
     OFFICIAL,
     OTHER,
     PROGRIUM,
-    RUN_CONSUL,
     SUBCOMMANDS,
     launch,
 )
@@ -54,7 +54,7 @@ SYSTEM = SystemSpec(
     special=inputs.special,
     distribution=files.DISTRIBUTION,
     images=(OFFICIAL, bitnami.IMAGE, PROGRIUM, OTHER),
-    programs=f"consul agent|{hashi_up.PROGRAM}|{RUN_CONSUL}",
+    programs=f"consul agent|{hashi_up.PROGRAM}|{run_consul.PROGRAM}",
     launch=launch,
     presumed=presumptions.mounted_server,
     reads_environment=False,

@@ -246,3 +246,19 @@ def test_fewer_servers_than_expected_are_not_the_size(tmp_path):
     cluster = only(tmp_path, {"compose.yaml": f"services:\n  a: {service}"})
     assert cluster.problems
     assert not describe(cluster, Secrets()).nodes
+
+
+@pytest.mark.parametrize(
+    ("header", "options", "known"),
+    [
+        ('module "c" {\nsource = "a/consul/aws"\ncluster_size = 5', "", True),
+        ('module "c" {\nsource = "a/consul/aws"\ncluster_size = 5', "--skip-consul-config", False),
+        ('module "c" {\nsource = "a/consul/aws"', "", False),
+        ('resource "aws_instance" "c" {\ncount = 5', "", False),
+    ],
+)
+def test_run_consul_expects_the_size_of_its_group(tmp_path, header, options, known):
+    script = f"#!/bin/sh\\nrun-consul --server --cluster-tag-key k {options}"
+    (cluster,) = audited(write(tmp_path, {"main.tf": f'{header}\nuser_data = "{script}"\n}}\n'}))
+    assert bool(cluster.problems) != known
+    assert not known or (sized(cluster) == (5, "5") and cluster.target.cluster.guesses)

@@ -65,7 +65,7 @@ _LOCAL_FILES = ("local_file", "local_sensitive_file")
 _ABSTRACT = ("null_resource", "terraform_data")
 #: Resources that stand for any number of machines, and the arguments that give the number.
 _GROUPS = re.compile(r"module|.*(?:launch_configuration|_template|scale_set|cloudinit_disk)")
-_SIZES = ("desired_capacity", "target_size", "instances", "min_size")
+_SIZES = ("desired_capacity", "target_size", "instances", "cluster_size", "min_size")
 
 
 def machines(
