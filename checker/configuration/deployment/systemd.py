@@ -58,7 +58,11 @@ def is_unit(source: Source) -> bool:
     """Whether a text is a service unit or a drop-in."""
     lines = (line.strip() for line in source.text.splitlines())
     first = next((line for line in lines if line and line[0] not in "#;"), "")
-    return first.startswith("[") and bool(re.search(r"(?m)^\[Service\]\s*$", source.text))
+    # systemd ignores text before the first section, such as the command that opened the file.
+    noted = source.basename.endswith(".service") and "<<" not in source.text and "{" not in first
+    return (first.startswith("[") or noted) and bool(
+        re.search(r"(?m)^\[Service\]\s*$", source.text)
+    )
 
 
 def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment:

@@ -390,3 +390,9 @@ def test_a_unit_with_the_variables_of_a_shell_is_a_template(tmp_path):
     unit = f"[Service]\nExecStart=/bin/etcd --name $NAME --initial-cluster {listing()}\n"
     (prepared,) = audited(write(tmp_path, {"etcd.service": unit}))
     assert unusual(prepared) == {}
+
+
+def test_text_before_the_first_section_of_a_unit_is_ignored(tmp_path):
+    unit = f"vi /etc/systemd/system/etcd.service\n[Service]\nExecStart=/bin/{command(1)}\n"
+    (prepared,) = audited(write(tmp_path, {"etcd.service": unit}))
+    assert unusual(prepared) == {}
