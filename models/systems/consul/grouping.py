@@ -47,7 +47,9 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
         else:
             groups.append(group)
     groups = [part for group in groups for part in _by_datacenter(group)]
+    groups = [part for group in groups for part in _without_lone_agents(group)]
     groups = _with_founders([part for group in groups for part in _by_size(group)])
+    groups = _with_remote_members(groups)
     return [_unless_only_guessed(group) for group in groups]
 
 
@@ -122,6 +124,33 @@ def _by_datacenter(group: list[Node]) -> list[list[Node]]:
     if "" in parts or len(parts) < 2 or min(map(len, parts.values())) < 2:
         return [group]
     return list(parts.values())
+
+
+def _without_lone_agents(group: list[Node]) -> list[list[Node]]:
+    """Separate development agents that join nothing and name different datacenters."""
+    lone = all("-dev" in node.document.settings and not joins(node) for node in group)
+    names = {literal(node, "datacenter") for node in group} - {""}
+    return [[node] for node in group] if lone and len(names) == len(group) else [group]
+
+
+def _with_remote_members(groups: list[list[Node]]) -> list[list[Node]]:
+    """Add pods that cannot bootstrap to the only cluster whose qualified name they join."""
+    owners = defaultdict(list)
+    for group in (group for group in groups if any(_expectations(group))):
+        for name in {name for node in group for name in node.workload.names if "." in name}:
+            owners[name, variant_of(group[0].place.file)].append(group)
+    kept = []
+    for group in groups:
+        follows = {*_expectations(group)} == {0} and "Kubernetes" in group[0].workload.wrapping
+        keys = [
+            (name, variant_of(group[0].place.file)) for name in unmatched_joins(group) if follows
+        ]
+        found = [*{id(owner): owner for key in keys for owner in owners[key]}.values()]
+        if len(found) == 1:
+            found[0].extend(group)
+        else:
+            kept.append(group)
+    return kept
 
 
 def _by_size(group: list[Node]) -> list[list[Node]]:

@@ -262,3 +262,24 @@ def test_run_consul_expects_the_size_of_its_group(tmp_path, header, options, kno
     (cluster,) = audited(write(tmp_path, {"main.tf": f'{header}\nuser_data = "{script}"\n}}\n'}))
     assert bool(cluster.problems) != known
     assert not known or (sized(cluster) == (5, "5") and cluster.target.cluster.guesses)
+
+
+def test_development_agents_of_different_datacenters_are_separate(tmp_path):
+    script = "".join(
+        f"consul agent -dev -node=a -datacenter=d{n} -http-port={n} &\n" for n in "123"
+    )
+    assert [sized(c)[0] for c in audited(write(tmp_path, {"up.sh": script}))] == [1, 1, 1]
+
+
+def test_a_server_of_another_namespace_joins_by_a_qualified_name(tmp_path):
+    def manifest(name, replicas, command):
+        pod = f"{{containers: [{{name: c, image: consul, args: [{command.replace(' ', ', ')}]}}]}}"
+        spec = f"{{serviceName: {name}, replicas: {replicas}, template: {{spec: {pod}}}}}"
+        metadata = f"{{name: {name}, namespace: {name}}}"
+        return f"apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {metadata}\nspec: {spec}"
+
+    files = {
+        "a/s.yaml": manifest("a", 3, AGENT),
+        "b/s.yaml": manifest("b", 1, "agent -server -join=a.a"),
+    }
+    assert sized(only(tmp_path, files))[0] == 4
