@@ -7,7 +7,8 @@ from attrs import evolve
 from splitbrain.configuration import foreign
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.formats.tree import Tree, load
-from splitbrain.configuration.settings import Document, Setting, Workload
+from splitbrain.configuration.settings import Document, Guess, Setting, Workload
+from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.etcd.managed import version_of
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, from_variables
@@ -30,7 +31,8 @@ def member(source: Source) -> Node | None:
         plain = _DYNAMIC.search(text) and not re.search(r"etcd-member|ETCD_", text)
         return _section(load(source)[0].get("etcd")) if plain else None
     if re.search(r"(?m)^systemd:", text) and _UNIT in text:
-        return _drop_ins(load(source)[0])
+        roots = load(source)
+        return _drop_ins(roots[0]) if len(roots) == 1 else None
     return None
 
 
@@ -70,5 +72,20 @@ def _drop_ins(root: Tree) -> Node | None:
     variables.pop("ETCD_SSL_DIR", None)
     settings = from_variables(variables.values())
     workload = Workload(place, version=version_of(Tree(tag.place, tag.text)) if tag else None)
+    if _may_interfere(root, settings.get("data-dir")):
+        guess = Guess("no other unit or file of this config changes etcd or its data")
+        workload = evolve(workload, notes=(guess,))
     listed = "initial-cluster" in settings
     return Node(workload, Document(place.file, settings, ENVIRONMENT_FILE)) if listed else None
+
+
+def _may_interfere(root: Tree, directory: Setting | None) -> bool:
+    """Whether the rest of a config copies unseen files, or names the data directory or a member."""
+    units = (u for u in root.get("systemd", "units").elements if u.get("name").text != _UNIT)
+    text = str([tree.unlocated() for tree in (root.get("storage"), *units)])
+    path = directory.text.rstrip("/") if directory else "/var/lib/etcd"
+    mounts = re.findall(r"Where=(/[\w./-]+)", text)
+    mounts += (disk.get("path").text for disk in root.get("storage", "filesystems").elements)
+    mounted = any(below(path, mount) is not None for mount in mounts if mount.strip("/"))
+    named = path in text or re.search(r"(?i)initial.cluster|force.new.cluster", text)
+    return bool(mounted or named or root.get("storage", "trees"))

@@ -58,15 +58,14 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
 
 
 def _is_played(inventory: Node, members: Sequence[Node]) -> bool:
-    """Whether the project of an inventory like Kubespray's has the files of its members too."""
+    """Whether the project of an inventory like Kubespray's has a role for its members too."""
     if inventory.document.format != "Kubespray":
         return False
     folders = Path(inventory.place.file).absolute().parents
     project = next((f.parent for f in folders[:3] if f.name.startswith("inventor")), folders[0])
-    return any(
-        Path(node.place.file).absolute().is_relative_to(project)
-        or node.workload.scope.endswith(f" {inventory.place.file}")
-        for node in members
+    roles = (n.place.file for n in members if ROLE.match(n.place.file) and not n.workload.hostname)
+    return any(Path(file).absolute().is_relative_to(project) for file in roles) or any(
+        node.workload.scope.endswith(f" {inventory.place.file}") for node in members
     )
 
 
@@ -165,7 +164,8 @@ def _without_strays(group: list[Node]) -> list[list[Node]]:
         strays = [server.node for server in unlisted if not server.node.count]
         rest = [node for node in group if node not in strays]
         if strays and len(rest) >= max(len(server.peers) for server in servers):
-            return [rest, strays]
+            guess = Guess(f"{strays[0].place} has not joined this cluster")
+            return [[node.assuming(guess) for node in rest], strays]
     return [group]
 
 

@@ -45,7 +45,7 @@ def members(item: Resource) -> Iterable[Node]:
     settings = {**environment(local.get("extraEnvs")), **options(local.get("extraArgs"))}
     # `kubeadm init phase certs` takes such a file, and starts nothing.
     certifies = "cert" in basename(root.place.file) and {*root.entries} <= _CERTIFICATE_KEYS
-    if certifies and not settings:
+    if certifies and all(key.endswith("CertSANs") for key in local.entries):
         return ()
     if path := settings.get("config-file"):
         raise UnknownValueError(path.place, "config-file replaces all flags and is not read", _FIX)

@@ -49,7 +49,7 @@ _NO_FOLDER = "".join(
 )
 _PRINTS = r" +--?(?:version|help)\b"
 #: The name in a message, or as a label.
-_PROSE = r'etcd +(?!grpc-proxy|gateway|etcd)[^\W\d]|(?<=")etcd"(?: +"|(?![\s,\\]+"?[-$]))'
+_PROSE = r'etcd +(?!grpc-proxy|gateway|etcd)[^\W\d]|(?<=")(?<!=")etcd"(?: +"|(?![\s,\\]+"?[-$]))'
 TOOLS = rf"etcd[cu]tl|etcd{_PRINTS}"
 #: A variable stands for the server if a member's flag follows it.
 PROGRAMS = (

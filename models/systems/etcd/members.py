@@ -3,6 +3,7 @@
 import posixpath
 import re
 from collections.abc import Mapping
+from fnmatch import fnmatchcase
 
 from attrs import frozen
 
@@ -15,7 +16,6 @@ from splitbrain.configuration.process import Storage
 from splitbrain.configuration.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
 from splitbrain.configuration.shell.filesystem import FileSystem
-from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.versions import EVER, Release
 from splitbrain.models.systems.etcd.launch import RELEASED
 from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables
@@ -104,7 +104,11 @@ class Server:
         if not isinstance(files, FileSystem) or (node.workload.wrapping == WRAPPING and node.count):
             return None
         path = files.resolve(self._member_directory)
-        return next((at for name, at in files.wiped.items() if below(path, name) is not None), None)
+        parts = path, f"{path}/wal"
+        for name, place in files.wiped.items():
+            if any(fnmatchcase(f"{part}/", f"{name.rstrip('/')}/*") for part in parts):
+                return place
+        return None
 
     @property
     def _member_directory(self) -> str:
