@@ -312,16 +312,17 @@ def _command(text: str, state: State, template: bool) -> list[str]:
         return state.value(name) if name in state.variables or state.unknown_environment else ""
 
     line = text.lstrip("-@+!:")
-    prefixes, words = text.removesuffix(line), []
+    prefixes, words = text.removesuffix(line), list[str]()
     for word in _split(line):
+        is_argument = template and re.fullmatch(r"--[\w-]+", "".join(words[-1:]))
         if ":" in prefixes:
             words.append(word)
         elif template and "-" in (word[:1], "".join(words[-1:])[:1]) and "${" in word:
             words.append(re.sub(r"\$\{(\w+)\}", lambda m: value(m[1]) or placeholder(m[1]), word))
-        elif template and "$" in word and re.fullmatch(r"--[\w-]+", "".join(words[-1:])):
-            words.append(re.sub(r"\$(\w+)", lambda m: value(m[1]) or placeholder(m[1]), word))
-        elif re.fullmatch(r"\$\w+", word):
+        elif re.fullmatch(r"\$\w+", word) and (value(word[1:]) or not is_argument):
             words += _split(value(word[1:]))
+        elif is_argument and "$" in word:
+            words.append(re.sub(r"\$(\w+)", lambda m: value(m[1]) or placeholder(m[1]), word))
         else:
             words.append(re.sub(r"\$\$|\$\{(\w+)\}", lambda m: value(m[1]) if m[1] else "$", word))
         limit(sum(map(len, words)))

@@ -265,8 +265,11 @@ class Dispatcher:
 
     def _hands_over(self, call: Call) -> bool:
         """Whether an image's entry point that writes no settings only runs the user's script."""
-        own = self.programs.base_image(self.image).wrapper
-        if call.name != own or not call.arguments or call.state.files.get(call.words[0]):
+        base = self.programs.base_image(self.image)
+        own = base.wrapper, base.entrypoint
+        if not (base.wrapper and call.words[0] in own and call.arguments):
+            return False
+        if any(map(call.state.files.get, own)):
             return False
         return self.script(call.arguments[0], call.state) is not None
 

@@ -43,6 +43,7 @@ _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
 _SU_OPTION = re.compile(
     r"(?s)(-[flmpP]*[cgGsw]|--(?:(?:session-)?command|shell|(?:supp-)?group|whitelist-environment))=?(.*)"
 )
+_RUNUSER = re.compile(r"-u|--user")
 
 #: Wrapper -> its options that take a value, and the number of operands before the command.
 _WRAPPERS = {
@@ -59,7 +60,7 @@ _WRAPPERS = {
 def unwrap(words: Sequence[str]) -> list[str] | None:
     """Return the command that a wrapper runs, or None if `words` is no wrapper."""
     name, rest = basename(words[0]), list(words[1:])
-    if name in ("su", "runuser") and not {"-u", "--user"} & {*rest[:3]}:
+    if name in ("su", "runuser") and not any(map(_RUNUSER.match, rest[:3])):
         return _switched(rest)
     if (
         name == "tmux"
@@ -76,6 +77,7 @@ def unwrap(words: Sequence[str]) -> list[str] | None:
         return rest[rest.index("--") + 1 :]
     if (
         (name == "dockerize" and "-template" in rest)
+        or (name == "chpst" and any(word.startswith("-e") for word in rest))
         or name not in _WRAPPERS
         or (name == "command" and rest[:1] in (["-v"], ["-V"]))
     ):

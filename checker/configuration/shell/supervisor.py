@@ -37,8 +37,8 @@ def script(call: Call) -> Text:
 
 def _services(call: Call, directory: str) -> Iterator[Line]:
     for folder in (f"{directory}/{name}" for name in call.state.files.list(directory)):
-        if call.state.files.get(f"{folder}/down"):
-            raise ValueError(folder)  # Another command may start it.
+        if any(call.state.files.get(f"{folder}/{name}") for name in ("down", "finish")):
+            raise ValueError(folder)  # Another command may start it, or runs between its starts.
         yield Line(f"(cd {shlex.quote(folder)}; ./run)\n", call.place)
 
 

@@ -18,9 +18,11 @@ _STOCK = {
     "forceSync": "yes",
 }
 #: A variable replaces the setting of its name; only one with the prefix can add a setting.
+#: Options are left to the real script, whose effect is unknown.
 _APPLY = """#!/bin/bash
+own=${PULSAR_ZK_CONF:-zookeeper.conf}
 for file in "$@"; do
-  case $file in *zookeeper.conf)
+  case $file in -*) python3 "$0" "$@" ;; *zookeeper.conf | *"${own##*/}")
     for name in $(grep -v '^# ' "$file" | cut -d= -f1 | tr -d '#'); do
       env | grep "^$name=" >> "$file"
     done
