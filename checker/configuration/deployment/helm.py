@@ -35,7 +35,7 @@ _EDITS = re.compile(r"patches|replicas|images|components|transformers|replacemen
 _UNAPPLIED = (
     *("valuesFrom", "valuesFile", "valuesFiles", "valueFiles", "valuesSecrets", "postRenderers"),
     *("fileParameters", "secrets", "valuesTemplate", "setTemplate", "setString", "inherit"),
-    *("strategicMergePatches", "jsonPatches", "transformers", "postRenderer"),
+    *("strategicMergePatches", "jsonPatches", "transformers", "postRenderer", "patchesFrom"),
 )
 
 
@@ -158,6 +158,8 @@ def of_kustomization(source: Source, workspace: Workspace) -> Iterator[Release]:
         return
     root = kustomization.parse(source)[0]
     edits = [tree for key, tree in root.entries.items() if tree.data and _EDITS.match(key)]
+    generated = (*root.get("configMapGenerator").elements, *root.get("secretGenerator").elements)
+    edits += (tree for tree in generated if tree.get("behavior").text in ("merge", "replace"))
     for entry in kustomization.charts(root, workspace):
         name, files = (
             entry.get("name") or entry.get("chartName"),
