@@ -23,7 +23,10 @@ _NAME = re.compile(
     r"(?:\.sample|\.example|\.dist)?"
 )
 _EXAMPLES = re.compile(r"examples?|samples?|conf(?:igs?)?")
-_SAMPLE = re.compile(r".*[._-](?:sample|example|dist)(?:\.ini|\.ya?ml)?|(?:sample|example)[._-].*")
+_SAMPLE = re.compile(
+    r"(?:.*(?:[._-](?:sample|example)|\.dist)|(?:sample|example)(?:[._-](?:hosts|inventory))?)"
+    r"(?:\.ini|\.ya?ml)?"
+)
 _EXCLUDED = re.compile(
     r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|ORIG)|(?!(?:hosts|inventory)\.json).*\.json"
 )
