@@ -1,10 +1,11 @@
 """Containers that resemble a server only because they share a set of variables with one."""
 
 import re
+from collections import defaultdict
 from collections.abc import Sequence
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.system import SystemSpec
 
 _Nodes = Sequence[tuple[SystemSpec, Node]]
@@ -12,13 +13,11 @@ _SERVER_NAME = re.compile(r"(?i)broker|controller|node|member|peer|master|replic
 
 
 def without_bystanders(nodes: _Nodes) -> list[tuple[SystemSpec, Node]]:
-    """Drop the applications that load the ConfigMap or environment file of a known server."""
-    known = {
-        (system, variable.place)
-        for system, node in nodes
-        if node.image and node.image.complete
-        for variable in _signs(system, node)
-    }
+    """Guess that containers which only load a known server's variables are applications."""
+    known = defaultdict(list)
+    for system, node in nodes:
+        for variable in _signs(system, node) if node.image and node.image.complete else ():
+            known[system, variable.place].append(node)
 
     def is_bystander(system: SystemSpec, node: Node) -> bool:
         process, name, signs = node.process, node.workload.name, _signs(system, node)
@@ -30,7 +29,14 @@ def without_bystanders(nodes: _Nodes) -> list[tuple[SystemSpec, Node]]:
             (system, sign.place) in known and sign.place.file != node.place.file for sign in signs
         )
 
-    return [entry for entry in nodes if not is_bystander(*entry)]
+    bystanders = {node: system for system, node in nodes if is_bystander(system, node)}
+    names: dict[Node, dict[str, None]] = defaultdict(dict)
+    for node, system in bystanders.items():
+        for server in known[system, _signs(system, node)[0].place]:
+            names[server][node.workload.name] = None
+    guesses = {n: Guess(f"no server runs in {', '.join(others)}") for n, others in names.items()}
+    rest = ((system, node) for system, node in nodes if node not in bystanders)
+    return [(system, n.assuming(guesses[n]) if n in guesses else n) for system, n in rest]
 
 
 def _signs(system: SystemSpec, node: Node) -> list[Setting]:

@@ -29,6 +29,7 @@ def versioned(process: Process, workspace: Workspace, program: str) -> Workload:
     found: dict[str, Place] = {}
     if (given := process.environment.get(f"{prefix}_VERSION")) and tag_version(given.text):
         found[tag_version(given.text)] = given.place
+    is_nearby = False
     with suppress(InputError):
         places = workload.place, *(word.place for word in process.argv[:1])
         paths = [*filter(None, (workspace.find(p.file, p) for p in places))]
@@ -36,12 +37,13 @@ def versioned(process: Process, workspace: Workspace, program: str) -> Workload:
             for source in map(read_file, group):
                 found |= {m[1]: source.place_at(m.start()) for m in pattern.finditer(source.text)}
             if found:
+                is_nearby = group is not paths
                 break
-    return (
-        evolve(workload, version=Setting("version", *found.popitem()))
-        if len(found) == 1
-        else workload
-    )
+    if len(found) != 1:
+        return workload
+    version = Setting("version", *found.popitem())
+    notes = [f"the servers run the release that {version.place} names"] if is_nearby else []
+    return evolve(workload, version=version, notes=(*workload.notes, *notes))
 
 
 def _nearby(process: Process, paths: Sequence[Path], workspace: Workspace) -> Iterator[Path]:

@@ -80,7 +80,7 @@ def _required_variables(
             if path := workspace.find(context / name, source.place()):
                 script = evolve(workspace, used=set()).read(path)
                 for match in _REQUIRED.finditer(script.text):
-                    if not re.search(rf"(?m)^(?:ENV |\s+).*\b{match[1]}[ =]", source.text):
+                    if not re.search(rf"(?m)^(?:ENV |[ \t]).*\b{match[1]}[ =]", source.text):
                         place, variable = script.place_at(match.start()), match[1]
                         yield variable, Setting(variable, f"${{{variable}}}", place, (variable,))
 

@@ -10,6 +10,7 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import dockerfile, scripts
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.quorum import is_local
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
 from splitbrain.models.systems.redis import roles
@@ -39,6 +40,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
     for number, group in enumerate(parts):
         hosts[_host_key(group) or number] += group
     groups = [_without_stock_image(_without_original(group)) for group in hosts.values()]
+    groups = [_if_connected(group) for group in groups]
     groups = _with_creation(_with_added_nodes(groups))
     groups = _with_state(groups)
     add_mentions([group for group in groups if "cluster" in _roles(group)], mentions)
@@ -62,6 +64,20 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
             group += _instances(group, free, role)
         joined.update(group)
     return [group for group in groups if "sentinel" in _roles(group) or group[0] not in joined]
+
+
+def _if_connected(group: Group) -> Group:
+    """It is a guess that projects on private networks are one cluster, if only numbers suggest it."""
+    isolated = [
+        node
+        for node in group
+        if node.workload.private_network and "cluster-announce-ip" not in node.document.settings
+    ]
+    areas = {roles.shared_folder(Path(node.place.file).absolute().parent) for node in isolated}
+    if len(areas) < 2 or _roles(group) != {"cluster"}:
+        return group
+    guess = Guess("the nodes of the numbered folders form one cluster")
+    return [node.assuming(guess) for node in group]
 
 
 def _by_mode(group: Group) -> list[Group]:
