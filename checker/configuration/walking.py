@@ -117,7 +117,8 @@ def _is_derived(parent: str, name: str, markers: Sequence[str]) -> bool:
     if output := _BUILD_OUTPUT.fullmatch(f"{parent}/{name}"):
         return os.path.isdir(f"{output[1]}src/main/resources")
     roots = [Path(parent)] if name in _RELEASE_FOLDERS else []
-    if name == "tests" or (name == "src" and os.path.exists(f"{parent}/pom.xml")):
+    signs = ("pom.xml", "src/test") if name == "src" else ()
+    if name == "tests" or any(os.path.exists(f"{parent}/{sign}") for sign in signs):
         roots += Path(parent).parents[:2]  # A release's sources may be divided into modules.
     return any(os.path.exists(f"{root}/{marker}") for root in roots for marker in markers)
 

@@ -47,7 +47,6 @@ LAYOUTS = {
     "tests in the sources of a release": {
         "conf/zoo.cfg": ZOO,
         "bin/zkEnv.sh": "",
-        "server/pom.xml": "",
         "client/c/tests/quorum.cfg": ZOO.replace("=z", "=localhost"),
         "server/src/test/check.sh": "./edit zoo.cfg\nzkServer.sh start zoo.cfg\n",
     },
