@@ -181,7 +181,15 @@ class _Join:
         return "".join(a if a == b else self._value(a, b) for a, b in pairs)
 
     def _value(self, first: str, second: str) -> str:
-        return derived(first + second, self.name)
+        for wide, narrow in ((first, second), (second, first)):
+            if _covers(wide, narrow):
+                return wide
+        # A lost quote would hide the following lines inside this value.
+        opening, closing = (
+            first[end] if first[end] == second[end] and first[end] in ('"', "'") else ""
+            for end in (slice(1), slice(-1, None))
+        )
+        return opening + derived(first + second, self.name) + closing
 
     def _word(self, first: str, second: str) -> str | None:
         if first.startswith("-") or second.startswith("-") or "=" in first + second:

@@ -116,6 +116,9 @@ def parse(source: Source, environ: Mapping[str, str], files: Files) -> Document:
     source = evolve(source, text=re.sub(r"\r\n?", "\n", source.text))
     if not _VARIABLES.search(source.text):
         return _configuration_file(source)
+    # In a template, NAME=${NAME} takes the value of whoever renders it.
+    text = re.sub(r"(?m)^(\w+)(=.*\$\{)\1\}", r"\1\2GIVEN_\1}", source.text)
+    source = evolve(source, text=text)
     variables = PARSERS["lines"](source, environ, files).settings.values()
     settings = from_variables(map(_with_placeholders, variables))
     options = [variable for variable in variables if re.match(r"\s*--?[a-z]", variable.text)]

@@ -396,3 +396,21 @@ def test_text_before_the_first_section_of_a_unit_is_ignored(tmp_path):
     unit = f"vi /etc/systemd/system/etcd.service\n[Service]\nExecStart=/bin/{command(1)}\n"
     (prepared,) = audited(write(tmp_path, {"etcd.service": unit}))
     assert unusual(prepared) == {}
+
+
+@pytest.mark.parametrize("value", ["$A,b=$B", "a=$A$B"])
+def test_a_value_that_differs_between_branches_hides_no_further_line(tmp_path, value):
+    script = (
+        "#!/bin/bash\nA= B=\nif curl a; then A=$(cat a) B=$(cat b); fi\n"
+        f'cat >/etc/etcd/etcd.conf <<EOF\n{ENVIRONMENT}ETCD_CORS="x={value}"\n'
+        'ETCD_FORCE_NEW_CLUSTER="true"\nETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380\nEOF\n'
+        f"cat >/etc/systemd/system/etcd.service <<EOF\n{UNIT}EOF\n"
+    )
+    (prepared,) = audited(write(tmp_path, {"install.sh": script}))
+    assert unusual(prepared) == {"force_new_cluster": "true"}
+
+
+def test_a_template_that_passes_on_a_variable_of_the_same_name(tmp_path):
+    text = ENVIRONMENT.replace('"e1"', '"${ETCD_NAME}"')
+    (prepared,) = audited(write(tmp_path, {"etcd.conf": text}))
+    assert unusual(prepared) == {}
