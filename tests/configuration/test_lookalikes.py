@@ -103,6 +103,12 @@ FURTHER = {
     "inventory named after a domain": play(
         inventory={"inventory/a": "[etcd]\na[1:3]\n", "inventory/example.org": "[etcd]\nb[1:2]\n"}
     ),
+    "complete local ensembles of two sizes": {
+        f"zoo{size}{n}.cfg": f"dataDir=/d\ninitLimit=5\nsyncLimit=2\nclientPort=21{size}{n}\n"
+        + "".join(f"server.{m}=localhost:288{m}:388{m}\n" for m in range(size))
+        for size in (3, 5)
+        for n in range(size)
+    },
     "own folder src beside a release": {
         "bin/zkEnv.sh": "",
         "conf/zoo.cfg": ZOO,

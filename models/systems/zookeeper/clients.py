@@ -69,7 +69,10 @@ def _join_local(groups: list[list[Node]]) -> list[list[Node]]:
         earlier = folders.setdefault((os.path.dirname(file), variant_of(file)), [])
         for other in earlier if len(lines) > 1 else ():
             ports = values(other, "clientPort") & values(group, "clientPort")
-            if len(lines & values(other, "server.")) > 1 and not ports:
+            listed = values(other, "server.")
+            # More files than members describe alternatives.
+            fits = len(other) + len(group) <= len(lines | listed)
+            if len(lines & listed) > 1 and fits and not ports:
                 other += group
                 group.clear()
                 break
