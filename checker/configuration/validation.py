@@ -66,8 +66,8 @@ def _suspicious_name(schema: Schema, node: Node, setting: Setting) -> Iterator[D
     if unfilled(setting.name) or setting.name.startswith("$"):
         message = f"{setting.name} is an unresolved placeholder, which may stand for any setting"
         yield unknown(setting.place, message, "Render the template first.")
-    elif setting.name.startswith((";", "//")):
-        return  # It is meant as a comment, and has no effect.
+    elif setting.name.startswith((";", "//")) and node.document.format == "properties":
+        return  # It is meant as a comment, and Java's servers ignore unknown names.
     elif (meant := _near_miss(schema, setting.name)) and not schema.find(node, meant):
         message = f"{setting.name} is not a known setting; did you mean {meant}?"
         yield Diagnostic("input/misspelt-setting", "error", setting.place, message)

@@ -66,6 +66,10 @@ DOUBTFUL = {
     "Redis projects that cannot reach each other": {
         f"demo{n}/compose.yml": yaml.dump({"services": {"a": SHARD, "b": SHARD}}) for n in "123"
     },
+    "comment on which Redis does not start": {
+        "sentinel.conf": "sentinel monitor m 192.0.2.1 6379 2\n",
+        "redis.conf": "port 6379\n//appendonly yes\n",
+    },
     "patches of Crossplane": {
         "r.yaml": "apiVersion: a.io/v1\nkind: Release\nmetadata: {name: r}\n"
         + yaml.dump({"spec": {"forProvider": RELEASE}})
