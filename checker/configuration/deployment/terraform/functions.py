@@ -114,6 +114,7 @@ FUNCTIONS: dict[str, Callable[..., Any]] = {
     "slice": lambda items, start, stop: collection(items)[int(start) : int(stop)],
     "keys": lambda items: sorted(items.keys()),
     "values": lambda items: [items[key] for key in sorted(items.keys())],
+    "map": lambda *items: dict(zip(certain([*items[::2]]), items[1::2], strict=True)),
     "merge": _merge,
     "contains": lambda items, item: _json(certain(item)) in map(_json, certain(collection(items))),
     "coalesce": lambda *values: next((v for v in values if v not in (None, "")), None),

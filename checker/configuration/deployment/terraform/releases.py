@@ -14,6 +14,7 @@ from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.expressions import FAILURES, certain, is_unknown, to_text
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.shell.text import (
+    UNKNOWN,
     LimitError,
     names,
     origin,
@@ -73,7 +74,9 @@ def _scalar(value: Any, place: Place) -> Tree:
 
 def _values(text: str, place: Place) -> list[Tree]:
     """Parse a document. Raises ValueError if an unknown part may stand for keys."""
-    lines = split_lines(text, origin(text, place))
+    # The braces of a placeholder would end a plain scalar in a flow sequence.
+    quoted = re.sub(rf"(?m)(?<=: \[)(?:{UNKNOWN.pattern})(?=\] *$)", r'"\g<0>"', text)
+    lines = split_lines(quoted, origin(text, place))
     for line in lines:
         if is_unknown(line.text) and not re.match(r"""\s*(?:#|- |[\w"'./{-]+ ?[:=])""", line.text):
             raise ValueError(line.text)
