@@ -8,6 +8,7 @@ from itertools import pairwise
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.deployment import scripts
 from splitbrain.configuration.deployment.machine import TERRAFORM
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.process import Process
@@ -75,5 +76,12 @@ def with_sizes(agents: Sequence[Node]) -> list[Node]:
         settings = {**node.document.settings, EXPECT: size}
         return evolve(node, document=evolve(node.document, settings=settings))
 
+    def is_spare(node: Node) -> bool:
+        """Whether a script that nothing runs only repeats the command of a group."""
+        settings = node.document.settings
+        plain = all(s.form == PROGRAM for s in settings.values()) and CLEANUP not in settings
+        unused = node.workload.wrapping == scripts.WRAPPING and EXPECT in settings
+        return plain and unused and not node.unknown and any(sizes)
+
     sizes = Counter(map(group, agents))
-    return [sized(node) if group(node) else node for node in agents]
+    return [sized(node) if group(node) else node for node in agents if not is_spare(node)]

@@ -283,3 +283,26 @@ def test_a_server_of_another_namespace_joins_by_a_qualified_name(tmp_path):
         "b/s.yaml": manifest("b", 1, "agent -server -join=a.a"),
     }
     assert sized(only(tmp_path, files))[0] == 4
+
+
+@pytest.mark.parametrize(("size", "rows"), [("cluster_size = 3", 1), ("", 2)])
+def test_an_unused_copy_of_run_consul_gets_no_row(tmp_path, size, rows):
+    script = "#!/bin/sh\nrun-consul --server --cluster-tag-key k"
+    module = f'module "c" {{\nsource = "a/consul/aws"\n{size}\nuser_data = file("a.sh")\n}}\n'
+    files = {"a/main.tf": module, "a/a.sh": script, "b/b.sh": script}
+    assert len(audited(write(tmp_path, files))) == rows
+
+
+@pytest.mark.parametrize(("key", "known"), [("size", True), ("user-data", False)])
+def test_metadata_is_built_with_the_old_map_function(tmp_path, key, known):
+    script = f'metadata_startup_script = "consul {AGENT} -data-dir=/d"'
+    metadata = f'metadata = merge(map("{key}", "a"), {{}})'
+    text = f'resource "google_compute_instance" "a" {{\ncount = 3\n{script}\n{metadata}\n}}\n'
+    assert bool(audited(write(tmp_path, {"main.tf": text}))[0].problems) != known
+
+
+def test_a_release_has_an_unknown_address_in_a_list(tmp_path):
+    values = "server: {replicas: 3}\\nexternalServers:\\n  hosts: [${aws_instance.a.private_ip}]"
+    release = f'chart = "hashicorp/consul"\nvalues = ["{values}"]'
+    text = f'resource "helm_release" "c" {{\n{release}\n}}\nresource "aws_instance" "a" {{}}\n'
+    assert sized(only(tmp_path, {"main.tf": text})) == (3, "3")
