@@ -36,3 +36,9 @@ def test_a_password_that_is_an_ordinary_word_is_masked_only_as_a_value():
     secrets = Secrets()
     secrets.scan("requirepass master")
     assert secrets.redact("the master has 'master'") == "the master has '***'"
+
+
+def test_the_name_of_a_time_field_leaves_sentences_readable():
+    secrets = Secrets()
+    secrets.scan("time_key time")
+    assert secrets.redact("known at run time.") == "known at run time."

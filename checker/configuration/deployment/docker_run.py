@@ -184,13 +184,20 @@ def _tmpfs(word: Line, target: str) -> Mount:
     return Mount(word.place, target, storage=Storage("ephemeral", "a tmpfs", word.place))
 
 
+def _describe(source: str, files: FileSystem) -> str:
+    """Name the source of a mount, so that mounts of different sources are told apart."""
+    if not source:
+        return "an anonymous volume"
+    local = "/" in source and is_known(source) and files.provided.local(files.resolve(source))
+    return f"the mount of {printable(render(str(local or source)))}"
+
+
 def _mount(
     word: Line, source: str, target: str, files: FileSystem, read_only: bool
 ) -> Iterator[Mount]:
     """Yield a mount, and over it one for each file in it that the script has changed."""
-    mount = Mount(
-        word.place, target, storage=Storage("persistent", "a volume", word.place, read_only)
-    )
+    storage = Storage("persistent", _describe(source, files), word.place, read_only)
+    mount = Mount(word.place, target, storage=storage)
     if word.conditions or not is_known(target):
         folder = target if is_known(target) else UNKNOWN.split(target)[0].rpartition("/")[0] or "/"
         yield evolve(mount, target=folder, absent="a volume that is chosen at run time")
