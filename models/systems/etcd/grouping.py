@@ -11,6 +11,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import dockerfile, scripts, systemd
 from splitbrain.configuration.diagnostics import unknown
+from splitbrain.configuration.proximity import nearest
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.validation import blockers
@@ -38,14 +39,12 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     nodes = _without_helpers([node for node in nodes if node.fragment != growth.ADDITION])
     files = [node for node in nodes if not (node.fragment or node.process)]
     loaded = {node: _loaded(node, files) for node in nodes}
-    guesses = {
-        file: Guess(f"{node.place} starts etcd with {file.place.file}")
-        for node in nodes
-        for file in loaded[node]
-        if node.unknown or node.workload.wrapping != systemd.WRAPPING
-    }
+    commands = defaultdict(list)
+    for node in nodes:
+        for file in loaded[node]:
+            commands[file].append(node)
     rest = [n for n in nodes if n.document.format not in SIGNS and not loaded[n]]
-    rest = [n.assuming(guesses[n]) if n in guesses else n for n in rest if not _is_base_image(n)]
+    rest = [_started_by(n, commands[n]) for n in rest if not _is_base_image(n)]
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
     signs = [node for node in nodes if not _is_played(node, rest)]
@@ -136,9 +135,29 @@ def _loaded(node: Node, files: Sequence[Node]) -> list[Node]:
         kind = ENVIRONMENT_FILE
     else:
         return []
-    folder = Path(node.place.file).parent
-    paths = ((file, Path(file.place.file)) for file in files if file.document.format == kind)
-    return [f for f, p in paths if folder in p.parents[:2] or p.parent.parent == folder.parent]
+    candidates = [file for file in files if file.document.format == kind]
+    if beside := [file for file in candidates if _is_beside(node, file)]:
+        return beside
+    # A unit that passes on ETCD_INITIAL_CLUSTER needs a file that sets it.
+    listed, name = node.document.settings.get("initial-cluster"), "ETCD_INITIAL_CLUSTER"
+    passes = listed and listed.text == f"${{{name}}}"
+    listing = ([f] for f in candidates if passes and "initial-cluster" in f.document.settings)
+    return [file for (file,) in nearest([node], listing)]
+
+
+def _is_beside(command: Node, file: Node) -> bool:
+    folder, path = Path(command.place.file).parent, Path(file.place.file)
+    return folder in path.parents[:2] or path.parent.parent == folder.parent
+
+
+def _started_by(file: Node, commands: Sequence[Node]) -> Node:
+    """Give a file the release of the commands that load it. Only a unit beside it is certain to."""
+    for node in commands:
+        workload = evolve(file.workload, version=file.workload.version or node.workload.version)
+        file = evolve(file, workload=workload)
+        if node.unknown or node.workload.wrapping != systemd.WRAPPING or not _is_beside(node, file):
+            file = file.assuming(Guess(f"{node.place} starts etcd with {file.place.file}"))
+    return file
 
 
 def _alternatives(group: list[Node]) -> list[list[Node]]:

@@ -414,3 +414,14 @@ def test_a_template_that_passes_on_a_variable_of_the_same_name(tmp_path):
     text = ENVIRONMENT.replace('"e1"', '"${ETCD_NAME}"')
     (prepared,) = audited(write(tmp_path, {"etcd.conf": text}))
     assert unusual(prepared) == {}
+
+
+def test_a_unit_that_passes_on_the_list_of_a_distant_file(tmp_path):
+    files = {
+        "systemd/etcd.service": UNIT[:-1] + " --initial-cluster=${ETCD_INITIAL_CLUSTER}\n",
+        "k8s/etcd/cfg/etcd.conf": ENVIRONMENT,
+        "get.sh": "wget https://example.com/etcd-v3.5.1-linux-amd64.tar.gz\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"atomic_apply": False}
+    assert "starts etcd with" in prepared.target.cluster.doubt

@@ -149,3 +149,9 @@ def test_an_inventory_of_kubespray_is_reported_beside_another_project(tmp_path):
 )
 def test_a_go_program_that_lists_members_is_reported(tmp_path, line):
     assert inventory(write(tmp_path, {"main.go": f"package main\n{line}\n"})).found.problems
+
+
+def test_the_settings_of_an_inventory_script_are_no_inventory(tmp_path):
+    hosts = {"hosts/ec2.ini": "[ec2]\nregions = all\n", "hosts/static": "[etcd]\n10.0.0.[1:3]\n"}
+    write(tmp_path, play(inventory=hosts | {"ansible.cfg": "[defaults]\ninventory = hosts\n"}))
+    assert not inventory(tmp_path).found.problems
