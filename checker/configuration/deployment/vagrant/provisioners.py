@@ -173,7 +173,9 @@ def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
         if step.kind == "shell":
             _shell(step, machine, folder)
         elif step.kind == "file":
-            target = posixpath.join(_HOME, options["destination"].removeprefix("~/"))
+            target = posixpath.join(
+                _HOME, re.sub(r"^(?:~|\$HOME|\$\{HOME\})/", "", options["destination"])
+            )
             machine.upload(_local(folder, options["source"]), target, step.place)
         elif step.kind == "docker":
             for name, arguments, place in step.calls:
