@@ -27,6 +27,7 @@ from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.inputs import JOIN, PEERS
 from splitbrain.models.systems.consul.servers import (
     all_joined,
+    are_addressed,
     enabled,
     expectation,
     joins,
@@ -77,7 +78,9 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     _require_modelled_leaves(cluster, spec)
     counted = len(voters) == size.value > 1 and all(node.count for node in voters)
     by_command = any(node.fragment == JOIN for node in cluster.nodes)
-    apart = counted and not (live or by_command or all_joined(servers))
+    # Files that give some of their joins give all.
+    listed = len(voters) == size.value > 1 and are_addressed(servers) and any(map(joins, servers))
+    apart = (counted or listed) and not (live or by_command or all_joined(servers))
     return [
         evolve(
             spec,

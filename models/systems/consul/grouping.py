@@ -12,9 +12,6 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import docker_run, dockerfile
 from splitbrain.configuration.diagnostics import InputError, unknown
-from splitbrain.configuration.reachability import (
-    is_remote_ip,
-)
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
@@ -23,6 +20,7 @@ from splitbrain.models.systems.consul.launch import ABSENT, CLIENT
 from splitbrain.models.systems.consul.run_consul import with_sizes
 from splitbrain.models.systems.consul.servers import (
     addresses,
+    are_addressed,
     expectation,
     joins,
     literal,
@@ -83,6 +81,11 @@ def _without_parts(nodes: Sequence[Node]) -> Sequence[Node]:
     nodes = [n for n in nodes if n.count or n.unknown or not _is_copy(n, deployed)]
     containers = [n for n in nodes if n.process and n.process.image and not n.fragment]
     projects = {_folder([n]) for n in containers if n.count}
+    projects |= {
+        Path(n.document.settings["server"].place.file).absolute().parent
+        for n in containers
+        if n.count and _file_name(n)
+    }
     folders = (_folder([n]) for n in containers if n.unknown)
     undecided = {near for folder in folders for near in (folder, folder.parent)}
     nodes = [n for n in nodes if not _is_unmounted(n, projects, undecided)]
@@ -253,6 +256,5 @@ def _are_neighbours(*groups: Sequence[Node]) -> bool:
         return True
     if not {node.place for node in groups[0]}.isdisjoint(node.place for node in groups[1]):
         return False  # variants, such as two inventories
-    own = {literal(node, "advertise_addr") or literal(node, "bind_addr") for node in nodes}
     areas = {(Path(n.place.file).parent.parent, variant_of(n.place.file)) for n in nodes}
-    return len(areas) == 1 and len(own) == len(nodes) and all(map(is_remote_ip, own))
+    return len(areas) == 1 and are_addressed(nodes)

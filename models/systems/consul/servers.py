@@ -10,6 +10,7 @@ from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.quorum import is_local
+from splitbrain.configuration.reachability import is_remote_ip
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import integer
 from splitbrain.models.systems.consul.files import is_server, join_targets
@@ -127,11 +128,18 @@ def unmatched_joins(servers: Sequence[Node]) -> frozenset[str]:
     return targets.difference(*map(addresses, servers))
 
 
+def are_addressed(servers: Sequence[Node]) -> bool:
+    """Whether each server has its own IP address, which is not a loopback address."""
+    own = {literal(node, "advertise_addr") or literal(node, "bind_addr") for node in servers}
+    return len(own) == len(servers) and all(map(is_remote_ip, own))
+
+
 def all_joined(servers: Sequence[Node]) -> bool:
     """Whether the joins can connect all servers. An unmatched address may be any server's."""
     unmatched = unmatched_joins(servers)
-    # In a container, a loopback address reaches only the server itself.
+    # In a container or on its own host, a loopback address reaches only the server itself.
     contained = all(node.process and node.process.image for node in servers)
+    contained |= are_addressed(servers)
     if any(not (contained and is_local(host)) for host in unmatched):
         return True
     pool = {servers[0]}

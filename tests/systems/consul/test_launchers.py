@@ -306,3 +306,31 @@ def test_a_release_has_an_unknown_address_in_a_list(tmp_path):
     release = f'chart = "hashicorp/consul"\nvalues = ["{values}"]'
     text = f'resource "helm_release" "c" {{\n{release}\n}}\nresource "aws_instance" "a" {{}}\n'
     assert sized(only(tmp_path, {"main.tf": text})) == (3, "3")
+
+
+@pytest.mark.parametrize(("last", "joined"), [('retry_join = ["10.0.0.1"]', True), ("", False)])
+def test_a_file_that_joins_nothing_may_stay_apart(tmp_path, last, joined):
+    lines = ("", 'retry_join = ["10.0.0.1", "127.0.0.1"]', last)
+    files = {f"{n}.hcl": f'{SERVER}bind_addr = "10.0.0.{n}"\n{x}' for n, x in enumerate(lines, 1)}
+    assert bool(only(tmp_path, files).checks[0].spec.unspecified) != joined
+
+
+def test_an_unused_file_beside_the_mounted_one_gets_no_row(tmp_path):
+    text = 'server = true\ndata_dir = "/consul/data"\nretry_join = ["%s"]'
+    service = (
+        f"{{image: consul, scale: 3, command: {AGENT.replace(' -server', '')}, volumes: [%s]}}"
+    )
+    files = {
+        "run/compose.yaml": "services:\n  a: " + service % "'../conf/a.hcl:/consul/config/a.hcl'",
+        "conf/a.hcl": text % "a",
+        "conf/b.hcl": text % "b",
+    }
+    assert sized(only(tmp_path, files)) == (3, "3")
+
+
+def test_vagrant_uploads_to_the_home_folder(tmp_path):
+    upload = 'm.vm.provision :file, source: "a.sh", destination: "$HOME/b.sh"'
+    machine = f'c.vm.define("n#{{i}}") {{ |m| {upload}; m.vm.provision :shell, inline: "sh b.sh" }}'
+    text = f'Vagrant.configure("2") do |c|\n5.times {{ |i| {machine} }}\nend'
+    files = {"Vagrantfile": text, "a.sh": f"consul {AGENT} -data-dir=/d"}
+    assert sized(only(tmp_path, files)) == (5, "3")
