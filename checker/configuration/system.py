@@ -237,12 +237,12 @@ class SystemSpec:
 
     def is_started_by(self, script: str) -> bool:
         """Whether a script names the system's server or its settings file, or runs its image."""
-        code = re.sub(r'(?m)^\s*#.*|\\\n|\.(?:host)?name *= *"[\w.-]+"', "", script)
+        code = re.sub(r'(?m)^[^\S\n]*#.*|\\\n|\.(?:host)?name *= *"[\w.-]+"', "", script)
         runs = re.findall(r"\b(?:docker|podman) (?:run|service create) (.*)", code)
         client = re.compile(rf"[/ ](?:{self.tools or '(?!)'})\s")
         words = [word for run in runs if not client.search(run) for word in run.split()]
         program = self.programs and re.search(
-            rf"(?m)(?:^\s*|[/\\=\"]|(?:exec|start|do|then|else|sudo|nohup|&&|;) +)"
+            rf"(?m)(?:^[^\S\n]*|[/\\=\"]|(?:exec|start|do|then|else|sudo|nohup|&&|;) +)"
             rf"(?:{self.programs})[\s\"]",
             code,
         )
