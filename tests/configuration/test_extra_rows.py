@@ -6,10 +6,8 @@ import yaml
 from tests.support.systems import audited, inventory, write
 from tests.systems.redis.deployments import nodes_conf
 from tests.systems.redis.services import compose
+from tests.systems.zookeeper.deployments import ZOO
 
-ZOO = "dataDir=/d\nclientPort=2181\ninitLimit=5\nsyncLimit=2\n" + "".join(
-    f"server.{n}=z{n}:2888:3888\n" for n in "123"
-)
 SHARDS = nodes_conf("11", "11", "11").replace("192.0.2.1", "127.0.0.1")
 CONFIG_MAP = """apiVersion: v1
 kind: ConfigMap

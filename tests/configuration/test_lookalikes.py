@@ -3,11 +3,9 @@
 import pytest
 import yaml
 
-from tests.configuration.test_extra_rows import VALUES, ZOO
 from tests.support.systems import audited, inventory, write
-from tests.systems.etcd.deployments import ENVIRONMENT, command, compose, unusual
-from tests.systems.etcd.test_playbooks import play
-from tests.systems.zookeeper.test_images import APPLY, GENERATE, pulsar
+from tests.systems.etcd.deployments import ENVIRONMENT, command, compose, play, unusual
+from tests.systems.zookeeper.deployments import APPLY, GENERATE, ZOO, pulsar
 
 
 def started(script, *volumes):
@@ -37,6 +35,7 @@ BROKERS = {
     "secondary": {"image": "acme/bus", "env_file": "k.env"},
 }
 CHART = {"name": "consul", "repo": "https://helm.releases.hashicorp.com"}
+VALUES = {"cluster": {"nodes": 6, "replicas": 1}}
 RELEASE = {"chart": {"name": "bitnami/redis-cluster"}, "values": VALUES, "patchesFrom": [{"a": 1}]}
 SHARD = {"image": "redis:7", "command": "redis-server --cluster-enabled yes"}
 RUNIT = started("exec runsvdir /sv", "./sv:/sv")

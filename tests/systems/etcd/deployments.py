@@ -39,3 +39,33 @@ def unusual(prepared):
 
 
 ENVIRONMENT = f'ETCD_NAME="e1"\nETCD_INITIAL_CLUSTER="{listing()}"\n'
+
+
+def pod(n, members, state="new", name="etcd"):
+    container = {
+        "name": "etcd",
+        "image": IMAGE,
+        "command": f"{command(n, members)} --data-dir=/d --initial-cluster-state={state}".split(),
+        "volumeMounts": [{"name": "d", "mountPath": "/d"}],
+    }
+    volumes = [{"name": "d", "hostPath": {"path": "/d"}}]
+    spec = {"hostNetwork": True, "containers": [container], "volumes": volumes}
+    return f"apiVersion: v1\nkind: Pod\nmetadata: {{name: {name}}}\nspec: {json.dumps(spec)}\n"
+
+
+LIST = (
+    "ETCD_NAME={{ inventory_hostname }}\nETCD_INITIAL_CLUSTER={% for h in groups.etcd %}"
+    "{{ h }}=http://{{ hostvars[h].address | default(h) }}:2380,{% endfor %}\n\n"
+)
+
+
+def play(variables=LIST, tasks="", inventory=None):
+    return {
+        **(inventory or {"hosts": "[etcd]\n10.0.0.[1:3]\n"}),
+        "site.yml": f"- hosts: etcd\n  tasks:\n{tasks}"
+        "  - template: {src: etcd.conf.j2, dest: /etc/etcd/etcd.conf}\n"
+        "  - template: {src: etcd.service.j2, dest: /etc/systemd/system/etcd.service}\n",
+        "templates/etcd.service.j2": "[Service]\nEnvironmentFile=/etc/etcd/etcd.conf\n"
+        "ExecStart=/usr/bin/etcd --listen-peer-urls http://0.0.0.0:2380\n",
+        "templates/etcd.conf.j2": variables,
+    }

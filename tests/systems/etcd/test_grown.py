@@ -1,24 +1,9 @@
 """Clusters that grew from one member, and folders with several files for one host."""
 
-import json
-
 import pytest
 
 from tests.support.systems import audited, write
-from tests.systems.etcd.deployments import IMAGE, command, unusual
-
-
-def pod(n, members, state="new", name="etcd"):
-    container = {
-        "name": "etcd",
-        "image": IMAGE,
-        "command": f"{command(n, members)} --data-dir=/d --initial-cluster-state={state}".split(),
-        "volumeMounts": [{"name": "d", "mountPath": "/d"}],
-    }
-    volumes = [{"name": "d", "hostPath": {"path": "/d"}}]
-    spec = {"hostNetwork": True, "containers": [container], "volumes": volumes}
-    return f"apiVersion: v1\nkind: Pod\nmetadata: {{name: {name}}}\nspec: {json.dumps(spec)}\n"
-
+from tests.systems.etcd.deployments import IMAGE, pod, unusual
 
 JOINERS = {"more/b.yaml": pod(2, "12", "existing"), "more/c.yaml": pod(3, "123", "existing")}
 GROWN = {"initial_cluster": "1/1,2/1,2,3", "existing": "2,3"}

@@ -11,10 +11,10 @@ from tests.systems.etcd.deployments import (
     command,
     compose,
     listing,
+    pod,
     resource,
     unusual,
 )
-from tests.systems.etcd.test_grown import pod
 
 UNIT = "[Service]\nEnvironmentFile=-/etc/etcd/etcd.conf\nExecStart=/usr/bin/etcd\n"
 

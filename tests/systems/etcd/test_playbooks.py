@@ -5,24 +5,7 @@ import json
 import pytest
 
 from tests.support.systems import audited, inventory, write
-from tests.systems.etcd.deployments import unusual
-
-LIST = (
-    "ETCD_NAME={{ inventory_hostname }}\nETCD_INITIAL_CLUSTER={% for h in groups.etcd %}"
-    "{{ h }}=http://{{ hostvars[h].address | default(h) }}:2380,{% endfor %}\n\n"
-)
-
-
-def play(variables=LIST, tasks="", inventory=None):
-    return {
-        **(inventory or {"hosts": "[etcd]\n10.0.0.[1:3]\n"}),
-        "site.yml": f"- hosts: etcd\n  tasks:\n{tasks}"
-        "  - template: {src: etcd.conf.j2, dest: /etc/etcd/etcd.conf}\n"
-        "  - template: {src: etcd.service.j2, dest: /etc/systemd/system/etcd.service}\n",
-        "templates/etcd.service.j2": "[Service]\nEnvironmentFile=/etc/etcd/etcd.conf\n"
-        "ExecStart=/usr/bin/etcd --listen-peer-urls http://0.0.0.0:2380\n",
-        "templates/etcd.conf.j2": variables,
-    }
+from tests.systems.etcd.deployments import LIST, play, unusual
 
 
 def test_an_inventory_in_json(tmp_path):

@@ -1,13 +1,8 @@
 """Servers in images that are not ZooKeeper's own, or are old."""
 
 import pytest
-import yaml
 
-from tests.support.systems import audited, write
-
-
-def rows(folder, services, **files):
-    return audited(write(folder, {"compose.yml": yaml.dump({"services": services}), **files}))
+from tests.systems.zookeeper.deployments import APPLY, GENERATE, pulsar, rows
 
 
 @pytest.mark.parametrize(
@@ -33,21 +28,6 @@ def test_standalone_enabled_is_new_in_3_5(tmp_path, version, starts):
 def test_an_image_of_both_systems_is_one_broker(tmp_path):
     (row,) = rows(tmp_path, {"kafka": {"image": "johnnypark/kafka-zookeeper:2.6.0"}})
     assert row.target.system.title == "Kafka" and row.checks[0].spec.single
-
-
-APPLY = "bin/apply-config-from-env.py conf/zookeeper.conf"
-GENERATE = "bin/generate-zookeeper-config.sh conf/zookeeper.conf"
-
-
-def pulsar(folder, *scripts, **variables):
-    image = {"image": "apachepulsar/pulsar:3.1.1"}
-    server = image | {
-        "command": ["bash", "-c", " && ".join((*scripts, "exec bin/pulsar zookeeper"))],
-        "environment": {"ZOOKEEPER_SERVERS": "a,b,c", **variables},
-    }
-    broker = "bin/apply-config-from-env.py conf/broker.conf && ./wait.py && bin/pulsar broker"
-    services = {name: server | {"hostname": name} for name in "abc"}
-    return rows(folder, services | {"broker": image | {"command": ["bash", "-c", broker]}})
 
 
 @pytest.mark.parametrize(
