@@ -33,6 +33,7 @@ from splitbrain.models.systems.consul.servers import (
     joins,
     literal,
     membership,
+    own_address,
     servers_of,
     storage,
     unmatched_joins,
@@ -238,7 +239,7 @@ def _listed(node: Node) -> int:
     hosts = {host for host in joins(node) if not is_local(host)}
     if node.workload.hostname and not node.process:
         return len(hosts | {node.workload.hostname})
-    own = {literal(node, "advertise_addr") or literal(node, "bind_addr")}
+    own = {own_address(node)}
     numeric = all(host.replace(".", "").isdigit() and not is_local(host) for host in hosts | own)
     return len(hosts | own if numeric and len(hosts) > 1 else hosts)
 

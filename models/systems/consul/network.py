@@ -20,6 +20,7 @@ from splitbrain.models.systems.consul.servers import (
     is_image_volume,
     joins,
     literal,
+    own_address,
     servers_of,
 )
 from splitbrain.models.systems.consul.settings import ADDRESSES, JOINS, SCHEMA
@@ -50,7 +51,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 def _endpoint(node: Node) -> tuple[str, ...]:
     """Return the address that a server advertises, and its ports if it sets them."""
     ports = (s.text for name, s in node.document.settings.items() if _PEER_PORT.fullmatch(name))
-    return literal(node, "advertise_addr") or literal(node, "bind_addr"), *ports
+    return own_address(node), *ports
 
 
 def _may_share_host(servers: Sequence[Node]) -> bool:

@@ -128,9 +128,14 @@ def unmatched_joins(servers: Sequence[Node]) -> frozenset[str]:
     return targets.difference(*map(addresses, servers))
 
 
+def own_address(node: Node) -> str:
+    """Return the address that an agent advertises, or "" if it is unset or computed."""
+    return literal(node, "advertise_addr") or literal(node, "bind_addr")
+
+
 def are_addressed(servers: Sequence[Node]) -> bool:
     """Whether each server has its own IP address, which is not a loopback address."""
-    own = {literal(node, "advertise_addr") or literal(node, "bind_addr") for node in servers}
+    own = {*map(own_address, servers)}
     return len(own) == len(servers) and all(map(is_remote_ip, own))
 
 
