@@ -14,10 +14,11 @@ from splitbrain.configuration.deployment.container import Deployment
 from splitbrain.configuration.deployment.declarations import path_of
 from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT, Machine
 from splitbrain.configuration.diagnostics import INVALID, Diagnostic, InputError, unknown
-from splitbrain.configuration.discovery import Discovery, is_loaded
+from splitbrain.configuration.discovery import Discovery
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.images import tag_version
 from splitbrain.configuration.relevance import concerns, is_deployment
+from splitbrain.configuration.resolution import is_loaded
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import below

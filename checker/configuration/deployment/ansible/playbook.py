@@ -10,7 +10,7 @@ from typing import Any
 
 from attrs import Factory, define, evolve, field
 
-from splitbrain.configuration.deployment.ansible import dormant, modules
+from splitbrain.configuration.deployment.ansible import assumptions, dormant, modules, roles
 from splitbrain.configuration.deployment.ansible.filters import to_bool
 from splitbrain.configuration.deployment.ansible.inventory import Inventory
 from splitbrain.configuration.deployment.ansible.platforms import Facts
@@ -45,11 +45,11 @@ from splitbrain.configuration.diagnostics import (
 )
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.settings import Guess
-from splitbrain.configuration.shell.filesystem import File, FileSystem
+from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.shell.merging import join
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.shell.state import State
-from splitbrain.configuration.shell.text import Text, flatten, is_known, known, placeholder
+from splitbrain.configuration.shell.text import Text, is_known, known, placeholder
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 
@@ -184,30 +184,11 @@ class Run:
             with self._reporting(files, general=True):
                 scope = scope.having(variables=scope.load(to_text(scope.expand(name)), files.place))
         for entry in play.get("roles").elements:  # A play sees the variables of all its roles.
-            for role in self._find_role(_role_name(entry), scope):
-                scope = self._with_role_variables(scope, role)
+            for role in roles.find(roles.name_of(entry), scope):
+                scope = roles.with_variables(scope, role)
         return scope
 
     # -- roles -------------------------------------------------------------------------------
-
-    def _find_role(self, name: str, scope: Scope) -> list[Path]:
-        project, playbook = self.project, scope.folders[-1]
-        folders = [playbook / "roles", *project.option("roles_path"), playbook]
-        folders += [folder / part for part in ("roles", "") for folder in project.folders()]
-        return [path for path in project.search(name, folders) if path.is_dir()]
-
-    def _dependencies(self, role: Path) -> list[Tree]:
-        metas = map(self.project.tree, self.project.named(role / "meta/main"))
-        return [entry for meta in metas for entry in meta.get("dependencies").elements]
-
-    def _with_role_variables(self, scope: Scope, role: Path) -> Scope:
-        for entry in self._dependencies(role):
-            for other in self._find_role(_role_name(entry), scope):
-                scope = self._with_role_variables(scope, other)
-        defaults, own = (
-            self.project.variables(role / part / "main") for part in ("defaults", "vars")
-        )
-        return scope.having(defaults=defaults, variables=own)
 
     def _listed_role(self, entry: Tree, scopes: Scopes) -> None:
         if (key := json.dumps(entry.unlocated())) in self._finished_roles:
@@ -220,10 +201,10 @@ class Run:
         given = mapping(entry.get("vars")) | given
         with self._reporting(entry):
             inner = [entered(scope, entry).having(parameters=given) for scope in scopes]
-            self._role(_role_name(entry), "main", entry.place, inner)
+            self._role(roles.name_of(entry), "main", entry.place, inner)
 
     def _role(self, name: str, start: str, place: Place, scopes: Scopes) -> None:
-        role = next(iter(self._find_role(known(name), scopes[0])), None)
+        role = next(iter(roles.find(known(name), scopes[0])), None)
         if role is None:
             raise UnknownValueError(
                 place, "this role is not among the checked files", "Install it."
@@ -233,12 +214,10 @@ class Run:
     def _run_role(self, role: Path, start: str, scopes: Scopes) -> None:
         magic = {"role_path": str(role.absolute()), "role_name": role.name}
         scopes = [
-            evolve(self._with_role_variables(s, role), folders=(role, *s.folders)).having(
-                magic=magic
-            )
+            evolve(roles.with_variables(s, role), folders=(role, *s.folders)).having(magic=magic)
             for s in scopes
         ]
-        for entry in self._dependencies(role):
+        for entry in roles.dependencies(role, self.project):
             self._listed_role(entry, scopes)
         for path in self.project.named(role / "handlers/main"):
             self._handlers += ((handler, scopes) for handler in self.project.tree(path).elements)
@@ -357,47 +336,30 @@ class Run:
         output, after.stdout = after.stdout or (), None
         strays = after.files.strays != before.files.strays
         unclear = strays or (after.unknown and runs_own_tool(task.module, arguments, scope))
-        if unclear and self._is_unrelated(arguments, scope):
+        unrelated = (unclear or after.unknown) and assumptions.is_unrelated(
+            arguments, scope, self.is_relevant
+        )
+        if unclear and unrelated:
             self.project.notes[f"the task at {tree.place} changes no settings file"] = None
             return ()
-        if after.unknown and self._is_unrelated(arguments, scope):
-            self._spare_settings(before, after, tree.place)
+        if unrelated and assumptions.spare_settings(before, after, self.is_relevant):
+            self.project.notes[Guess(f"the task at {tree.place} changes no settings file")] = None
         probe = scope.undecided if scope.undecided and self._probes.get(scope.undecided) else None
         trusted = self.trusted is None or probe in self.trusted
-        if probe and trusted and (files := _created(task, before, after)):
+        if probe and trusted and (files := assumptions.created(task, before, after)):
             self.guessed.setdefault(probe, set()).update(x.place for f in files for x in f.lines)
             self.project.notes[Guess(f"the conditional task at {tree.place} {WRITES}")] = None
             scope = evolve(scope, undecided=None)
         host.state = join([evolve(after, place=before.place), before]) if scope.undecided else after
-        if scope.undecided and _starts_unless_running(tree, scope.undecided, before, after):
+        if scope.undecided and assumptions.starts_unless_running(
+            tree, scope.undecided, before, after
+        ):
             host.state.launches = after.launches
             self.project.notes[f"the conditional command at {tree.place} runs"] = None
         for name in as_list(native(tree.get("notify"))):
             if self._notified.get((host, name), True):
                 self._notified[host, name] = scope.undecided
         return output
-
-    def _spare_settings(self, before: State, after: State, task: Place) -> None:
-        """Guess that a command which was not read leaves the files of the systems alone."""
-        spared = {
-            path: old
-            for path, old in before.files.changes.items()
-            if old and not old.problem and self.is_relevant(f"{path} {flatten(old.lines)}")
-            if after.files.changes.get(path) == evolve(old, problem=after.unknown[0])
-        }
-        if spared:
-            self.project.notes[Guess(f"the task at {task} changes no settings file")] = None
-            after.files = evolve(after.files, changes={**after.files.changes, **spared})
-
-    def _is_unrelated(self, arguments: dict[str, Any], scope: Scope) -> bool:
-        """Whether neither a call, nor its role, nor a path that the role wrote names a system."""
-        role = scope.magic.get("role_name")
-        written = [
-            path
-            for path, file in scope.host.state.files.changes.items()
-            if file and file.lines and role in Path(file.lines[0].place.file).parts
-        ]
-        return bool(role) and not self.is_relevant(f"{role} {arguments} {written}")
 
     def _flush(self) -> None:
         for handler, scopes in list(self._handlers):
@@ -407,30 +369,6 @@ class Run:
                     parse(handler), [evolve(s, undecided=self._notified[s.host, name]) for s in due]
                 )
         self._notified.clear()
-
-
-def _created(task: Task, before: State, after: State) -> list[File]:
-    """Return a task's files, if it is the first to write them and none is a drop-in."""
-    changes = {p: f for p, f in after.files.changes.items() if f != before.files.changes.get(p)}
-    files = ((path, before.files.get(path)) for path in changes)
-    first = all(".d/" not in path and (not old or old.is_stock) for path, old in files)
-    return (
-        [*filter(None, changes.values())] if first and task.module in ("copy", "template") else []
-    )
-
-
-def _starts_unless_running(task: Tree, condition: Place, before: State, after: State) -> bool:
-    """Whether a failed probe guards the only task that starts a program on its host."""
-    when, started = task.get("when"), after.launches[len(before.launches) :]
-    probe = re.fullmatch(r"\w+(?:\.rc *(?:!= *0|> *0|== *1)|\W+(?:is )?failed)", when.text)
-    others = {launch.identity for launch in before.launches}
-    return bool(probe and started and when.place.line == condition.line) and others.isdisjoint(
-        launch.identity for launch in started
-    )
-
-
-def _role_name(entry: Tree) -> str:
-    return (entry.get("role") or entry.get("name") or entry).text
 
 
 def _variables(task: Task, arguments: dict[str, Any], scope: Scope) -> dict[str, Any]:

@@ -1,0 +1,62 @@
+"""Decides what may be assumed of a task whose effect or condition is unknown."""
+
+import re
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from attrs import evolve
+
+from splitbrain.configuration.deployment.ansible.scope import Scope
+from splitbrain.configuration.deployment.ansible.task import Task
+from splitbrain.configuration.diagnostics import Place
+from splitbrain.configuration.formats.tree import Tree
+from splitbrain.configuration.shell.filesystem import File
+from splitbrain.configuration.shell.state import State
+from splitbrain.configuration.shell.text import flatten
+
+
+def spare_settings(before: State, after: State, is_relevant: Callable[[str], bool]) -> bool:
+    """Restore the systems' files after a command that was not read. Return whether there were any."""
+    spared = {
+        path: old
+        for path, old in before.files.changes.items()
+        if old and not old.problem and is_relevant(f"{path} {flatten(old.lines)}")
+        if after.files.changes.get(path) == evolve(old, problem=after.unknown[0])
+    }
+    if spared:
+        after.files = evolve(after.files, changes={**after.files.changes, **spared})
+    return bool(spared)
+
+
+def is_unrelated(
+    arguments: dict[str, Any], scope: Scope, is_relevant: Callable[[str], bool]
+) -> bool:
+    """Whether neither a call, nor its role, nor a path that the role wrote names a system."""
+    role = scope.magic.get("role_name")
+    written = [
+        path
+        for path, file in scope.host.state.files.changes.items()
+        if file and file.lines and role in Path(file.lines[0].place.file).parts
+    ]
+    return bool(role) and not is_relevant(f"{role} {arguments} {written}")
+
+
+def created(task: Task, before: State, after: State) -> list[File]:
+    """Return a task's files, if it is the first to write them and none is a drop-in."""
+    changes = {p: f for p, f in after.files.changes.items() if f != before.files.changes.get(p)}
+    files = ((path, before.files.get(path)) for path in changes)
+    first = all(".d/" not in path and (not old or old.is_stock) for path, old in files)
+    return (
+        [*filter(None, changes.values())] if first and task.module in ("copy", "template") else []
+    )
+
+
+def starts_unless_running(task: Tree, condition: Place, before: State, after: State) -> bool:
+    """Whether a failed probe guards the only task that starts a program on its host."""
+    when, started = task.get("when"), after.launches[len(before.launches) :]
+    probe = re.fullmatch(r"\w+(?:\.rc *(?:!= *0|> *0|== *1)|\W+(?:is )?failed)", when.text)
+    others = {launch.identity for launch in before.launches}
+    return bool(probe and started and when.place.line == condition.line) and others.isdisjoint(
+        launch.identity for launch in started
+    )
