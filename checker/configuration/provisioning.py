@@ -59,10 +59,10 @@ _PULL = re.compile(r"docker_image:\s+name[:=].*")
 _PROVIDERS = re.compile(r"\brequired_providers\s*\{(?:[^{}]|\{[^{}]*\})*\}")
 #: The call of a local Terraform module.
 _MODULE = re.compile(r'module +"[\w-]+" *\{\s*source *= *"(\.\.?/[^"]+)"')
-#: Patterns for the name of what a line deploys by itself.
+#: Patterns for the name of what a line deploys by itself. HashiCorp runs the servers of `hcp_*`.
 _WORKLOAD = re.compile(
     r"""(?mi)(?<![a-z])(?:image|chart|chart_ref)"?[ \t]*[:=][ \t]*["']?([\w./:@-]+)"""
-    r"""|^(?:resource|job)\s+"([\w-]+)"|"docker_image"[^}]{0,200}?name\s*=\s*"([^"]+)|Type\W+(AWS::[\w:]+)"""
+    r"""|^(?:resource|job)\s+"(?!hcp_)([\w-]+)"|"docker_image"[^}]{0,200}?name\s*=\s*"([^"]+)|Type\W+(AWS::[\w:]+)"""
     r"|\bkubectl +(?:apply|create) .*-f +\W?https?://\S+/([\w.-]+)\.ya?ml\b"
     r"|\bkubectl +(?:apply|create) .*-f +(?:\S*/)?([\w.-]+)"
     r"-(?:controller|statefulset|deployment)\.ya?ml"

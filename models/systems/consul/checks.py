@@ -25,9 +25,8 @@ from splitbrain.models.consul.bootstrap import format_expectations
 from splitbrain.models.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON
 from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.inputs import JOIN, PEERS
+from splitbrain.models.systems.consul.joining import are_joined
 from splitbrain.models.systems.consul.servers import (
-    all_joined,
-    are_addressed,
     enabled,
     expectation,
     joins,
@@ -50,7 +49,7 @@ from splitbrain.models.systems.consul.settings import (
 _JOINED = Choice(
     "joined",
     {True: "servers joined by consul join", False: "servers never joined"},
-    "retry_join does not connect all servers",
+    "the files do not show that retry_join connects all servers",
     "--set joined=true",
 )
 
@@ -79,9 +78,7 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     _require_modelled_leaves(cluster, spec)
     counted = len(voters) == size.value > 1 and all(node.count for node in voters)
     by_command = any(node.fragment == JOIN for node in cluster.nodes)
-    # Files that give some of their joins give all.
-    listed = len(voters) == size.value > 1 and are_addressed(servers) and any(map(joins, servers))
-    apart = (counted or listed) and not (live or by_command or all_joined(servers))
+    apart = not (live or by_command or are_joined(servers, size.value))
     return [
         evolve(
             spec,

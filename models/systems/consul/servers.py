@@ -137,18 +137,3 @@ def are_addressed(servers: Sequence[Node]) -> bool:
     """Whether each server has its own IP address, which is not a loopback address."""
     own = {*map(own_address, servers)}
     return len(own) == len(servers) and all(map(is_remote_ip, own))
-
-
-def all_joined(servers: Sequence[Node]) -> bool:
-    """Whether the joins can connect all servers. An unmatched address may be any server's."""
-    unmatched = unmatched_joins(servers)
-    # In a container or on its own host, a loopback address reaches only the server itself.
-    contained = all(node.process and node.process.image for node in servers)
-    contained |= are_addressed(servers)
-    if any(not (contained and is_local(host)) for host in unmatched):
-        return True
-    pool = {servers[0]}
-    for _ in servers:
-        names, targets = ({*frozenset().union(*map(f, pool))} for f in (addresses, joins))
-        pool |= {node for node in servers if joins(node) & names or addresses(node) & targets}
-    return len(pool) == len(servers)

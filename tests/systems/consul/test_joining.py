@@ -1,0 +1,78 @@
+"""A cluster holds only if its joins can connect all its servers."""
+
+import pytest
+
+from tests.support.systems import audited, inventory, write
+
+AGENT = "agent -server -bootstrap-expect 3 -data-dir /d"
+
+
+def is_joined(path, files):
+    (cluster,) = audited(write(path, files))
+    assert cluster.checks[0].values["nodes"] == 3
+    return not cluster.checks[0].spec.unspecified
+
+
+def compose(*joins):
+    services = (
+        f"  c{n}:\n    image: consul\n    command: {AGENT} {join}\n"
+        for n, join in enumerate(joins, 1)
+    )
+    return {"compose.yaml": "services:\n" + "".join(services)}
+
+
+@pytest.mark.parametrize(
+    ("target", "joined"),
+    [
+        ("c1", True),
+        ("shop_c1_1", True),
+        ("tasks.shop_c1", True),
+        ("'provider=aws tag_key=a tag_value=b'", True),
+        ("consul1", False),
+        ("172.17.0.2", False),
+        ("127.0.0.1", False),
+    ],
+)
+def test_containers_have_only_the_names_of_their_project(tmp_path, target, joined):
+    join = f"-retry-join {target}"
+    assert is_joined(tmp_path, compose("", join, join)) == joined
+
+
+def test_the_name_of_a_node_is_not_that_of_its_container(tmp_path):
+    assert not is_joined(tmp_path, compose("-node first", "-join first", "-join first"))
+
+
+@pytest.mark.parametrize(("network", "joined"), [("", False), ("--network n", True)])
+def test_the_default_bridge_resolves_no_name(tmp_path, network, joined):
+    script = "".join(f"docker run {network} --name c{n} consul {AGENT} -join c1\n" for n in "123")
+    assert is_joined(tmp_path, {"up.sh": script}) == joined
+
+
+@pytest.mark.parametrize(
+    ("target", "joined"),
+    [("10.0.0.1", True), ("consul.example.com", True), ("10.0.9.1", False), ("localhost", False)],
+)
+def test_an_address_of_no_machine_connects_nothing(tmp_path, target, joined):
+    vagrantfile = f"""Vagrant.configure(2) do |config|
+      (1..3).each do |n|
+        config.vm.define "c#{{n}}" do |c|
+          c.vm.network "private_network", ip: "10.0.0.#{{n}}"
+          c.vm.provision "shell", inline: "consul {AGENT} -retry-join {target}"
+        end
+      end
+    end"""
+    assert is_joined(tmp_path, {"Vagrantfile": vagrantfile}) == joined
+
+
+@pytest.mark.parametrize(
+    ("join", "joined"),
+    [('retry_join = ["c1"]', True), ("", False), ('retry_join = ["::1"]', False)],
+)
+def test_a_shared_file_needs_a_join(tmp_path, join, joined):
+    file = f"server = true\nbootstrap_expect = 3\n{join}"
+    assert is_joined(tmp_path, {"server.hcl": file}) == joined
+
+
+def test_a_managed_cluster_has_no_row(tmp_path):
+    write(tmp_path, {"main.tf": 'resource "hcp_consul_cluster" "main" {\n  tier = "plus"\n}\n'})
+    assert not inventory(tmp_path).found.problems
