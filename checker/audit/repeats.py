@@ -98,6 +98,23 @@ def merge_originals(entries: Sequence[Entry]) -> None:
             or nearest(part, rows, _has_no_use_for)
         ):
             owner.take(part)
+    for part in rows:
+        if owner := nearest(part, (row for row in rows if not row.merged), _has_copies_of):
+            owner.take(part)
+
+
+def _has_copies_of(owner: Entry, part: Entry) -> bool:
+    """Whether an unused file that lists no members lies beside a script's or deployment's copies."""
+    if owner.is_passive or not (owner.row and part.row) or part.kind is not Kind.SETTINGS:
+        return False
+    name, (node, *others) = os.path.basename(part.place.file), part.row.target.cluster.nodes
+    files = {server.document.file for server in owner.row.target.cluster.servers}
+    return (
+        not (others or part.peers or part.is_single or owner.is_single)
+        and (owner.project, owner.environment) == (part.project, part.environment)
+        and sum(os.path.basename(file) == name for file in files - {node.document.file}) > 2
+        and all(any(c.spec.may_repeat(o.spec) for o in owner.row.checks) for c in part.row.checks)
+    )
 
 
 def _is_made_from(owner: Entry, part: Entry) -> bool:

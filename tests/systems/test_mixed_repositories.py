@@ -351,3 +351,34 @@ def test_a_script_that_starts_too_few_cluster_nodes_does_not_hold(tmp_path, last
     )
     (row,) = rows_in(tmp_path, {"create.sh": script})
     assert ("more nodes than the 2" in str(row)) == guessed
+
+
+def started_copies(original):
+    conf = "port {}\ncluster-enabled yes\n"
+    files = {f"{port}/redis.conf": conf.format(port) for port in range(7000, 7006)}
+    script = "#!/bin/sh\n" + "".join(f"redis-server {name} &\n" for name in files)
+    return files | {"start.sh": script, original: conf.format(6379) + "requirepass x\n"}
+
+
+def test_the_unused_original_of_started_files_puts_their_row_in_doubt(tmp_path):
+    (row,) = rows_in(tmp_path, started_copies("redis.conf"))
+    assert size(row) == "6" and "redis.conf changes no" in str(row.target.cluster.guesses)
+
+
+def test_a_file_of_another_project_is_no_original(tmp_path):
+    assert len(rows_in(tmp_path, started_copies("sessions/redis.conf"))) == 2
+
+
+@pytest.mark.parametrize(
+    ("line", "decides"), [("port=9092", False), ("min.insync.replicas=2", True)]
+)
+def test_a_line_inserted_by_number_into_a_stock_file_is_unknown(tmp_path, line, decides):
+    script = (
+        f"sed -i '22 i {line}' /opt/kafka/config/server.properties"
+        " && /opt/kafka/bin/kafka-server-start.sh /opt/kafka/config/server.properties"
+        " --override zookeeper.connect=zk:2181 --override default.replication.factor=3"
+        " --override broker.id=-1"
+    )
+    broker = {"image": "apache/kafka:3.7.0", "command": ["sh", "-c", script], "scale": 3}
+    (row,) = rows_in(tmp_path, {"compose.yml": compose(k=broker)})
+    assert bool(row.problems or row.checks[0].spec.unspecified) is decides

@@ -212,11 +212,21 @@ def _needs_whole_file(command: _Command, lines: Text) -> bool:
     return command.name not in "sc" or not same or "\n" in value.replace("\\n", "\n")
 
 
+def _inserts_by_number(command: _Command) -> bool:
+    numbered = [type(address) for address in command.addresses] == [int]
+    return numbered and command.name in "ai" and not (command.negated or "\\" in command.text)
+
+
 def _edit(lines: Text, script: str, flags: str, place: Place) -> Text:
     commands = list(_Script(script, "E" in flags or "r" in flags).commands())
     limit(len(lines) * len(commands))
-    if flatten(lines[:1]) == ABRIDGED and any(_needs_whole_file(c, lines) for c in commands):
-        raise UndecidableError
+    if flatten(lines[:1]) == ABRIDGED:
+        if "n" not in flags and all(map(_inserts_by_number, commands)):
+            # The line may land before or after one that sets the same name, or beyond the end.
+            added = "".join(f"{command.text}\n" for command in commands)
+            return lines + split_lines(added, (place,), (f"the line number at {place}",))
+        if any(_needs_whole_file(command, lines) for command in commands):
+            raise UndecidableError
     result: list[Line] = []
     size = 0
     for number, line in enumerate(lines, 1):
