@@ -51,6 +51,10 @@ _DECIDING = re.compile(r"\s*(?:Exec|Environment|(?!\w+=)[^\s#;\[])")
 _ASSIGNMENT = re.compile(
     r"""\s*(?:#[^\\=]*|\w+=(?!.*[A-Z_]{3}=)(?:"[^"\\]*"|'[^'\\]*'|[^"'\\]*))?\s*"""
 )
+#: A command in notes that have the name of a unit.
+_WRITING = re.compile(
+    r"(?:\$ )?(?:sudo )?(?:(?:sed|perl) .*-\w*i|(?:echo|printf|cat) .*(?:>|\btee\b))"
+)
 _Service = dict[str, list[Setting]]
 
 
@@ -179,6 +183,9 @@ def _service(texts: Sequence[Source]) -> _Service:
                 message = "systemd ignores these flags, because the line before ends the command"
                 fix = "End each line of the command with a backslash, and remove blank lines."
                 raise InputError(file.place(number), message, fix)
+            elif section and _WRITING.match(line):
+                message = "this shell command is not part of the unit, and may change it"
+                raise UnknownValueError(file.place(number), message, "Check the installed unit.")
             elif equals and section == "[Service]":
                 for variable in {name for missing in file.missing.values() for name in missing}:
                     value = value.replace(f"${{{variable}}}", placeholder(variable))

@@ -76,3 +76,14 @@ def test_flags_after_the_end_of_a_command_are_an_error(tmp_path):
     unit = "[Service]\nExecStart=/bin/etcd \\\n\n--initial-cluster a=http://a:1,b=http://b:1\n"
     (problem,) = inventory(write(tmp_path, {"etcd.service": unit})).found.problems
     assert "systemd ignores" in problem.message and problem.location.line == 4
+
+
+@pytest.mark.parametrize(
+    ("command", "edits"),
+    [(f"sudo sed -i s/3/1/ {UNIT}", True), ("systemctl daemon-reload", False)],
+)
+def test_notes_that_have_the_name_of_a_unit(tmp_path, command, edits):
+    text = f"vi {UNIT}\n[Service]\nExecStart={AGENT} 3\n\n{command}\n"
+    found = inventory(write(tmp_path, {"consul.service": text})).found
+    assert [problem.location.line for problem in found.problems] == [5] * edits
+    assert bool(found.nodes) is not edits
