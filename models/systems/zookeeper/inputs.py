@@ -23,7 +23,7 @@ CONF_OUTPUT, SERVER_LIST = "conf output", "server list"
 PROGRAMS = (
     r"zkServer(?:\.sh)?(?: --config \S+)? (?:start|start-foreground|restart)\b"
     r"|zookeeper-server-start(?:\.sh)?\b"
-    r"|zookeeper\.properties\S*|start-zookeeper|pulsar zookeeper"
+    r"|zookeeper\.properties\S*|start-zookeeper|pulsar(?:-daemon (?:re)?start)? zookeeper"
     r"|java .*org\.apache\.zookeeper\.server\.(?:quorum\.QuorumPeerMain|ZooKeeperServerMain)"
 )
 TOOLS = (
@@ -93,7 +93,7 @@ def command_line(process: Process) -> CommandLine:
     """Return the file that a start command names, and the Java properties that matter."""
     image = process.image.text if process.image else ""
     from_kafka = process.program.startswith("zookeeper") or "cp-zookeeper" in image
-    own = _PULSAR_OPTIONS if process.program == "pulsar" else _OWN_OPTIONS
+    own = _PULSAR_OPTIONS if process.program.startswith("pulsar") else _OWN_OPTIONS
     properties = (
         option if option.name == ANY_PROPERTY else evolve(option, name=f"-D{option.name}")
         for option in system_properties(process, _KAFKA_OPTIONS if from_kafka else own)
@@ -111,7 +111,7 @@ def command_line(process: Process) -> CommandLine:
 def _configuration_file(process: Process) -> Setting | None:
     if process.program.startswith("zookeeper.properties"):
         return process.argv[0]  # The image's entry point is the server.
-    if process.program == "pulsar":
+    if process.program.startswith("pulsar"):
         return process.environment.get("PULSAR_ZK_CONF")
     arguments = [word for word in split_command(process)[1] if word.text != "-daemon"]
     if process.program.startswith(("java", "zookeeper-server-start")):

@@ -47,3 +47,14 @@ def test_pulsar_applies_the_scripts_that_the_command_runs(tmp_path, scripts, var
 
 def test_pulsar_without_its_scripts_is_standalone(tmp_path):
     assert [bool(row.checks[0].spec.single) for row in pulsar(tmp_path)] == [True] * 3
+
+
+def test_pulsar_daemon_starts_the_same_server(tmp_path):
+    script = f"{APPLY} && {GENERATE} && bin/pulsar-daemon start zookeeper && sleep infinity"
+    server = {
+        "image": "apachepulsar/pulsar:3.1.1",
+        "command": ["bash", "-c", script],
+        "environment": {"ZOOKEEPER_SERVERS": "a,b,c", "forceSync": "no"},
+    }
+    (row,) = rows(tmp_path, {name: server | {"hostname": name} for name in "abc"})
+    assert (row.checks[0].values["nodes"], row.checks[0].values["force_sync"]) == (3, False)
