@@ -18,7 +18,7 @@ from splitbrain.configuration.documents import parse_named
 from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.leftovers import leftovers
-from splitbrain.configuration.overlooked import overlooked
+from splitbrain.configuration.overlooked import report_overlooked
 from splitbrain.configuration.relevance import concerns, is_deployment
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.settings import Workload
@@ -105,7 +105,7 @@ class Inventory:
             self.secrets.collect(node.document.settings.values())
             self.secrets.collect(node.process.environment.values() if node.process else ())
         rest = {path: root for path, root in self.walked.items() if str(path) not in workspace.used}
-        self.found.problems += list(overlooked(rest, self.systems, self.found))
+        report_overlooked(rest, self.systems, self.found)
         self.found.drop_repeated_problems(self.systems)
         return self
 

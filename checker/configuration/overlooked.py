@@ -6,11 +6,14 @@ from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
 
-from splitbrain.configuration.cluster import Cluster
+from attrs import evolve
+
+from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.grouping import group, membership
 from splitbrain.configuration.provisioning import UNREAD_FIX
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.traces.characters import printable
 
@@ -42,10 +45,27 @@ _COMPONENT = re.compile(
 )
 
 
-def overlooked(
+def report_overlooked(
     files: Mapping[Path, Path], systems: Sequence[SystemSpec], found: Found
-) -> Iterator[Diagnostic]:
-    """Report one file for each system. `files` maps each to its root.
+) -> None:
+    """Add the problems to `found`. Unread infrastructure code may also change settings files."""
+    for system, problem, is_code in list(_overlooked(files, systems, found)):
+        found.problems.append(problem)
+        guess = Guess(f"the program at {problem.location} does not change this file")
+        for index, (owner, node) in enumerate(found.nodes):
+            if is_code and owner is system and _is_undeployed(node):
+                workload = evolve(node.workload, notes=(*node.workload.notes, guess))
+                found.nodes[index] = owner, evolve(node, workload=workload)
+
+
+def _is_undeployed(node: Node) -> bool:
+    return not (node.process or node.fragment or node.count)
+
+
+def _overlooked(
+    files: Mapping[Path, Path], systems: Sequence[SystemSpec], found: Found
+) -> Iterator[tuple[SystemSpec, Diagnostic, bool]]:
+    """Yield one file for each system, and whether it is code. `files` maps each to its root.
 
     Where a system has a cluster or a problem already, only infrastructure code counts. Where it has
     no node at all, so do programs that start it, and the data of configuration management.
@@ -65,10 +85,12 @@ def overlooked(
                 line = _naming_line(system, text, found) if _PROGRAM.search(name) else 0
             if not (line or read[system]):
                 line = _deploying_line(system, path.relative_to(root).as_posix(), text)
-            if line and (_INFRASTRUCTURE.search(text) or not is_reported(system)):
+            if line and (
+                (is_code := bool(_INFRASTRUCTURE.search(text))) or not is_reported(system)
+            ):
                 wanted.remove(system)
                 message = f"this file configures a cluster of {system.title}, and was not read"
-                yield unknown(Place(name, line), message, UNREAD_FIX)
+                yield system, unknown(Place(name, line), message, UNREAD_FIX), is_code
 
 
 def _is_reported(system: SystemSpec, found: Found) -> bool:
@@ -89,8 +111,8 @@ def _signed_line(system: SystemSpec, text: str) -> int:
 
 def _naming_line(system: SystemSpec, text: str, found: Found) -> int:
     """Return the line that names a settings file which no known deployment uses."""
-    plain = (n for owner, n in found.nodes if owner is system and not (n.process or n.fragment))
-    names = {re.escape(Path(node.place.file).name.lower()) for node in plain if not node.count}
+    plain = (n for owner, n in found.nodes if owner is system and _is_undeployed(n))
+    names = {re.escape(Path(node.place.file).name.lower()) for node in plain}
     return _first_line(re.finditer(rf"\b(?:{'|'.join(names)})\b", text), text) if names else 0
 
 

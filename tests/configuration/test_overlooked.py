@@ -99,3 +99,10 @@ def test_a_eureka_profile_on_localhost_is_the_peer_of_that_name(tmp_path):
     }
     (row,) = audited(write(tmp_path, files))
     assert [check.values["nodes"] for check in row.checks] == [2]
+
+
+@pytest.mark.parametrize(("library", "doubted"), [("aws_cdk", True), ("json", False)])
+def test_infrastructure_code_may_change_a_settings_file(tmp_path, library, doubted):
+    files = {"conf/zoo.cfg": ZOO_CFG, "app.py": f'import {library}\n\nopen("conf/zoo.cfg")\n'}
+    (row,) = audited(write(tmp_path, files))
+    assert bool(row.target.cluster.doubt) is doubted
