@@ -158,10 +158,11 @@ class Discovery(Resolver):
     def releases(self, sources: Sequence[Source]) -> Found:
         """Read the Helm releases of helmfiles, Terraform and commands."""
         found = Found()
+        for release in helm.of_kustomizations(sources, self.workspace):
+            found.add(charts.read_release(release, self.systems, self.workspace))
         for source in sources:
             commands = helm.of_commands(source) if provisioning.format_of(source) else ()
-            inflated = helm.of_kustomization(source, self.workspace)
-            for release in (*helm.of_helmfile(source), *inflated, *commands):
+            for release in (*helm.of_helmfile(source), *commands):
                 found.add(charts.read_release(release, self.systems, self.workspace))
         modules = [source for source in sources if source.file.endswith(".tf")]
         if any("helm_release" in source.text for source in modules):

@@ -3,7 +3,7 @@
 import os
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import reduce
 from itertools import pairwise
@@ -12,7 +12,7 @@ from pathlib import Path
 from attrs import evolve, frozen
 
 from splitbrain.configuration.deployment.container import Resource
-from splitbrain.configuration.deployment.declarations import command_folder, read_reference
+from splitbrain.configuration.deployment.declarations import command_folder, path_of, read_reference
 from splitbrain.configuration.deployment.kubernetes import kustomization
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree, load
@@ -31,7 +31,9 @@ _SWITCH = re.compile(
     r"|cleanup-on-fail|dependency-update|no-hooks|skip-[\w-]+|re\w+-values|replace|dry-run)|--[\w-]+=.*"
 )
 #: The fields of a kustomization that may change a chart's workloads.
-_EDITS = re.compile(r"patches|replicas|images|components|transformers|replacements")
+_EDITS = re.compile(
+    r"patches|replicas|images|components|transformers|replacements|name(?:Pre|Suf)fix"
+)
 _UNAPPLIED = (
     *("valuesFrom", "valuesFile", "valuesFiles", "valueFiles", "valuesSecrets", "postRenderers"),
     *("fileParameters", "secrets", "valuesTemplate", "setTemplate", "setString", "inherit"),
@@ -152,14 +154,26 @@ def of_helmfile(source: Source) -> Iterator[Release]:
         yield Release(chart, (), (chart,))
 
 
-def of_kustomization(source: Source, workspace: Workspace) -> Iterator[Release]:
-    """Yield the charts that a kustomization inflates."""
-    if not kustomization.is_kustomization(source):
-        return
-    root = kustomization.parse(source)[0]
-    edits = [tree for key, tree in root.entries.items() if tree.data and _EDITS.match(key)]
+def of_kustomizations(sources: Sequence[Source], workspace: Workspace) -> Iterator[Release]:
+    """Yield the charts that overlays and their bases inflate, with the edits of all layers."""
+    waiting: list[tuple[Source, tuple[Tree, ...]]] = [(s, ()) for s in kustomization.roots(sources)]
+    seen = set()
+    for source, outer in waiting:
+        root = kustomization.parse(source)[0]
+        edits = (*outer, *_edits(root))[:1]
+        if (key := (path_of(source), bool(edits))) not in seen:
+            seen.add(key)
+            yield from _inflated(root, edits, workspace)
+            waiting += ((base, edits) for base in kustomization.bases(source, workspace))
+
+
+def _edits(root: Tree) -> Iterator[Tree]:
+    yield from (tree for key, tree in root.entries.items() if tree.data and _EDITS.match(key))
     generated = (*root.get("configMapGenerator").elements, *root.get("secretGenerator").elements)
-    edits += (tree for tree in generated if tree.get("behavior").text in ("merge", "replace"))
+    yield from (tree for tree in generated if tree.get("behavior").text in ("merge", "replace"))
+
+
+def _inflated(root: Tree, edits: Sequence[Tree], workspace: Workspace) -> Iterator[Release]:
     for entry in kustomization.charts(root, workspace):
         name, files = (
             entry.get("name") or entry.get("chartName"),

@@ -142,12 +142,30 @@ def test_kustomize_inflates_a_chart(tmp_path, kustomization, size):
     "files",
     [
         {"kustomization.yaml": CHART + "}\nreplicas: [{name: consul-server, count: 2}]"},
-        {"kustomization.yaml": CHART + "}", "b/kustomization.yaml": "resources: [..]"},
+        {"kustomization.yaml": CHART + "}\nnamePrefix: a-"},
+        {
+            "kustomization.yaml": CHART + "}",
+            "b/kustomization.yaml": "resources: [..]",
+            "c/kustomization.yaml": "resources: [../b]\npatches: [{path: p.yaml}]",
+        },
     ],
 )
 def test_a_chart_that_kustomize_may_patch_is_reported(tmp_path, files):
     files = files | {"v.yaml": "global: {name: consul}\nserver: {replicas: 3}"}
-    assert inventory(write(tmp_path, files)).found.problems
+    found = inventory(write(tmp_path, files)).found
+    assert found.problems
+    assert not found.nodes
+
+
+def test_overlays_without_edits_share_the_chart_of_their_base(tmp_path):
+    files = {
+        "base/kustomization.yaml": CHART + "}",
+        "base/v.yaml": "global: {name: consul}\nserver: {replicas: 3}",
+        "a/kustomization.yaml": "resources: [../base]",
+        "b/kustomization.yaml": "bases: [../base]",
+    }
+    assert sized(only(tmp_path, files)) == (3, "3")
+    assert not inventory(tmp_path).found.problems
 
 
 def test_a_vagrantfile_is_configured_after_it_is_loaded(tmp_path):

@@ -125,6 +125,14 @@ def referenced_paths(source: Source) -> set[Path]:
     }
 
 
+def bases(source: Source, workspace: Workspace) -> Iterator[Source]:
+    """Yield the kustomizations that one uses directly. The build reports unreadable ones."""
+    for path in sorted(referenced_paths(source)):
+        with suppress(InputError):
+            if workspace.find(path, source.place()) and path.is_dir():
+                yield read_in(path, source.place(), workspace)
+
+
 def roots(sources: Sequence[Source]) -> list[Source]:
     """Return the kustomizations that no other uses, and one of each cycle."""
     found = {path_of(source).parent: source for source in sources if is_kustomization(source)}
@@ -153,9 +161,6 @@ def without_kustomized(sources: Sequence[Source], workspace: Workspace) -> list[
     used = {path for source in waiting for path in (path_of(source), path_of(source).parent)}
     while waiting:
         source = waiting.pop()
-        for path in referenced_paths(source) - used:
-            used.add(path)
-            with suppress(InputError):  # The build reports it.
-                if workspace.find(path, source.place()) and path.is_dir():
-                    waiting.append(read_in(path, source.place(), workspace))
+        waiting += (base for base in bases(source, workspace) if path_of(base).parent not in used)
+        used |= referenced_paths(source)
     return [source for source in sources if path_of(source) not in used]

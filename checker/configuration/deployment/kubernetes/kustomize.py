@@ -72,8 +72,7 @@ class Builder:
                 objects = self._resource(entry, tuple(objects), chain, errors)
         with collecting(errors):
             objects = self._transform(objects, tree, chain[-1])
-        # The charts of an overlay are read as releases. Those of a base may be patched.
-        inflated = kustomization.chart_fields(tree, self.workspace) if len(chain) == 1 else ()
+        inflated = kustomization.chart_fields(tree, self.workspace)  # They are read as releases.
         unread = [error for error in errors if error.location not in inflated]
         self.problems += ((source, _advise(error)) for error in unread[:1])
         errors = errors[:1] + (self.global_errors[:1] if len(chain) == 1 else [])
