@@ -12,6 +12,7 @@ from attrs import define, field
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import docker_run, dockerfile, scripts, systemd
+from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.grouping import membership
 from splitbrain.configuration.overlooked import lower_text
@@ -60,8 +61,11 @@ class Entry:
 
     @cached_property
     def project(self) -> tuple[str, ...]:
-        """The folder of its project."""
-        folder = Path(os.path.abspath(self.place.file)).parent
+        """The folder of its project. A machine's is that of its Vagrantfile or root module."""
+        workload = self.row.target.cluster.nodes[0].workload if self.row else None
+        machine = workload and workload.wrapping in (VAGRANT, TERRAFORM)
+        folder = Path(os.path.abspath(workload.scope if workload and machine else self.place.file))
+        folder = folder.parent
         while folder != Path.cwd() and _SUBFOLDER.fullmatch(folder.name.lower()):
             folder = folder.parent
         return folder.parts

@@ -116,6 +116,10 @@ def unread(
         failed = {p.location.file for p in found.problems if system.mentioned(str(p))}
         reported = {*Cluster(tuple(nodes)).files, *(p.location.file for p in found.problems)}
         folders = {os.path.dirname(n.place.file) for n in nodes if n.place.file.endswith(".tf")}
+        charts = (
+            s for s in own if any(system.mentioned(m[0]) for m in helm.TERRAFORM.finditer(s.text))
+        )
+        folders |= {os.path.normpath(os.path.dirname(source.file)) for source in charts}
         on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
         configured = _provides(own, {*Cluster(on_hosts).files, *failed})
         for source in (source for source in own if source.file not in reported):
@@ -158,6 +162,8 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
         return
     for pattern in (_WORKLOAD,) if format == _VARIABLES else (_WORKLOAD, _INSTALLATION):
         for match in (m for m in pattern.finditer(code) if not _REMOVED.match(code, m.end())):
+            if format.startswith("Terraform") and f'"{system.title.lower()}_' in match[0][:20]:
+                continue  # A resource of the system's own provider, which is a client.
             # Amazon MSK and Confluent Platform run Kafka.
             words = _KAFKA.sub("kafka", match[match.lastindex or 0])
             words = re.sub(r"/(?:aws|azurerm|google|helm|kubernetes)$|\.git$", "", words)

@@ -243,7 +243,7 @@ class SystemSpec:
         words = [word for run in runs if not client.search(run) for word in run.split()]
         program = self.programs and re.search(
             rf"(?m)(?:^[^\S\n]*|[/\\=\"]|(?:exec|start|do|then|else|sudo|nohup|&&|;) +)"
-            rf"(?:{self.programs})[\s\"]",
+            rf"(?!(?:{self.tools or '(?!)'})[\s\"])(?:{self.programs})[\s\"]",
             code,
         )
         return bool(program) or self.files[0] in code or any(map(self.image, words))

@@ -39,13 +39,22 @@ _INERT = re.compile(
     r"(?:sudo +)?(?:echo|printf|sleep|true|date|uname|hostname|whoami|id|nproc|sysctl|which|pwd|ls"
     r"|cat|grep|cut|head|tail|tr|wc|chmod|mkdir|ssh-(?:keygen|keyscan|add)|vagrant plugin"
     r"|VBoxManage list|ip (?:-\w+ )?route|netstat|getconf|wmic|terraform output|kubectl (?:get|wait)"
-    r"|aws (?:eks update-kubeconfig|ec2 wait)|(?:az aks|gcloud container clusters) get-credentials"
+    r"|aws (?:\S+ +)*?(?:update-kubeconfig|wait|describe-\S+)|kubectl config|helm repo|touch"
+    r"|openssl|(?:az aks|gcloud container clusters) get-credentials"
     r")(?:\s.*)?|rm(?: -\w+| \S+\.(?:pem|pub))+|"
 )
+_QUOTED = re.compile(r"""\\.|'[^']*'|"(?:[^"\\]|\\.)*\"""", re.DOTALL)
+
+
+def _plain(quoted: re.Match[str]) -> str:
+    """Remove the separators from a quoted text, unless it runs a command."""
+    runs = quoted[0][0] == '"' and re.search(r"`|\$\(", quoted[0])
+    return quoted[0] if runs else re.sub(r"[;|&>\n`(]", " ", quoted[0])
 
 
 def is_inert(command: str, workspace: Workspace) -> bool:
     """Whether a command on the user's computer is known to leave the deployment as it is."""
+    command = _QUOTED.sub(_plain, command.replace("\\\n", " "))
     for target in re.findall(r">+\s*([^\s&;|]+)", command):
         name = posixpath.basename(target.strip("'\""))
         settings = re.search(r"\.(?:hcl|json|ya?ml|conf|cfg|properties)$", name)

@@ -58,7 +58,8 @@ SYSTEM = SystemSpec(
     launch=launch,
     presumed=presumptions.mounted_server,
     reads_environment=False,
-    tools=rf"consul (?!agent)\S+|consul-(?:template|k8s\S*|dataplane)|{SUBCOMMANDS}",
+    tools=rf"consul (?!agent)\S+|consul-(?:template|k8s\S*|dataplane)|{SUBCOMMANDS}"
+    rf"|{run_consul.PROGRAM} --client",
     tool=inputs.join_command,
     chart=charts.chart,
 )

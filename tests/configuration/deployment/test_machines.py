@@ -53,6 +53,18 @@ READ = {
         "2",
     ),
     "case": (vagrant(f'case "n#{{i}}"\nwhen /3$/ then {SHELL}1\nelse\n{SHELL}0\nend'), 3, "0,0,1"),
+    "patterns": (
+        vagrant(SHELL + '("N#{i}x" =~ %r{^n[12].*}i && "n#{i}".match?(/\\d+$/) ? 0 : 1)'),
+        3,
+        "0,0,1",
+    ),
+    "quoted separators": (
+        terraform(
+            user_data(2) + '\nprovisioner "local-exec" {\ncommand = "echo \'a;\\nb\' > ips"\n}'
+        ),
+        3,
+        "2",
+    ),
     "too few machines": (vagrant(SHELL + "3", loop="[5].each do |i|"), 1, "3"),
     "loaded function": (
         vagrant(SHELL + "size", 'require_relative "lib"') | {"lib.rb": "def size(n = 2)\n n\nend"},
@@ -343,6 +355,8 @@ REFUSED = {
     "file from a URL": cloud(FILE.replace("1}", "1, source: {uri: x}}") + RUN),
     "MIME": TWO | {"boot.tpl": f"Content-Type: multipart/mixed\n\n{AGENT} -bootstrap-expect 3\n"},
     "dynamic part": archive(f"#!/bin/sh\n{AGENT} -bootstrap-expect 3", more='dynamic "part" {}'),
+    "command in quotes": vagrant(SHELL + "3", "system('echo \"$(./tune)\"')"),
+    "pattern that backtracks": vagrant(SHELL + '("n" =~ /(n+)+/ ? 0 : 1)'),
     "output of a command": vagrant(SHELL + "`cat n`"),
     "run-time condition": vagrant(SHELL + '1 if Vagrant.has_plugin?("x")'),
     "conditional assignment": vagrant(SHELL + "n", 'n = 3\nn = 1 if File.exist?("/x")'),

@@ -142,3 +142,24 @@ def test_files_for_different_sizes_are_alternatives(tmp_path):
 def test_the_values_of_a_neighbouring_chart_are_not_reported(tmp_path):
     values = "server:\n  ha: {replicas: 3}\n  image:\n    repository: vault\n"
     assert not inventory(write(tmp_path, {"consul/vault-values.yaml": values})).found
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'resource "consul_node" "a" {}',
+        'resource "x" "a" {\n  inline = ["sudo /opt/consul/bin/run-consul --client"]\n}',
+    ],
+)
+def test_terraform_for_clients_has_no_row(tmp_path, text):
+    assert not inventory(write(tmp_path, {"main.tf": text + "\n"})).found.problems
+
+
+def test_an_unused_file_is_in_the_project_of_the_vagrantfile(tmp_path):
+    files = {
+        "Vagrantfile": 'Vagrant.configure(2) { |c| c.vm.provision :shell, path: "boot/a.sh" }',
+        "boot/a.sh": "consul agent -server -config-file /etc/absent.json",
+        "nodes/b.json": '{"server": true, "retry_join": ["10.0.0.1"]}',
+    }
+    (cluster,) = audited(write(tmp_path, files))
+    assert len(cluster.problems) == 2

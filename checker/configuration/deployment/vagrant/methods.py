@@ -211,5 +211,7 @@ METHODS: dict[str, Callable[..., Any]] = {
     "strip": str.strip,
     "downcase": lambda text: (Symbol if isinstance(text, Symbol) else str)(text.lower()),
     "upcase": lambda text: (Symbol if isinstance(text, Symbol) else str)(text.upper()),
+    "match?": lambda a, b: bool(a.search(certain(b)) if isinstance(a, re.Pattern) else b.search(a)),
+    "end_with?": lambda text, end: text.endswith(certain(end)),
     "start_with?": lambda text, start: text.startswith(certain(start)),
 }  # fmt: skip

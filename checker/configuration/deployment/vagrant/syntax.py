@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
 
 from splitbrain.configuration.deployment.vagrant.methods import Symbol
@@ -17,7 +18,9 @@ _BODIES = (
 _NAMES = ("identifier", "constant", "global_variable", "instance_variable", "scope_resolution")
 _LISTS = ("array", "string_array", "right_assignment_list", "left_assignment_list")
 #: Regular expressions that mean the same in Python, and need little backtracking.
-_PATTERN = re.compile(r"/((?:[\w^$|. -]|\\[d.]){1,100})/")
+_PATTERN = re.compile(
+    r"(?:/|%r\{)((?:[\w^$|. ()-]|\\[dws.A-]|\[\^?[\w-]+\]|(?<![)*+?])[*+?]){1,100})[/}](i?)"
+)
 _ESCAPE = re.compile(r"(?s)\\(?:([abefnrtv]|x[0-7][0-9a-fA-F]|[01]?[0-7]{1,2}(?![0-7]))|(.))")
 
 
@@ -48,6 +51,14 @@ def _only_predicates(module: Syntax) -> bool:
     return all(name and name.endswith("?") for name in names) and not re.search(
         r"`|%x|\b(?:system|exec|File)\b|[$@]\w+ *=", text_of(module)
     )
+
+
+def _pattern(text: str) -> re.Pattern[str] | str:
+    simple = _PATTERN.fullmatch(text)
+    with suppress(re.error):
+        if simple and len(re.findall("[*+]", text)) < 3 and len(re.findall("[?(]", text)) < 5:
+            return re.compile(simple[1], re.M | re.A | (re.I if simple[2] else 0))
+    return placeholder("pattern")
 
 
 def _escaped(match: re.Match[str]) -> str:
@@ -87,8 +98,7 @@ class _Ruby(Reader):
             case "simple_symbol" | "hash_key_symbol":
                 return "value", Symbol(text.removeprefix(":"))
             case "regex" if not any(child.type == "interpolation" for child in children):
-                simple = _PATTERN.fullmatch(text)
-                return "value", re.compile(simple[1], re.M) if simple else placeholder("pattern")
+                return "value", _pattern(text)
             case "regex":
                 return (
                     "body",
