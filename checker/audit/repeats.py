@@ -11,6 +11,7 @@ from splitbrain.configuration.diagnostics import INVALID, UNKNOWN, Diagnostic
 from splitbrain.failures.preparation import Check, Prepared
 
 _ARCHIVE = re.compile(r"(?i)[._]?(?:archived?|deprecated|obsolete|unused|old)")
+_NUMBER = re.compile(r"\d+")
 _STANDALONE = re.compile(r"(?i)single|stand.?alone")
 
 
@@ -104,15 +105,22 @@ def merge_originals(entries: Sequence[Entry]) -> None:
 
 
 def _has_copies_of(owner: Entry, part: Entry) -> bool:
-    """Whether an unused file that lists no members lies beside a script's or deployment's copies."""
-    if owner.is_passive or not (owner.row and part.row) or part.kind is not Kind.SETTINGS:
+    """Whether one or two unused files are the original of a cluster's files, or further copies."""
+    if not (owner.row and part.row) or part.kind is not Kind.SETTINGS or part.is_sized:
         return False
-    name, (node, *others) = os.path.basename(part.place.file), part.row.target.cluster.nodes
-    files = {server.document.file for server in owner.row.target.cluster.servers}
+    used = {node.document.file for node in owner.row.target.cluster.servers}
+
+    def is_copied(file: str) -> bool:
+        if owner.project == part.project and not owner.is_passive:
+            alike = [other for other in used if os.path.basename(other) == os.path.basename(file)]
+        else:
+            alike = [other for other in used if _NUMBER.split(other) == _NUMBER.split(file)]
+        return len(alike) > 2 and file not in used
+
     return (
-        not (others or part.peers or part.is_single or owner.is_single)
-        and (owner.project, owner.environment) == (part.project, part.environment)
-        and sum(os.path.basename(file) == name for file in files - {node.document.file}) > 2
+        not (part.peers or part.is_single or owner.is_single)
+        and owner.environment == part.environment
+        and all(is_copied(node.document.file) for node in part.row.target.cluster.nodes)
         and all(any(c.spec.may_repeat(o.spec) for o in owner.row.checks) for c in part.row.checks)
     )
 

@@ -118,8 +118,11 @@ def shared_directory(directories: Mapping[Node, str]) -> Iterator[Diagnostic]:
             volume = node.storage(directory)
             named = re.match("the (?:volume|host path) [^${]+$", volume.description)
             key = node.place.file, node.workload.host, volume.description, directory
-            # The replicas of one service may run on different hosts.
-            if named and owners.setdefault(key, node).place != node.place:
+            # The replicas of one service may run on different hosts, but a claim is one disk.
+            claimed = re.match("the persistentVolumeClaim volume [^${]+$", volume.description)
+            if (named and owners.setdefault(key, node).place != node.place) or (
+                claimed and owners.setdefault((volume.place, key), node) is not node
+            ):
                 message = (
                     f"several servers keep {directory} on {volume.description}, so on one host they"
                     " share one identity and one log"

@@ -382,3 +382,44 @@ def test_a_line_inserted_by_number_into_a_stock_file_is_unknown(tmp_path, line, 
     broker = {"image": "apache/kafka:3.7.0", "command": ["sh", "-c", script], "scale": 3}
     (row,) = rows_in(tmp_path, {"compose.yml": compose(k=broker)})
     assert bool(row.problems or row.checks[0].spec.unspecified) is decides
+
+
+def test_a_spare_numbered_file_puts_its_row_in_doubt(tmp_path):
+    (row,) = rows_in(tmp_path, started_copies("7006/redis.conf"))
+    assert size(row) == "6" and row.target.cluster.guesses
+
+
+@pytest.mark.parametrize(("name", "rows"), [("zoo1.cfg", 1), ("zoo4.cfg", 2), ("zoo.cfg", 2)])
+def test_a_listed_server_whose_own_file_has_no_list_is_a_member(tmp_path, name, rows):
+    base = "tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=/d/{0}\nclientPort=218{0}\n"
+    servers = "".join(f"server.{n}=127.0.0.1:288{n}:388{n}\n" for n in "123")
+    files = {f"zoo{n}.cfg": base.format(n) + servers for n in "23"}
+    found = rows_in(tmp_path, files | {name: base.format(1)})
+    assert len(found) == rows and ("server_lists" in found[0].checks[0].spec.parameters) == (
+        rows == 1
+    )
+
+
+@pytest.mark.parametrize(("mount", "shared"), [({}, True), ({"subPathExpr": "$(POD)"}, False)])
+def test_the_pods_of_one_claim_share_their_data_directory(tmp_path, mount, shared):
+    container = {
+        "name": "es",
+        "image": "elasticsearch:7.17.0",
+        "env": [
+            {"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}},
+            {"name": "discovery.seed_hosts", "value": "es"},
+            {"name": "cluster.initial_master_nodes", "value": "es-0,es-1,es-2"},
+        ],
+        "volumeMounts": [{"name": "d", "mountPath": "/usr/share/elasticsearch/data", **mount}],
+    }
+    volumes = [{"name": "d", "persistentVolumeClaim": {"claimName": "one"}}]
+    pod = {"spec": {"containers": [container], "volumes": volumes}}
+    spec = {"serviceName": "es", "replicas": 3, "template": pod}
+    item = {
+        "apiVersion": "apps/v1",
+        "kind": "StatefulSet",
+        "metadata": {"name": "es"},
+        "spec": spec,
+    }
+    (row,) = rows_in(tmp_path, {"es.json": json.dumps(item, indent=1)})
+    assert ("storage/shared-directory" in str(row)) is shared

@@ -81,12 +81,32 @@ def _join_local(groups: list[list[Node]]) -> list[list[Node]]:
     return list(filter(None, groups))
 
 
+def _with_unlisted(groups: list[list[Node]]) -> list[list[Node]]:
+    """Join a zoo1.cfg without a list to zoo2.cfg and zoo3.cfg beside it, if they list server 1."""
+
+    def numbered(node: Node) -> tuple[str, str]:
+        match = re.fullmatch(r"(.*\D)(\d{1,3})(\.\w+)", node.document.file)
+        return (match[1] + match[3], f"server.{int(match[2])}") if match else ("", "")
+
+    lacking: dict[tuple[str, str], list[Node]] = {}
+    for group in groups:
+        files = {numbered(node) for node in group if not (node.fragment or node.image)}
+        if len(files) > 1 and (stem := min(files)[0]) == max(files)[0]:
+            listed = {(stem, name) for node in group for name in node.document.settings}
+            lacking |= dict.fromkeys(listed - files, group)
+    for group in (group for group in groups if len(group) == 1 and not group[0].image):
+        alone = not any(name.startswith("server.") for name in group[0].document.settings)
+        if alone and (ensemble := lacking.pop(numbered(group[0]), None)):
+            ensemble.append(group.pop())
+    return list(filter(None, groups))
+
+
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Join the standalone servers that one connection string lists: they were meant to be one."""
     nodes = without_launchers(nodes, ("zoo.cfg", "zookeeper.properties"))
     nodes = _without_idle_files(without_init_scripts(nodes))
     groups = join_hosts(shared([node for node in nodes if node.fragment != CLIENT]), membership)
-    groups = _join_local(groups)
+    groups = _with_unlisted(_join_local(groups))
     by_file: dict[str, list[list[Node]]] = {}
     for group in groups:
         by_file.setdefault(group[0].place.file, []).append(group)

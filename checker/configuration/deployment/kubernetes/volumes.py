@@ -54,6 +54,8 @@ def _from_volume(mount: Mount, volume: Tree, pod: Pod) -> Mount:
     if others:
         raise InputError(volume.place, "a volume must have exactly one type")
     description = printable(f"the {kind} volume {mount.volume}")
+    if kind == "persistentVolumeClaim" and mount.sub_path:
+        description += f" (subPath {printable(mount.sub_path)})"
     if _DISKS.fullmatch(kind):
         storage = Storage(
             "assumed" if kind == "hostPath" and not pod.host else "persistent",
