@@ -119,6 +119,7 @@ def _has_copies_of(owner: Entry, part: Entry) -> bool:
 
     return (
         not (part.peers or part.is_single or owner.is_single)
+        and all(check.spec.unspecified for check in part.row.checks)
         and owner.environment == part.environment
         and all(is_copied(node.document.file) for node in part.row.target.cluster.nodes)
         and all(any(c.spec.may_repeat(o.spec) for o in owner.row.checks) for c in part.row.checks)
