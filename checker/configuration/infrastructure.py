@@ -86,7 +86,8 @@ def _evaluate(
             found.problems.append(unknown(problem.location, message, provisioning.UNREAD_FIX))
     texts = (text for host in hosts for text in machines.written(host.state))
     places = (*(host.workload.place for host in hosts), *(p for t in texts for p in t.places))
-    return found, workspace.used | {place.file for place in places}
+    used = {file for file in workspace.used if not machines.ROLE.search(file)}
+    return found, used | {place.file for place in places}
 
 
 def _may_deploy(system: SystemSpec, script: str) -> bool:

@@ -29,6 +29,8 @@ from splitbrain.configuration.system import SystemSpec
 
 _SUPERVISOR = "/etc/supervisor"
 _STARTERS = (_SUPERVISOR, "/etc/init/")
+#: A machine that receives Ansible roles runs them on others.
+ROLE = re.compile(r"(?:^|/)roles/[^/]+/(?:templates|files|tasks|defaults|vars|handlers)/")
 _ANY_EFFECT = "this command may change any setting"
 #: What was not applied, each with the text that shows which systems it concerns; None for any.
 Problems = dict[Diagnostic, str | None]
@@ -130,7 +132,7 @@ def without_partial(variants: Sequence[Sequence[Node]]) -> Iterator[Node]:
 def written(state: State) -> Iterator[Source]:
     """Yield the files that provisioning has written."""
     for path, file in state.files.changes.items():
-        if file and (file.lines or file.problem) and not file.directory:
+        if file and (file.lines or file.problem) and not (file.directory or ROLE.search(path)):
             yield to_source(file.lines, path, state.place)
 
 
@@ -245,6 +247,7 @@ def _on_host(system: SystemSpec, node: Node, host: Machine) -> Node:
         else own.wrapping,
         replicas=machine.replicas and (own.replicas or machine.replicas),
         scope=machine.scope,
+        machine=machine.name,
         aliases=own.aliases | machine.aliases,
         notes=notes,
     )

@@ -5,12 +5,18 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
+from functools import cache, partial
 from pathlib import Path
 
 from attrs import evolve
 
 from splitbrain.configuration import machines
 from splitbrain.configuration.assembly import Assembler
+from splitbrain.configuration.deployment.ansible.generated import (
+    for_playbook,
+    generated_inventories,
+    is_near,
+)
 from splitbrain.configuration.deployment.ansible.inventory import (
     Inventory,
     inventories,
@@ -161,12 +167,15 @@ def _runs(
         for source in playbooks
         for name in _IMPORT.findall(source.text)
     }
+    generated = cache(partial(generated_inventories, discovery.workspace))
     for source in (s for s in playbooks if os.path.normpath(s.file) not in imported):
         if _is_scaffold(Path(source.file)):
             continue
         project = Project(discovery.workspace, source.place(), budget)
         try:
-            for inventory in inventories(project):
+            static = inventories(project)
+            real = [inventory for inventory in static if not inventory.is_example]
+            for inventory in real or for_playbook(generated(), project) or static:
                 if source.file in provisioned and _is_run_by_vagrant(
                     Path(source.file), inventory.path, project
                 ):
@@ -289,11 +298,13 @@ def _workload(run: Run, host: Host) -> Workload:
     guesses = [Guess(f"the placeholder {host.name} stands for one host")] if lone else []
     if run.inventory.is_example:
         guesses.append(Guess(f"the real inventory is like {inventory}"))
+    if (writer := run.inventory.writer) and not is_near(run.inventory, run.project):
+        guesses.append(Guess(f"{place.file} uses the inventory that {writer} writes"))
     return Workload(
         place,
         WRAPPING,
         host.name,
-        replicas=Setting("hosts", "1", Place(inventory, 1)),
+        replicas=Setting("hosts", "1", writer or Place(inventory, 1)),
         scope=f"{place.file} {inventory}",
         hostname=host.name,
         aliases=frozenset(str(name).lower() for name in (host.name, *addresses) if name),

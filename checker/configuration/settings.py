@@ -75,6 +75,7 @@ class Workload:
         or can resolve its name.
     liveness: likewise, of its liveness probe.
     balanced: the aliases that lead to the cluster IP of a Kubernetes Service, and not to the pod's.
+    machine: the provisioned machine on which it runs, if any.
     """
 
     place: Place
@@ -94,6 +95,7 @@ class Workload:
     liveness: Setting | None = None
     balanced: frozenset[str] = frozenset()
     default_bridge: bool = False
+    machine: str = ""
 
     @property
     def release(self) -> Release:

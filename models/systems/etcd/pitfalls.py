@@ -1,5 +1,7 @@
 """Settings and layouts outside the model that keep etcd members from forming or keeping a quorum."""
 
+import os
+import re
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration import routing
@@ -17,7 +19,8 @@ from splitbrain.configuration.pitfalls import (
 )
 from splitbrain.configuration.quorum import parse_address
 from splitbrain.configuration.reachability import readiness_deadlock, unreachable
-from splitbrain.models.systems.etcd.members import Server
+from splitbrain.configuration.shell.filesystem import FileSystem
+from splitbrain.models.systems.etcd.members import Server, host_of
 from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
 
 _PITFALLS = (
@@ -41,11 +44,44 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     nodes = [server.node for server in servers if not server.node.fragment]
     yield from harmful(nodes, _PITFALLS)
     yield from disagreements(nodes, _AGREEMENTS)
+    yield from _shared_directory(servers)
     for server in (server for server in servers if len(server.peers) > 1):
         yield from _route(server, nodes)
         yield from _certificates(server)
         probes = r"endpoint health|cluster-health|/readyz$|/health$"
         yield from readiness_deadlock(server.node, probes)
+
+
+def _shared_directory(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """A member locks its data directory, so a second one never starts there."""
+    first: dict[object, Server] = {}
+    for server in (s for s in servers if s.find("data-dir") and s.resolved("data-dir")):
+        mounted = _on_docker_host(server)
+        hosts = {host_of(urls) for urls in server.peers.values()}
+        together = len(hosts) == 1 or not any(
+            routing.is_machine(host, (s.node for s in servers)) or re.search(r"\.[a-z]", host)
+            for host in hosts
+        )
+        if mounted and together and first.setdefault(mounted, server) is not server:
+            message = (
+                f"{server.name} and {first[mounted].name} have the same data directory on one"
+                " host, so only one of them starts"
+            )
+            yield unreachable(server.storage().place, message, "Give each its own volume.")
+
+
+def _on_docker_host(server: Server) -> object:
+    """Identify the data directory on the one host of a Compose project or script, if it is there."""
+    files, workload = server.node.files, server.node.workload
+    swarm = workload.virtual_ip or workload.host
+    if swarm or "docker" not in workload.wrapping or not isinstance(files, FileSystem):
+        return None
+    mount = files.provided.mount(path := files.resolve(server.text("data-dir")))
+    source = mount.storage.description if mount and mount.storage else ""
+    if not mount or not re.fullmatch(r"the [^${]+", source):
+        return None
+    inner = mount.sub_path, os.path.relpath(path, mount.target)
+    return workload.scope, workload.machine, source, inner
 
 
 def _route(server: Server, nodes: Sequence[Node]) -> Iterator[Diagnostic]:

@@ -144,15 +144,6 @@ def test_a_server_that_its_script_does_not_reach_is_reported(tmp_path):
     assert problem.location.file.endswith("b.sh")
 
 
-def test_quoted_merging_of_variables_is_refused(tmp_path):
-    files = {
-        "ansible.cfg": '[defaults]\nhash_behaviour="merge"\n',
-        "hosts": "[g]\nn[1:3]\n",
-        "site.yml": f"- hosts: all\n  tasks:\n  - shell: consul agent {FLAGS}\n",
-    }
-    assert not any(cluster.checks for cluster in audited(write(tmp_path, files)))
-
-
 def test_the_installed_chart_ignores_the_values_of_another(tmp_path):
     files = {
         "install.sh": "helm install c stable/consul -f v.yaml\n",

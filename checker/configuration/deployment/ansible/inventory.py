@@ -3,9 +3,10 @@
 import ast
 import re
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from fnmatch import fnmatchcase
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -58,6 +59,8 @@ class Inventory:
     placeholders: list[str] = field(factory=list)
     #: It is used only because the playbook has no other.
     is_example: bool = False
+    #: The Terraform resource that writes it.
+    writer: Place | None = None
 
     def add(self, pattern: str, group: str, variables: dict[str, Any], place: Place) -> None:
         """Add a host, or a range such as `node[01:03]`. Raises InputError."""
@@ -123,7 +126,7 @@ class Inventory:
         layers.append(self.hosts.get(host, {}))
         layers += (project.variables(f / "host_vars" / host) for f in folders)
         layers.append({"group_names": sorted(own), "inventory_dir": str(base.absolute())})
-        return {name: value for layer in layers for name, value in layer.items()}
+        return project.layered(*layers)
 
 
 def inventories(project: Project) -> list[Inventory]:
@@ -195,15 +198,19 @@ def read(path: Path, project: Project) -> Inventory:
     """Read an inventory's file or folder. Raises InputError."""
     inventory = Inventory(path)
     for file in _files(path, project):
-        source = project.read(file)
-        if re.search(r"(?m)^- ", source.text):
-            continue  # A playbook may have an inventory's name.
-        if file.suffix == ".json" or re.search(r"(?m)^[\w-]+:\s*$", source.text):
-            for name, tree in project.tree(file).entries.items():
-                _yaml_group(inventory, name, tree)
-        else:
-            _ini(inventory, source)
+        extend(inventory, project.read(file), partial(project.tree, file))
     return inventory
+
+
+def extend(inventory: Inventory, source: Source, parsed: Callable[[], Tree]) -> None:
+    """Add the hosts and groups of a text. `parsed` returns it as YAML. Raises InputError."""
+    if re.search(r"(?m)^- ", source.text):
+        return  # A playbook may have an inventory's name.
+    if source.file.endswith(".json") or re.search(r'(?m)^"?[\w-]+"?:\s*$|\A\{"', source.text):
+        for name, tree in parsed().entries.items():
+            _yaml_group(inventory, name, tree)
+    else:
+        _ini(inventory, source)
 
 
 def _yaml_group(inventory: Inventory, name: str, tree: Tree) -> None:

@@ -4,7 +4,7 @@ import json
 import re
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -155,6 +155,10 @@ class Run:
             for name, host in self.hosts.items():
                 host.variables = self.inventory.variables(name, self.project, folder)
         controller = self._scope(_LOCAL[0]).having(variables=mapping(play.get("vars")))
+        for name in as_list(native(play.get("vars_files"))):
+            with suppress(InputError, *FAILURES):  # Its name may depend on the host.
+                name = known(to_text(controller.expand(name)))
+                controller = controller.having(variables=controller.load(name, play.place))
         terms = as_list(controller.expand(native(play.get("hosts"))))
         pattern = known(",".join(map(to_text, terms)))
         names = self.inventory.select(pattern) or [pattern] * (pattern in _LOCAL)
@@ -307,7 +311,8 @@ class Run:
         if task.module in ("set_fact", "include_vars"):
             variables = _variables(task, arguments, scope)
             for host in (receiver.host for receiver in receivers):
-                (host.facts if task.module == "set_fact" else host.included).update(variables)
+                layer = host.facts if task.module == "set_fact" else host.included
+                layer.update(self.project.layered(layer, variables))
             return {"ansible_facts": variables}
         if task.module in ("add_host", "group_by"):
             self.problems[unknown(task.tree.place, "this changes the inventory at run time")] = None

@@ -3,9 +3,10 @@
 import configparser
 import os
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from fnmatch import fnmatchcase
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -79,14 +80,27 @@ class Project:
     def option(self, name: str) -> list[Path]:
         """Return the paths in a setting of the nearest ansible.cfg. Raises InputError."""
         for path in self.search("ansible.cfg", self.folders()):
-            source, parser = self.read(path), configparser.RawConfigParser(strict=False)
+            parser = configparser.RawConfigParser(strict=False)
             with suppress(configparser.Error):
-                parser.read_string(source.text)
-            if "merge" in parser.get("defaults", "hash_behaviour", fallback=""):
-                raise InputError(source.place(), "hash_behaviour = merge is not supported")
+                parser.read_string(self.read(path).text)
             value = parser.get("defaults", name, fallback="")
             return [path.parent / part for part in re.findall(r"[^\s:,]+", value)]
         return []
+
+    @cached_property
+    def merges(self) -> bool:
+        """Whether ansible.cfg has `hash_behaviour = merge`. Raises InputError."""
+        return any("merge" in value.name for value in self.option("hash_behaviour"))
+
+    def layered(self, *layers: Mapping[str, Any]) -> dict[str, Any]:
+        """Combine variables, of which later ones take precedence. Raises InputError."""
+        combined: dict[str, Any] = {}
+        for layer in layers:
+            for name in combined.keys() & layer.keys() if self.merges else ():
+                if isinstance(combined[name], dict) and isinstance(layer[name], dict):
+                    layer = {**layer, name: self.layered(combined[name], layer[name])}
+            combined.update(layer)
+        return combined
 
     def read(self, path: Path) -> Source:
         """Return a file without marking it as used. Raises InputError."""
@@ -114,7 +128,7 @@ class Project:
 
     def variables(self, stem: Path) -> dict[str, Any]:
         """Return the variables in the files of a name. Raises InputError."""
-        return {key: v for path in self.named(stem) for key, v in mapping(self.tree(path)).items()}
+        return self.layered(*(mapping(self.tree(path)) for path in self.named(stem)))
 
 
 def mapping(tree: Tree) -> dict[str, Any]:

@@ -3,7 +3,7 @@
 import json
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -80,6 +80,8 @@ class Scope:
     def having(self, **layers: Variables) -> "Scope":
         """Return a scope with further variables in these layers."""
         merged: dict[str, Any] = {n: {**getattr(self, n), **more} for n, more in layers.items()}
+        for name in layers.keys() & {"defaults", "variables", "parameters"}:
+            merged[name] = self.project.layered(getattr(self, name), layers[name])
         return evolve(self, **merged)
 
     def lookup(self, name: str) -> Any:
@@ -91,7 +93,8 @@ class Scope:
             for file in self.project.unread:
                 self.project.notes[Guess(f"{file} holds only secrets")] = None
         layers = self.parameters, host.facts, host.included, self.variables, host.variables
-        for layer in (layer for layer in (*layers, self.defaults) if name in layer):
+        if given := [{name: layer[name]} for layer in (*layers, self.defaults) if name in layer]:
+            layer = self.project.layered(*reversed(given))
             # Ansible rejects a variable that refers to itself, unless something overrides it.
             value = self.having(magic={name: placeholder(name)}).expand(layer[name])
             versioned = re.fullmatch(r"(.+?)(?:_?version|_ver)", name.lower())
@@ -193,6 +196,10 @@ class Scope:
     def load(self, name: str, place: Place) -> dict[str, Any]:
         """Read a file of variables. If its name is partly unknown, so are the values that differ."""
         paths = self.search(name, "vars", place)
+        if not (paths or _SECRETS.search(os.path.basename(name))):
+            samples = (self.search(sample, "vars", place) for sample in _samples(name))
+            for path in (paths := next(filter(None, samples), [])):
+                self.project.notes[Guess(f"the real file of variables is like {path}")] = None
         # A role loads its vars/main.yml itself; the file for a platform is another one.
         others = [path for path in paths if (path.parent.name, path.stem) != ("vars", "main")]
         candidates = [*map(self.project.variables, others or paths)]
@@ -205,3 +212,9 @@ class Scope:
             for variables in candidates
             for key, value in variables.items()
         }
+
+
+def _samples(name: str) -> Iterator[str]:
+    stem, extension = os.path.splitext(name)
+    for word in ("example", "sample", "dist"):
+        yield from (f"{name}.{word}", *(f"{stem}{sign}{word}{extension}" for sign in "._-"))

@@ -61,7 +61,7 @@ _PLAYBOOK = re.compile(r"(?:\w+=\S* +)*ansible-playbook (?:\\\n|[^\n;&|`()>])*")
 _OWN_INPUT = re.compile(r" -e|--extra| (?:-i|--inventory\S*?)[ =]*\S*,")
 #: The playbook is checked on its own, so this matters only if the machines get servers without it.
 PLAYS = "this playbook may change the machines"
-_LOCAL_FILES = ("local_file", "local_sensitive_file")
+LOCAL_FILES = ("local_file", "local_sensitive_file")
 _ABSTRACT = ("null_resource", "terraform_data")
 #: Resources that stand for any number of machines, and the arguments that give the number.
 _GROUPS = re.compile(r"module|.*(?:launch_configuration|_template|scale_set|cloudinit_disk)")
@@ -110,7 +110,7 @@ def _is_machine(key: Instance | str) -> bool:
 
 
 def _changes_machines(instance: Instance, workspace: Workspace) -> bool:
-    if instance.kind in _LOCAL_FILES:
+    if instance.kind in LOCAL_FILES:
         path = instance.module.configuration.folder / to_text(instance.argument("filename"))
         same = os.path.basename if is_unknown(str(path)) else os.path.abspath
         return same(path) in map(same, workspace.used)
@@ -250,7 +250,7 @@ class _Site:
         contents = [
             file.argument("content")
             for file in self.resources
-            if file.kind in _LOCAL_FILES
+            if file.kind in LOCAL_FILES
             and os.path.normpath(to_text(file.argument("filename"))) == os.path.normpath(path)
         ]
         if contents and (contents[1:] or contents[0] is None or is_unknown(path)):
@@ -291,7 +291,7 @@ def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) ->
             whole = not given["source"].endswith("/") and os.path.isdir(path)
             target = f"{target}/{path.name}" if whole else target
             machine.upload(path, target, place)
-            for file in (file for file in site.resources if file.kind in _LOCAL_FILES):
+            for file in (file for file in site.resources if file.kind in LOCAL_FILES):
                 name = to_text(file.argument("filename"))
                 if not (rest := os.path.relpath(name or ".", given["source"])).startswith("."):
                     machine.write(f"{target}/{rest}", site.local_file(name) or "", place)

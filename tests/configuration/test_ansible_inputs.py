@@ -1,0 +1,65 @@
+"""Inventories that Terraform writes, sample files of variables, and merged variables."""
+
+import pytest
+
+from tests.support.systems import audited, write
+from tests.systems.etcd.deployments import LIST, play, unusual
+
+INI = '"[etcd]\\n%{ for ip in aws_instance.e[*].private_ip }${ip}\\n%{ endfor }"'
+HOSTS = '{for n, e in aws_instance.e : "e${n}" => {ansible_host = e.public_ip}}'
+YAML = "yamlencode({etcd = {hosts = " + HOSTS + "}})"
+
+
+def terraform(content=INI, count="3", name="hosts"):
+    return {
+        "main.tf": f'variable "n" {{}}\nresource "aws_instance" "e" {{\ncount = {count}\n}}\n'
+        f'resource "local_file" "i" {{\nfilename = "{name}"\ncontent = {content}\n}}\n'
+    }
+
+
+@pytest.mark.parametrize("content", [INI, YAML])
+def test_terraform_writes_the_inventory(tmp_path, content):
+    (prepared,) = audited(write(tmp_path, play(inventory=terraform(content))))
+    assert unusual(prepared) == {}
+    assert not prepared.target.cluster.guesses
+
+
+def test_an_inventory_that_is_written_elsewhere_is_a_guess(tmp_path):
+    files = {f"ansible/{name}": text for name, text in play().items() if name != "hosts"}
+    (prepared,) = audited(write(tmp_path, files | terraform()))
+    assert unusual(prepared) == {}
+    assert prepared.target.cluster.guesses
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        terraform(count="var.n"),
+        terraform('"[etcd]\\na\\nb\\nc\\n${var.n}\\n"'),
+        terraform('"[etcd]\\na\\nb\\nc\\n${aws_instance.e[0].tags}\\n"'),
+    ],
+)
+def test_an_inventory_with_unknown_hosts_is_not_used(tmp_path, files):
+    assert not any(row.checks for row in audited(write(tmp_path, play(inventory=files))))
+
+
+@pytest.mark.parametrize("name", ["vars.yml.example", "vars.sample.yml"])
+def test_a_sample_stands_for_an_absent_file_of_variables(tmp_path, name):
+    files = play(LIST + "ETCD_UNSAFE_NO_FSYNC={{ fast }}\n") | {name: "fast: 'true'\ng: etcd\n"}
+    header = 'hosts: "{{ g }}"\n  vars_files: [vars.yml]'
+    files["site.yml"] = files["site.yml"].replace("hosts: etcd", header)
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"unsafe_no_fsync": "true"}
+    assert prepared.target.cluster.guesses
+
+
+@pytest.mark.parametrize("override", ["group_vars", "set_fact"])
+@pytest.mark.parametrize("behaviour", ["merge", '"merge"', "replace"])
+def test_hash_behaviour(tmp_path, behaviour, override):
+    tasks = "  - set_fact: {o: {x: {b: 1}}}\n" * (override == "set_fact")
+    files = play(LIST + "ETCD_FORCE_NEW_CLUSTER={{ o.x.force | default('false') }}\n", tasks)
+    files["ansible.cfg"] = f"[defaults]\nhash_behaviour = {behaviour}\n"
+    files["group_vars/all.yml"] = "o: {x: {force: 'true'}}\n"
+    files["group_vars/etcd.yml"] = "a: 1\n" if tasks else "o: {x: {b: 1}}\n"
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == ({"force_new_cluster": "true"} if "merge" in behaviour else {})
