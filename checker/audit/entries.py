@@ -31,6 +31,7 @@ _SUBFOLDER = re.compile(
 _IN_ROLE = re.compile(r"(?:^|/)(?:tasks|handlers|defaults|templates|files|roles)/")
 _DEPLOYMENT = re.compile(r"(?:\.(?:ya?ml|json|tf|nomad|pp|sls|bicep|jsonnet|nix)|Vagrantfile)$")
 _TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|tpl|in)\b|(?:^|/)templates?/")
+_MODULE = re.compile(r"(?<![^/])(?:t\w+[-_])?modules/.*\.tf$")
 _ENVIRONMENTS = {"dev", "prod", "stag", "qa", "uat"}
 _COMMANDS = (docker_run.WRAPPING, scripts.WRAPPING)
 _LAUNCHERS = (*_COMMANDS, dockerfile.WRAPPING, systemd.WRAPPING)
@@ -64,8 +65,8 @@ class Entry:
         """The folder of its project. A machine's is that of its Vagrantfile or root module."""
         workload = self.row.target.cluster.nodes[0].workload if self.row else None
         machine = workload and workload.wrapping in (VAGRANT, TERRAFORM)
-        folder = Path(os.path.abspath(workload.scope if workload and machine else self.place.file))
-        folder = folder.parent
+        file = workload.scope if workload and machine else _MODULE.sub("main.tf", self.place.file)
+        folder = Path(os.path.abspath(file)).parent
         while folder != Path.cwd() and _SUBFOLDER.fullmatch(folder.name.lower()):
             folder = folder.parent
         return folder.parts

@@ -169,8 +169,14 @@ def _is_provisioning(entry: Entry) -> bool:
 def _may_provision(other: Entry, part: Entry) -> bool:
     """Whether unread provisioning is a step of another deployment, as a Vagrantfile of a playbook."""
     return (part.contains(other) or other.contains(part)) and (
-        other.environment == part.environment and (bool(other.row) or _is_provisioning(other))
+        other.environment == part.environment
+        and (bool(other.row) or _is_provisioning(other) or _is_user_data(other, part))
     )
+
+
+def _is_user_data(other: Entry, part: Entry) -> bool:
+    boots = re.search(r"(?i)ignition|cloud.?(?:init|config)|user.?data|\.bu$", other.place.file)
+    return bool(boots) and part.place.file.endswith((".tf", "Vagrantfile"))
 
 
 def _may_use(user: Entry, part: Entry) -> bool:

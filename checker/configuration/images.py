@@ -54,3 +54,7 @@ class ImageSpec:
         """Whether a repository belongs to this family."""
         name = re.sub(r"^(?:[^/]*[.:][^/]*/|localhost/)?(?:(?:docker/)?library/)?", "", repository)
         return bool(re.fullmatch(self.repository, name))
+
+
+#: Ends the guess about an image whose start script is not known.
+UNCHANGED = "passes its settings to the server unchanged"

@@ -152,7 +152,8 @@ def _started(host: Machine) -> Deployment:
     }
     state = evolve(state, launches=tuple(launches.values()), unparsed=None)
     deployment = scripts.started(Source(workload.place.file, ""), state, workload)
-    units = systemd.installed(state.files, workload, host.programs)
+    changes = {path: file for path, file in state.files.changes.items() if not ROLE.search(path)}
+    units = systemd.installed(evolve(state.files, changes=changes), workload, host.programs)
     deployment.containers += units.containers
     deployment.processes += units.processes
     deployment.problems += units.problems

@@ -6,7 +6,7 @@ from contextlib import suppress
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment.container import Container
 from splitbrain.configuration.deployment.links import Builds
-from splitbrain.configuration.images import split_reference, tag_version
+from splitbrain.configuration.images import UNCHANGED, split_reference, tag_version
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.versions import release_of
 from splitbrain.errors import ConfigurationError
@@ -76,10 +76,15 @@ def _undecided_system(
     if container.build or any(node.image and node.image.complete for _, node in nodes):
         return None
     if nodes:
-        return next((system for system, node in nodes if node.unknown and not node.fragment), None)
+        return next((system for system, node in nodes if _is_open(node)), None)
     for source in (source for mount in container.mounts for source in mount.files.values()):
         for system in (system for system in systems if source.basename == system.files[0]):
             with suppress(ConfigurationError):
                 if system.recognise(source):
                     return system
     return None
+
+
+def _is_open(node: Node) -> bool:
+    guessed = any(note.endswith(UNCHANGED) for note in node.workload.notes)
+    return bool(node.unknown or guessed) and not node.fragment

@@ -22,10 +22,10 @@ _RELEASE = re.compile(r"([\w.+-]*[-_](?:v?\d+[.u]\d[\w.+-]*?|stable))\.(?:tgz|ta
 _TAG = re.compile(
     r"https://github\.com/[\w-]+/([\w-]+)/archive/(?:refs/tags/)?v?(\d[\d.]+)\.tar\.gz"
 )
-#: Releases that hold no settings file, whatever their version: HashiCorp's, etcd's and AWS's client.
+#: Releases without a settings file, in any version: HashiCorp's, etcd's, Kubernetes' and AWS's client.
 _PROGRAMS_ONLY = re.compile(
     r"(?:[\w-]+_\S*_linux_\S+|(?:consul|nomad|vault)_\S*_\S+_\S+|awscli[\w-]*)\.zip"
-    r"|etcd-\S+-linux-\S+\.tar\.gz"
+    r"|(?:(?:etcd|cni-plugins|crictl|helm|flannel)-\S*|kubernetes-\w+-)linux-\S+\.(?:tar\.gz|tgz)"
 )
 #: Scripts that install other software, and are usually piped to a shell.
 _INSTALLERS = re.compile(

@@ -322,6 +322,8 @@ class Dispatcher:
         state, words = call.state, tuple(map(render, call.words))
         if state.stdin and len(state.stdin) > 1:
             self._launch("input", call)
+        elif words[1:] == ("completion", "bash") and external.QUERIES.fullmatch(call.name):
+            call.print(":\n")
         elif call.name == "kubeadm" and "--print-join-command" in words:
             call.print(f"kubeadm join {flatten(call.unknown_output())}")
         else:

@@ -224,7 +224,7 @@ class FileSystem:
             return File(problem=error.diagnostic)
         if not isinstance(entry, Source):
             return None if entry is None else File(directory=True)
-        if self.provided.host and not self.provided.local(path):
+        if self.provided.host and not (self.provided.guest or self.provided.local(path)):
             # Several paths of a host lead to the same file beside the script.
             for name, file in self.changes.items():
                 if file and file.lines and not file.source and name.endswith("/" + entry.basename):

@@ -10,9 +10,9 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
 from splitbrain.configuration.downloads import versioned
-from splitbrain.configuration.images import ImageSpec, split_reference, tag_version
+from splitbrain.configuration.images import UNCHANGED, ImageSpec, split_reference, tag_version
 from splitbrain.configuration.process import Process
-from splitbrain.configuration.settings import Document, Setting, require_variables
+from splitbrain.configuration.settings import Document, Guess, Setting, require_variables
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.models.systems.etcd.settings import (
     DISCOVERY,
@@ -85,6 +85,7 @@ _BOOLEAN = re.compile(
     r"force-new-cluster|unsafe-no-fsync|pre-vote|strict-reconfig-check|debug|enable-.*"
     r"|(?:peer-)?(?:auto-tls|client-cert-auth)|initial-election-tick-advance"
 )
+_LIST = re.compile(r"--?initial-cluster(?:=|$)")
 _NO_SERVER = re.compile(
     r"(?:grpc-proxy|gateway|--?(?:version|help|h)|--?proxy[= ](?:on|readonly))(?: |$)"
 )
@@ -109,8 +110,11 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
     configured = words or any(map(SCHEMA.spec, variables))
     explicit = direct and (configured or process.overrides_entrypoint or not process.image)
     if not (explicit or (image and image.complete and (direct or not bare))):
-        message = f"the start script of the image {repository or workload.name} is not known"
-        raise UnknownValueError(workload.place, message, "Give the etcd command explicitly.")
+        name = repository or workload.name
+        if not ("initial-cluster" in variables or any(_LIST.match(word.text) for word in words)):
+            message = f"the start script of the image {name} is not known"
+            raise UnknownValueError(workload.place, message, "Give the etcd command explicitly.")
+        workload = evolve(workload, notes=(*workload.notes, Guess(f"the image {name} {UNCHANGED}")))
     if image is BITNAMI and not (direct and process.overrides_entrypoint):
         settings = _bitnami(process, variables, direct)
     settings = settings | flags(words)

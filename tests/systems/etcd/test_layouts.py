@@ -4,7 +4,7 @@ import pytest
 
 from splitbrain.models.systems.etcd import network
 from tests.support.systems import audited, write
-from tests.systems.etcd.deployments import IMAGE, command
+from tests.systems.etcd.deployments import IMAGE, command, compose, unusual
 
 
 @pytest.mark.parametrize(
@@ -23,3 +23,41 @@ def test_containers_with_one_data_directory(tmp_path, volume, directory, shared)
     (prepared,) = audited(write(tmp_path, {"up.sh": script}))
     findings = network.findings(prepared.target.cluster)
     assert any("same data directory" in finding.message for finding in findings) == shared
+
+
+def test_an_unknown_image_that_is_given_the_list_is_a_guess(tmp_path):
+    files = compose(image="me/etcd", command=command(2).removeprefix("etcd "))
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {}
+    assert prepared.target.cluster.guesses
+
+
+def vagrant(script):
+    text = 'Vagrant.configure("2") { |c| c.vm.provision "shell", path: "a.sh" }\n'
+    unit = (
+        f"cat > /etc/systemd/system/etcd.service <<E\n[Service]\nExecStart=/bin/{command(1)}\nE\n"
+    )
+    return {"Vagrantfile": text, "a.sh": f"#!/bin/bash\n{unit}{script}\n"}
+
+
+@pytest.mark.parametrize(
+    ("line", "harmless"),
+    [
+        ("source <(kubectl completion bash)", True),
+        ("source <(kubectl get cm a)", False),
+        ("wget https://a.example/kubernetes-server-linux-amd64.tar.gz -P /etc/systemd", True),
+        ("wget https://a.example/etcd.service -P /etc/systemd/system", False),
+    ],
+)
+def test_steps_that_install_kubernetes(tmp_path, line, harmless):
+    assert any(row.checks for row in audited(write(tmp_path, vagrant(line)))) == harmless
+
+
+def test_roles_that_are_uploaded_to_a_machine_do_not_run_there(tmp_path):
+    step = 'provisioner "file" {\nsource = "roles"\ndestination = "/root/roles"\n}'
+    files = {
+        "main.tf": f'resource "aws_instance" "a" {{\n{step}\n}}\n',
+        "roles/etcd/files/etcd.service": f"[Service]\nExecStart=/bin/{command(1)}\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert not prepared.target.cluster.servers[0].workload.machine
