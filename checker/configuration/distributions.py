@@ -72,7 +72,7 @@ class BaseImage:
     absent: str = ""
     entrypoint: str = ""
     command: str = ""
-    inherited: str = r"\w*_(?:HOME|DIR|VERSION|CONF|CONFIG|CONF_FILE|SERVICE_HOST)"
+    inherited: str = r"\w*_(?:HOME|DIR|VERSION|CONF|(?<!LOCAL_)CONFIG|CONF_FILE|SERVICE_HOST)"
     wrapper: str = ""
 
 

@@ -72,7 +72,7 @@ def _evaluate(
     found = machines.search(hosts, problems, discovery)
     if not found.problems and all(node.fragment for _, node in found.nodes):
         hidden = [problem for host in hosts for problem in host.hidden]
-        reasons = [problem for host in hosts for problem in host.unapplied]
+        reasons = [problem for host in hosts for problem in (*host.unapplied, *host.suspects)]
         reasons = [reason for reason in reasons if reason.message != resources.PLAYS]
         if reasons and not hidden:
             return _refused(reasons[0], sources, discovery)

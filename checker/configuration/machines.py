@@ -13,6 +13,7 @@ from splitbrain.configuration.deployment import compose, scripts, systemd, upsta
 from splitbrain.configuration.deployment.container import Deployment
 from splitbrain.configuration.deployment.declarations import path_of
 from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT, Machine
+from splitbrain.configuration.deployment.vagrant import puppet
 from splitbrain.configuration.diagnostics import INVALID, Diagnostic, InputError, unknown
 from splitbrain.configuration.discovery import Discovery
 from splitbrain.configuration.found import Found
@@ -58,8 +59,11 @@ def search(hosts: Sequence[Machine], problems: Problems, discovery: Discovery) -
             for problem, text in (dict.fromkeys(host.unapplied, "") | host.doubts).items():
                 if system.is_name(workload.name) or system.is_started_by(text):
                     problems[problem] = system.title
+    called = {call.kind for host in hosts for call in host.calls}
     for system in discovery.systems:
         reasons = [p for p, text in problems.items() if text is None or system.mentioned(text)]
+        if any(kind.startswith(puppet.CLASS) and kind in called for kind in system.kinds):
+            reasons = [reason for reason in reasons if reason.message != puppet.UNAPPLIED]
         own = [evolve(n, unknown=(*reasons, *n.unknown)) for s, n in nodes if s is system]
         notes = dict.fromkeys(guess for s, guess in guesses if s is system)
         found.nodes += ((system, node.assuming(*notes)) for node in own)
@@ -233,7 +237,8 @@ def _on_host(system: SystemSpec, node: Node, host: Machine) -> Node:
     machine = host.workload
     node = evolve(node, unknown=(*host.unapplied, *node.unknown))
     own, version = node.workload, host.versions.get(system.title.lower())
-    notes = (*machine.notes, *own.notes)
+    guesses = (Guess(f"the command at {p.location} changes no server") for p in host.suspects)
+    notes = (*machine.notes, *own.notes, *guesses)
     if node.volume or "Kubernetes" in own.wrapping:
         return evolve(node, workload=evolve(own, notes=notes))
     version = evolve(version, value=tag_version(version.text)) if version else None

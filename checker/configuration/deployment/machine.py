@@ -52,17 +52,27 @@ def _plain(quoted: re.Match[str]) -> str:
     return quoted[0] if runs else re.sub(r"[;|&>\n`(]", " ", quoted[0])
 
 
-def is_inert(command: str, workspace: Workspace) -> bool:
-    """Whether a command on the user's computer is known to leave the deployment as it is."""
-    command = _QUOTED.sub(_plain, command.replace("\\\n", " "))
-    for target in re.findall(r">+\s*([^\s&;|]+)", command):
+def _unquoted(command: str) -> str:
+    return _QUOTED.sub(_plain, command.replace("\\\n", " "))
+
+
+def writes_input(command: str, workspace: Workspace) -> bool:
+    """Whether a command's output may go to a settings file, or replace a file of the tree."""
+    for target in re.findall(r">+\s*([^\s&;|]+)", _unquoted(command)):
         name = posixpath.basename(target.strip("'\""))
         settings = re.search(r"\.(?:hcl|json|ya?ml|conf|cfg|properties)$", name)
         key = name.endswith((".pem", ".pub"))
         if settings or name in workspace.by_name or not (key or is_known(name)):
-            return False
-    commands = re.split(r"[;|\n`]|(?<!>)&|\$\(", command)
-    return all(_INERT.fullmatch(part.strip()) for part in commands)
+            return True
+    return False
+
+
+def is_inert(command: str, workspace: Workspace) -> bool:
+    """Whether a command on the user's computer is known to leave the deployment as it is."""
+    commands = re.split(r"[;|\n`]|(?<!>)&|\$\(", _unquoted(command))
+    return not writes_input(command, workspace) and all(
+        _INERT.fullmatch(c.strip()) for c in commands
+    )
 
 
 @define(eq=False)
@@ -71,6 +81,7 @@ class Machine:
 
     doubts: the scripts that were not fully applied, each with its text.
     unapplied: the constructs that may change any server on it, at any time.
+    suspects: the commands on the user's computer that show no way to reach it.
     hidden: the commands that start a server through an unknown program.
     """
 
@@ -81,6 +92,7 @@ class Machine:
     calls: list[Resource] = field(factory=list)
     doubts: dict[Diagnostic, str] = field(factory=dict)
     unapplied: list[Diagnostic] = field(factory=list)
+    suspects: list[Diagnostic] = field(factory=list)
     hidden: list[Diagnostic] = field(factory=list)
     problems: dict[Diagnostic, str | None] = field(factory=dict)
 

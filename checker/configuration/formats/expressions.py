@@ -18,8 +18,10 @@ from splitbrain.configuration.shell.text import (
     UndecidableError,
     is_known,
     limit,
+    names,
     origin,
     placeholder,
+    render,
 )
 from splitbrain.configuration.sources import Source
 
@@ -136,4 +138,16 @@ def plain(tree: Tree) -> Any:
         return json.loads(tree.text)
     return (
         None if tree.data is None else Argument(tree.text, tree.source("").places or [tree.place])
+    )
+
+
+def to_tree(value: Any, place: Place, printed: Callable[[Any], str] = to_text) -> Tree:
+    """Convert a value to YAML whose scalars know their unknown parts."""
+    if isinstance(value, dict):
+        return Tree(place, {str(key): to_tree(item, place, printed) for key, item in value.items()})
+    if isinstance(value, list):
+        return Tree(place, tuple(to_tree(item, place, printed) for item in value))
+    text = str(value).lower() if isinstance(value, bool) else printed(value)
+    return Tree(
+        origin(text, place)[0], render(text), plain=not isinstance(value, str), missing=names(text)
     )

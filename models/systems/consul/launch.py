@@ -29,7 +29,7 @@ from splitbrain.models.systems.consul.files import (
     merged,
     read,
 )
-from splitbrain.models.systems.consul.settings import EXPECT, JOINS, switch
+from splitbrain.models.systems.consul.settings import EXPECT, JOINS, OTHER_EXTENSION, switch
 
 CLIENT = "a client agent"
 #: The entry point takes `agent` for `consul agent`.
@@ -160,7 +160,7 @@ def _command(process: Process, image: str) -> tuple[list[Setting], dict[str, dic
     if scripted and PROGRIUM.matches(image):
         paths = Setting("config_dir", "/config", place), Setting("data_dir", "/data", place)
         role = [Setting("server", "true", place)] * image.endswith("-server")
-        return [*paths, *role, *_flags(process.argv)], {"/config": {}}
+        return [*paths, *role, *parse_flags(process.argv)], {"/config": {}}
     if not ((direct and "agent" in words) or (official and scripted)):
         raise UnknownValueError(
             place,
@@ -171,7 +171,7 @@ def _command(process: Process, image: str) -> tuple[list[Setting], dict[str, dic
     if not start and words and words[0].startswith("-"):
         raise InputError(process.argv[0].place, "the command should start with agent")
     flags = (
-        list(_flags(process.argv[start:]))
+        list(parse_flags(process.argv[start:]))
         if start
         else [Setting("-dev", "true", place, form="image")]
     )
@@ -196,7 +196,7 @@ def _variable(process: Process, variable: str, name: str, default: str) -> Setti
     return Setting(name, default, process.workload.place, form="image")
 
 
-def _flags(arguments: Sequence[Setting]) -> Iterator[Setting]:
+def parse_flags(arguments: Sequence[Setting]) -> Iterator[Setting]:
     """Parse Go-style flags into settings."""
     words = iter(arguments)
     for word in words:
@@ -224,6 +224,8 @@ def _settings(process: Process, flags: Sequence[Setting], written: _BuiltIn) -> 
         yield evolve(last["-dev"], name="server")
     for path in (flag for flag in flags if flag.name in _PATHS):
         for source in _sources(process, path, bool(format), written):
+            if not (format or source.name.endswith(EXTENSIONS)):
+                yield evolve(path, name=OTHER_EXTENSION)
             yield from read(source, format)
     yield from (flag for flag in flags if flag.name not in (*_PATHS, "config_format", "hcl"))
     for fragment in (flag for flag in flags if flag.name == "hcl"):
@@ -273,8 +275,6 @@ def _sources(process: Process, path: Setting, any_name: bool, built_in: _BuiltIn
     if _may_be_file(path) and (
         source := _built_in_file(path, built_in) or process.files.read(path.text)
     ):
-        if not (path.text.endswith(EXTENSIONS) or any_name):
-            raise InputError(path.place, f"{path.text} must end in .hcl or .json")
         return [evolve(source, name=basename(path.text))]
     found = {
         **directory(process.files, path.text, any_name),

@@ -14,7 +14,13 @@ from splitbrain.configuration.reachability import is_remote_ip
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import integer
 from splitbrain.models.systems.consul.files import is_server, join_targets
-from splitbrain.models.systems.consul.settings import ADDRESSES, EXPECT, SCHEMA, ZONES
+from splitbrain.models.systems.consul.settings import (
+    ADDRESSES,
+    EXPECT,
+    OTHER_EXTENSION,
+    SCHEMA,
+    ZONES,
+)
 
 
 def enabled(node: Node, name: str) -> bool:
@@ -79,6 +85,9 @@ def _validate(node: Node) -> None:
     for message in (message for message, applies in refusals.items() if applies):
         place = expect.place or bootstrap.place or node.place
         raise InputError(place, f"Consul refuses to start: {message}")
+    path = node.document.settings.get(OTHER_EXTENSION)
+    if path and not (node.workload.version and node.workload.release < (1,)):
+        raise InputError(path.place, f"{path.text} must end in .hcl or .json since Consul 1.0")
     factor = node.document.settings.get("performance.raft_multiplier")
     if factor and not factor.missing and not 1 <= integer(factor) <= 10:
         raise InputError(factor.place, f"Consul refuses to start: {factor.name} must be 1 to 10")

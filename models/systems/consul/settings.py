@@ -8,6 +8,8 @@ EXPECT = "bootstrap_expect"
 CLEANUP, MIN_QUORUM = "autopilot.cleanup_dead_servers", "autopilot.min_quorum"
 JOINS = ("retry_join", "start_join")
 ADDRESSES = ("advertise_addr", "bind_addr")
+#: A `-config-file` that is named neither as HCL nor as JSON.
+OTHER_EXTENSION = "-config-file"
 ZONES = "autopilot.redundancy_zone_tag"
 
 
@@ -42,6 +44,7 @@ SCHEMA = Schema(
         SettingSpec(CLEANUP, switch, False, since={(0, 8): True}),
         SettingSpec(MIN_QUORUM, _count, 0),
         SettingSpec(ZONES),
+        SettingSpec(OTHER_EXTENSION, partial=True),
         SettingSpec("datacenter", default="dc1", partial=True),
         *(SettingSpec(n, partial=True) for n in ("node_name", "data_dir", *JOINS, *ADDRESSES)),
         *ignored(

@@ -10,6 +10,7 @@ from splitbrain.models.systems.consul import (
     inputs,
     network,
     presumptions,
+    puppet,
     run_consul,
 )
 from splitbrain.models.systems.consul.checks import checks, evident_size
@@ -61,5 +62,7 @@ SYSTEM = SystemSpec(
     tools=rf"consul (?!agent)\S+|consul-(?:template|k8s\S*|dataplane)|{SUBCOMMANDS}"
     rf"|{run_consul.PROGRAM} --client",
     tool=inputs.join_command,
+    kinds=(puppet.KIND,),
+    resource=puppet.agent,
     chart=charts.chart,
 )

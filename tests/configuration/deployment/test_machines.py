@@ -407,3 +407,10 @@ def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
 def test_syntax_that_is_not_read_is_located(tmp_path, files, file, line):
     (problem,) = inventory(write(tmp_path, files)).found.problems
     assert (problem.location.file, problem.location.line) == (str(tmp_path / file), line)
+
+
+def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path):
+    step = '\nprovisioner "local-exec" {\ncommand = "aws s3 ls && curl example.com/a"\n}'
+    (cluster,) = audited(write(tmp_path, terraform(user_data(3) + step)))
+    assert not cluster.problems
+    assert "main.tf:4 changes no server" in cluster.target.cluster.doubt

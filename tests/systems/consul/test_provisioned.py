@@ -163,3 +163,45 @@ def test_an_unused_file_is_in_the_project_of_the_vagrantfile(tmp_path):
     }
     (cluster,) = audited(write(tmp_path, files))
     assert len(cluster.problems) == 2
+
+
+@pytest.mark.parametrize(("version", "starts"), [("0.9.3", True), ("1.7.3", False)])
+def test_only_old_releases_read_a_file_with_any_extension(tmp_path, version, starts):
+    service = f"image: consul:{version}, volumes: [./a.conf:/a.conf]"
+    files = {
+        "compose.yaml": f"services:\n  c: {{{service}, command: agent -config-file /a.conf}}",
+        "a.conf": '{"server": true, "bootstrap": true}',
+    }
+    (cluster,) = audited(write(tmp_path, files))
+    assert bool(cluster.problems) != starts
+
+
+def test_a_copy_of_the_entry_point_gets_no_local_configuration(tmp_path):
+    files = {
+        "compose.yaml": "services:\n  c: {build: .}",
+        "Dockerfile": 'FROM other\nCOPY run.sh /\nCMD ["sh", "/run.sh"]',
+        "run.sh": '[ -n "$CONSUL_LOCAL_CONFIG" ] && echo "$CONSUL_LOCAL_CONFIG" > /c.json\n'
+        f"{AGENT} -bootstrap ${{CONSUL_LOCAL_CONFIG:+-config-file /c.json}}",
+    }
+    (cluster,) = audited(write(tmp_path, files))
+    assert cluster.checks[0].spec.single
+
+
+def test_an_example_calls_the_role_that_contains_it(tmp_path):
+    files = {
+        "meta/main.yml": "dependencies: []",
+        "tasks/main.yml": f"- shell: {AGENT} -bootstrap-expect 2 -retry-join a",
+        "examples/site.yml": "- hosts: all\n  roles: [someone.consul]",
+        "examples/hosts": "[all]\na\nb\nc",
+    }
+    (cluster,) = audited(write(tmp_path / "ansible-consul", files))
+    assert cluster.checks[0].values["nodes"] == 3
+    assert "the role someone.consul" in cluster.target.cluster.doubt
+
+
+def test_a_release_in_a_disabled_module_has_no_row(tmp_path):
+    files = {
+        "main.tf": 'module "a" {\n  source = "./a"\n  count = 0\n}',
+        "a/main.tf": 'resource "helm_release" "a" {\n  chart = "consul"\n}',
+    }
+    assert not inventory(write(tmp_path, files)).found.problems

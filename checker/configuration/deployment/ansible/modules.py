@@ -14,10 +14,15 @@ from splitbrain.configuration.deployment.ansible import filters
 from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.scope import Scope
 from splitbrain.configuration.deployment.ansible.task import FREE
-from splitbrain.configuration.deployment.ansible.values import FAILURES, as_list, is_opaque, to_text
+from splitbrain.configuration.deployment.ansible.values import (
+    FAILURES,
+    as_list,
+    is_opaque,
+    to_text,
+)
 from splitbrain.configuration.deployment.container import Mount, Programs, Resource
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
-from splitbrain.configuration.formats.tree import Tree
+from splitbrain.configuration.formats.expressions import to_tree
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.configuration.shell import packages
@@ -31,9 +36,7 @@ from splitbrain.configuration.shell.text import (
     flatten,
     from_source,
     known,
-    names,
     origin,
-    render,
     split_lines,
 )
 
@@ -129,19 +132,8 @@ def _other(call: Call) -> None:
         _spoil(call)
     notes = (f"the conditional command at {call.place} runs",) if call.scope.undecided else ()
     with suppress(*FAILURES):
-        tree = _tree(call.arguments, call.place)
+        tree = to_tree(call.arguments, call.place, to_text)
         call.scope.host.calls.append(Resource(call.module, Workload(call.place, notes=notes), tree))
-
-
-def _tree(value: Any, place: Place) -> Tree:
-    if isinstance(value, dict):
-        return Tree(place, {str(key): _tree(item, place) for key, item in value.items()})
-    if isinstance(value, list):
-        return Tree(place, tuple(_tree(item, place) for item in value))
-    text = str(value).lower() if isinstance(value, bool) else to_text(value)
-    return Tree(
-        origin(text, place)[0], render(text), plain=not isinstance(value, str), missing=names(text)
-    )
 
 
 def _source(call: Call, name: str) -> Path:

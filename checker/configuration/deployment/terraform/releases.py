@@ -9,7 +9,7 @@ from typing import Any
 from splitbrain.configuration.deployment.helm import TERRAFORM, Release
 from splitbrain.configuration.deployment.terraform.evaluation import Instance
 from splitbrain.configuration.deployment.terraform.functions import collection
-from splitbrain.configuration.deployment.terraform.root import declared, roots, variants
+from splitbrain.configuration.deployment.terraform.root import declared, modules_of, roots, variants
 from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.expressions import FAILURES, certain, is_unknown, to_text
 from splitbrain.configuration.formats.tree import Tree, load
@@ -38,8 +38,7 @@ def releases(sources: Sequence[Source], workspace: Workspace) -> Iterator[Releas
             choices = [declared(root, variant, workspace) for variant in variants(root)]
             instances = [x for choice in choices for x in choice if x.kind == "helm_release"]
             found += [*map(_release, instances)]
-            modules = (x.module for choice in choices for x in choice)
-            evaluated |= {root.file, *(b.place.file for m in modules for b in m.body.blocks)}
+            evaluated |= modules_of(root, sources)
     yield from (release for n, release in enumerate(found) if release not in found[:n])
     for source in (source for source in sources if source.file not in evaluated):
         for block in TERRAFORM.finditer(source.text):

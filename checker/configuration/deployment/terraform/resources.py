@@ -12,7 +12,7 @@ from attrs import define, field
 
 from splitbrain.configuration.deployment.cloud_init import boot
 from splitbrain.configuration.deployment.container import MAX_REPLICAS, Programs
-from splitbrain.configuration.deployment.machine import TERRAFORM, Machine, is_inert
+from splitbrain.configuration.deployment.machine import TERRAFORM, Machine, is_inert, writes_input
 from splitbrain.configuration.deployment.terraform.containers import docker_hosts
 from splitbrain.configuration.deployment.terraform.evaluation import (
     Instance,
@@ -20,7 +20,7 @@ from splitbrain.configuration.deployment.terraform.evaluation import (
 from splitbrain.configuration.deployment.terraform.functions import ENCODED, collection
 from splitbrain.configuration.deployment.terraform.root import declared
 from splitbrain.configuration.deployment.terraform.syntax import Body
-from splitbrain.configuration.diagnostics import InputError, Place
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, unknown
 from splitbrain.configuration.formats.expressions import (
     FAILURES,
     certain,
@@ -61,6 +61,12 @@ _PLAYBOOK = re.compile(r"(?:\w+=\S* +)*ansible-playbook (?:\\\n|[^\n;&|`()>])*")
 _OWN_INPUT = re.compile(r" -e|--extra| (?:-i|--inventory\S*?)[ =]*\S*,")
 #: The playbook is checked on its own, so this matters only if the machines get servers without it.
 PLAYS = "this playbook may change the machines"
+_COMMAND = "this command may change the machines"
+#: Signs that a command reaches a machine, edits a file, or runs code that may do either.
+_REMOTE = re.compile(
+    r"(?m)\b(?:ssh|scp|rsync|ssm|ansible\S*|salt\S*|knife|bolt|docker|make|sed|tee|cp|mv|\w*sh|python\S*)\b(?!-)"
+    r"|(?:^|[;&|])\s*(?:\S*/|[^\s\0-\x7f])|\.(?:py|rb|ps1)\b"
+)
 LOCAL_FILES = ("local_file", "local_sensitive_file")
 _ABSTRACT = ("null_resource", "terraform_data")
 #: Resources that stand for any number of machines, and the arguments that give the number.
@@ -76,6 +82,7 @@ def machines(
     site = _Site(resources, f"{source.file} {variant}", programs)
     for instance in resources:
         _boot(instance, site)
+    suspects: dict[Place, Diagnostic] = {}
     for instance in _ordered(resources):
         for step in instance.block.named("provisioner"):
             if re.search(r'(?m)^\s*when\s*=\s*"?destroy', step.text):
@@ -86,15 +93,17 @@ def machines(
             elif not is_inert(command := to_text(instance.argument("command", step)), workspace):
                 rest = _PLAYBOOK.sub("", command)
                 plain = is_inert(rest, workspace) and not _OWN_INPUT.search(command)
-                site.unapplied[step.place] = (
-                    PLAYS if plain else "this command may change the machines"
-                )
+                if plain or _REMOTE.search(command) or writes_input(command, workspace):
+                    site.unapplied[step.place] = PLAYS if plain else _COMMAND
+                else:
+                    suspects[step.place] = unknown(step.place, _COMMAND)
     found = [machine for group in site.machines.values() for machine in group]
     found += docker_hosts(resources, site.scope, programs)
     for instance in resources:
         if _changes_machines(instance, workspace):
             site.unapplied[instance.block.place] = "this resource may change the machines"
     for machine in found:
+        machine.suspects += suspects.values()
         for place, message in site.unapplied.items():
             machine.distrust(place, message)
     for machine in (m for key, group in site.machines.items() if _is_machine(key) for m in group):

@@ -32,6 +32,17 @@ def roots(sources: Sequence[Source]) -> list[Source]:
     return [source for folder, source in folders.items() if folder not in called]
 
 
+def modules_of(root: Source, sources: Sequence[Source]) -> set[str]:
+    """Return the files of a root module and of those that it calls, even with a count of zero."""
+    folders, files = [os.path.normpath(Path(root.file).parent)], set()
+    for folder in folders:
+        for source in (s for s in sources if os.path.normpath(Path(s.file).parent) == folder):
+            files.add(source.file)
+            called = (os.path.normpath(Path(folder, p)) for p in _LOCAL_MODULE.findall(source.text))
+            folders += {*called} - {*folders}
+    return files
+
+
 def variants(source: Source) -> list[Path | None]:
     """Return the files of variables that a user may choose from."""
     folder = Path(source.file).parent

@@ -16,6 +16,7 @@ from splitbrain.configuration.deployment.ansible.scope import Host
 from splitbrain.configuration.deployment.ansible.values import Budget
 from splitbrain.configuration.deployment.container import Mount, Programs
 from splitbrain.configuration.deployment.machine import VAGRANT, Machine
+from splitbrain.configuration.deployment.vagrant import puppet
 from splitbrain.configuration.deployment.vagrant.definitions import (
     Definition,
     Folder,
@@ -180,6 +181,10 @@ def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
         elif step.kind == "docker":
             for name, arguments, place in step.calls:
                 machine.run(split_lines(_docker(name, arguments), (place,)))
+        elif step.kind == "puppet" and not step.condition:
+            hostname, workspace = machine.workload.hostname, step.ruby.workspace
+            machine.calls += puppet.classes(options, hostname, folder, workspace, step.place)
+            machine.skip(step.place, puppet.UNAPPLIED, str(options))
         elif step.kind not in _HARMLESS:
             raise UnknownValueError(step.place, "this provisioner is not applied")
     except (InputError, *FAILURES):

@@ -53,7 +53,8 @@ def _only_predicates(module: Syntax) -> bool:
     )
 
 
-def _pattern(text: str) -> re.Pattern[str] | str:
+def pattern(text: str) -> re.Pattern[str] | str:
+    """Compile the literal of a regular expression, or return an unknown value."""
     simple = _PATTERN.fullmatch(text)
     with suppress(re.error):
         if simple and len(re.findall("[*+]", text)) < 3 and len(re.findall("[?(]", text)) < 5:
@@ -98,7 +99,7 @@ class _Ruby(Reader):
             case "simple_symbol" | "hash_key_symbol":
                 return "value", Symbol(text.removeprefix(":"))
             case "regex" if not any(child.type == "interpolation" for child in children):
-                return "value", _pattern(text)
+                return "value", pattern(text)
             case "regex":
                 return (
                     "body",
@@ -141,7 +142,7 @@ class _Ruby(Reader):
                     rest = self._node(clause, "if", *chosen, rest)
                 return "case", self.expression(subject), rest
             case "for":
-                (pattern,), (items, loop) = (
+                (names,), (items, loop) = (
                     fields(syntax, "pattern"),
                     self._fields(syntax, "value body"),
                 )
@@ -150,7 +151,7 @@ class _Ruby(Reader):
                     items,
                     "for",
                     [],
-                    (self._names(_children(pattern) or [pattern]), loop),
+                    (self._names(_children(names) or [names]), loop),
                 )
             case "while" | "until":
                 test, loop = self._fields(syntax, "condition body")
