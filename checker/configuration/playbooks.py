@@ -19,6 +19,7 @@ from splitbrain.configuration.deployment.ansible.generated import (
 )
 from splitbrain.configuration.deployment.ansible.inventory import (
     Inventory,
+    elsewhere,
     inventories,
     require_static,
 )
@@ -175,7 +176,9 @@ def _runs(
         try:
             static = inventories(project)
             real = [inventory for inventory in static if not inventory.is_example]
-            for inventory in real or for_playbook(generated(), project) or static:
+            for inventory in (
+                real or for_playbook(generated(), project) or static or elsewhere(project)
+            ):
                 if source.file in provisioned and _is_run_by_vagrant(
                     Path(source.file), inventory.path, project
                 ):

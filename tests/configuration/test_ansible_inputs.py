@@ -63,3 +63,27 @@ def test_hash_behaviour(tmp_path, behaviour, override):
     files["group_vars/etcd.yml"] = "a: 1\n" if tasks else "o: {x: {b: 1}}\n"
     (prepared,) = audited(write(tmp_path, files))
     assert unusual(prepared) == ({"force_new_cluster": "true"} if "merge" in behaviour else {})
+
+
+@pytest.mark.parametrize("group", ["etcd", "web"])
+def test_an_inventory_in_another_folder_is_a_guess(tmp_path, group):
+    files = {f"src/play/{name}": text for name, text in play().items() if name != "hosts"}
+    (prepared,) = audited(write(tmp_path, files | {"sites/a/hosts": f"[{group}]\nn[1:3]\n"}))
+    assert prepared.target.cluster.guesses if group == "etcd" else prepared.problems
+
+
+@pytest.mark.parametrize(
+    ("task", "guessed"),
+    [
+        ("command: /opt/tune.sh", True),
+        ("shell: echo a > $TARGET", True),
+        ("command: /opt/tune.sh etcd", False),
+        ("script: tune.sh", False),
+    ],
+)
+def test_an_unread_task_that_names_no_system_is_a_guess(tmp_path, task, guessed):
+    files = play() | {"tune.sh": "#!/bin/sh\n/opt/patch.sh etcd\n"}
+    files["site.yml"] += f"  - {task}\n"
+    rows = audited(write(tmp_path, files))
+    assert all(row.target.cluster.guesses if row.checks else row.problems for row in rows)
+    assert any(row.checks for row in rows) == guessed

@@ -37,6 +37,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Report each distribution and each unrendered role once, and leave out what only serves others."""
     additions = [node for node in nodes if node.fragment == growth.ADDITION]
     nodes = _without_helpers([node for node in nodes if node.fragment != growth.ADDITION])
+    nodes = _without_idle_units(nodes)
     files = [node for node in nodes if not (node.fragment or node.process)]
     loaded = {node: _loaded(node, files) for node in nodes}
     commands = defaultdict(list)
@@ -79,6 +80,21 @@ def _without_helpers(nodes: Sequence[Node]) -> list[Node]:
             )
             helpers.add(helper)
     return [n.assuming(*guesses[n]) if n in guesses else n for n in nodes if n not in helpers]
+
+
+def _without_idle_units(nodes: Sequence[Node]) -> list[Node]:
+    """Guess that a unit runs only on the machines that get settings for it, if some do."""
+    units = defaultdict(list)
+    for node in (n for n in nodes if n.workload.machine and not n.unknown):
+        units[node.workload.scope, node.workload.place].append(node)
+    idle, guesses = set[Node](), dict[Node, Guess]()
+    for group in units.values():
+        bare = {node for node in group if not node.document.settings}
+        if bare and len(bare) < len(group):
+            names = ", ".join(sorted(node.workload.machine for node in bare))
+            guesses |= dict.fromkeys(group, Guess(f"etcd is not started on {names}"))
+            idle |= bare
+    return [n.assuming(guesses[n]) if n in guesses else n for n in nodes if n not in idle]
 
 
 def _is_client(node: Node) -> bool:

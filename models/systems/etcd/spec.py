@@ -43,6 +43,7 @@ SYSTEM = SystemSpec(
         "etcd*.service.*",
         "etcd*.conf.*",
         "Procfile.*",
+        "*.bu",
     ),
     recognise=settings.recognise,
     format=settings.parse,

@@ -61,3 +61,22 @@ def test_roles_that_are_uploaded_to_a_machine_do_not_run_there(tmp_path):
     }
     (prepared,) = audited(write(tmp_path, files))
     assert not prepared.target.cluster.servers[0].workload.machine
+
+
+def test_a_unit_without_settings_on_other_machines(tmp_path):
+    script = (
+        "printf '[Service]\\nEnvironmentFile=-/etc/e\\nExecStart=/bin/etcd\\n'"
+        " > /etc/systemd/system/etcd.service\n"
+        "if [ $1 = 1 ]; then echo ETCD_NAME=a > /etc/e; fi\n"
+    )
+    text = """
+def machine(c, n)
+  c.vm.define("n#{n}") { |m| yield m, n if block_given? }
+end
+Vagrant.configure("2") do |c|
+  [1, 2, 3].first(2).each { |k|
+    machine(c, k) { |m, n| m.vm.provision "shell", path: "a.sh", args: [n] } }
+end
+"""
+    (prepared,) = audited(write(tmp_path, {"Vagrantfile": text, "a.sh": script}))
+    assert prepared.target.cluster.guesses[0] == "etcd is not started on n2"

@@ -48,7 +48,8 @@ def test_hosts_with_a_misspelt_list_have_one_row(tmp_path):
 def test_the_installer_of_pip_changes_no_settings(tmp_path, program, known):
     files = play()
     files["site.yml"] += f"  - command: python3 /tmp/{program}\n"
-    assert any(row.checks for row in audited(write(tmp_path, files))) == known
+    (prepared,) = audited(write(tmp_path, files))
+    assert bool(prepared.target.cluster.guesses) != known
 
 
 def test_a_continued_command_that_yaml_folds(tmp_path):

@@ -8,8 +8,8 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.configuration.deployment.ansible.scope import Scope
-from splitbrain.configuration.deployment.ansible.task import Task
-from splitbrain.configuration.diagnostics import Place
+from splitbrain.configuration.deployment.ansible.task import FREE, Task
+from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.shell.filesystem import File
 from splitbrain.configuration.shell.state import State
@@ -22,11 +22,31 @@ def spare_settings(before: State, after: State, is_relevant: Callable[[str], boo
         path: old
         for path, old in before.files.changes.items()
         if old and not old.problem and is_relevant(f"{path} {flatten(old.lines)}")
-        if after.files.changes.get(path) == evolve(old, problem=after.unknown[0])
+        if any(after.files.changes.get(path) == evolve(old, problem=p) for p in _new(before, after))
     }
     if spared:
         after.files = evolve(after.files, changes={**after.files.changes, **spared})
     return bool(spared)
+
+
+def _new(before: State, after: State) -> list[Diagnostic]:
+    """Return a task's unread commands, and its writes to paths that are not known."""
+    strays = [p for p in after.files.strays.values() if p not in before.files.strays.values()]
+    return [*after.unknown, *strays]
+
+
+def names_no_system(
+    arguments: dict[str, Any], before: State, after: State, is_relevant: Callable[[str], bool]
+) -> bool:
+    """Whether a command has unread steps, but neither it nor the scripts with them name a system."""
+    origins = {problem.location.file for problem in _new(before, after)}
+    if not origins or not any(map(arguments.get, (FREE, "cmd", "argv"))):
+        return False
+    files = (file for file in after.files.changes.values() if file and file.lines)
+    words = re.findall(r"[\w./-]+", str(arguments))
+    named = filter(None, map(after.files.get, words[:50]))
+    scripts = [file for file in files if file.lines[0].place.file in origins - {after.place.file}]
+    return not is_relevant(f"{arguments} {[flatten(file.lines) for file in (*scripts, *named)]}")
 
 
 def is_unrelated(

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from fnmatch import fnmatchcase
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -36,6 +37,7 @@ _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|chi
 #: What a person is meant to replace with a host's name or address.
 _UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*|[a-z_-]*[_-]ip)|<.*>|[\d.]*\*[\d.*]*")
 _BRACKETED = re.compile(r"(?:^|(?<==))<[\w .-]+>")
+_MAX_ELSEWHERE = 20
 _SECTION = re.compile(r"\[([\w.=-]+)(?::(vars|children))?\]\s*(?:#.*)?")
 
 
@@ -152,6 +154,23 @@ def inventories(project: Project) -> list[Inventory]:
         if _is_candidate(file, project)
     )
     return default or [evolve(found, is_example=True) for found in _readable(examples, project)]
+
+
+def elsewhere(project: Project) -> list[Inventory]:
+    """Return the inventories of other folders that have a group which the playbook names."""
+    text = project.read(Path(project.place.file)).text
+    groups = set(re.findall(r"[\w-]+", " ".join(re.findall(r"(?m)^[- ]+hosts:(.*)", text))))
+    paths = (
+        path
+        for path in project.workspace.walked
+        if re.fullmatch(r"(?:hosts|inventory)(?:\.ini|\.ya?ml)?", path.name)
+        if not {"roles", "tests", "molecule"} & {*path.parts}
+    )
+    found: list[Inventory] = []
+    for path in islice(paths, _MAX_ELSEWHERE):
+        with suppress(InputError):
+            found += _readable(filter(None, [project.find(path)]), project)
+    return [evolve(i, is_example=True) for i in found if any(map(i.members, groups - {"all"}))]
 
 
 def require_static(project: Project) -> None:

@@ -347,7 +347,8 @@ class Run:
         if unclear and unrelated:
             self.project.notes[f"the task at {tree.place} changes no settings file"] = None
             return ()
-        if unrelated and assumptions.spare_settings(before, after, self.is_relevant):
+        apart = unrelated or assumptions.names_no_system(arguments, before, after, self.is_relevant)
+        if apart and assumptions.spare_settings(before, after, self.is_relevant):
             self.project.notes[Guess(f"the task at {tree.place} changes no settings file")] = None
         probe = scope.undecided if scope.undecided and self._probes.get(scope.undecided) else None
         trusted = self.trusted is None or probe in self.trusted

@@ -10,7 +10,7 @@ from typing import Any
 from attrs import define, evolve, field, frozen
 
 from splitbrain.configuration.deployment.ansible.jinja import Template
-from splitbrain.configuration.deployment.ansible.project import Project
+from splitbrain.configuration.deployment.ansible.project import SUFFIXES, Project
 from splitbrain.configuration.deployment.ansible.values import Lookup, Undefined, bounded, truth
 from splitbrain.configuration.deployment.container import Resource
 from splitbrain.configuration.deployment.machine import HOST_NAMES
@@ -22,6 +22,7 @@ from splitbrain.configuration.shell.text import (
     UndecidableError,
     flatten,
     from_source,
+    is_known,
     origin,
     placeholder,
 )
@@ -196,6 +197,7 @@ class Scope:
     def load(self, name: str, place: Place) -> dict[str, Any]:
         """Read a file of variables. If its name is partly unknown, so are the values that differ."""
         paths = self.search(name, "vars", place)
+        paths = [path for path in paths if is_known(name) or path.suffix in SUFFIXES]
         if not (paths or _SECRETS.search(os.path.basename(name))):
             samples = (self.search(sample, "vars", place) for sample in _samples(name))
             for path in (paths := next(filter(None, samples), [])):

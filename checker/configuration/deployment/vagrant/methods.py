@@ -158,6 +158,17 @@ def _fetch(subject: Any, key: Any, *default: Any) -> Any:
     return subject[key] if -len(subject) <= key < len(subject) else default[0]
 
 
+def _ends(subject: Any) -> list[Any]:
+    return items(getattr(subject, "ends", subject), "each", ())
+
+
+def _part(subject: Any, name: str, count: int) -> list[Any]:
+    if count < 0:
+        raise ValueError(count)
+    found = items(subject, "each", ())
+    return {"take": found[:count], "drop": found[count:], "last": found[::-1][:count][::-1]}[name]
+
+
 def _fits(value: Any, case: Any) -> bool:
     if isinstance(case, re.Pattern):
         return bool(case.search(value))
@@ -200,8 +211,10 @@ METHODS: dict[str, Callable[..., Any]] = {
     "to_i": lambda value: int(value or 0),
     "nil?": lambda value: value is None,
     "empty?": lambda value: not len(value),
-    "first": lambda subject: items(getattr(subject, "ends", subject), "each", ())[0],
-    "last": lambda subject: items(getattr(subject, "ends", subject), "each", ())[-1],
+    "first": lambda subject, *count: _part(subject, "take", *count) if count else _ends(subject)[0],
+    "last": lambda subject, *count: _part(subject, "last", *count) if count else _ends(subject)[-1],
+    "take": lambda subject, count: _part(subject, "take", count),
+    "drop": lambda subject, count: _part(subject, "drop", count),
     "keys": lambda subject: [*certain([*subject.keys()])],
     "values": lambda subject: [*subject.values()],
     "merge": lambda subject, more: subject | more,

@@ -157,6 +157,8 @@ class Ruby:
         if receiver is not None:
             subject = self.value(receiver, variables)
             return self._method(subject, name, each(arguments), block, node.place)
+        if block and name in self._functions:
+            return self._invoke(self._functions[name], each(arguments), block)
         if block and name not in ("proc", "lambda"):
             raise UnknownValueError(node.place, f"{name} is not evaluated")
         if block:
@@ -264,17 +266,18 @@ class Ruby:
             self._left[name] = place
             return None
         if name in self._functions:
-            return self.until("return", lambda: self._invoke(self._functions[name], arguments))
+            return self._invoke(self._functions[name], arguments, None)
         if name in ("load", "require", "require_relative"):
             return self._load(name, printed(arguments[0]), place)
         return self._library.function(name, arguments, place)
 
-    def _invoke(self, function: Expression, arguments: Sequence[Any]) -> Any:
+    def _invoke(self, function: Expression, arguments: Sequence[Any], block: Block | None) -> Any:
         _, names, defaults, body = function.parts
         variables: Variables = ChainMap(dict(zip(names, arguments, strict=False)))
         for name, default in [*zip(names, defaults, strict=True)][len(arguments) :]:
             variables[name] = self.value(default, variables)
-        return self.value(body, variables)
+        variables.update({"yield": block, "block_given?": bool(block)})
+        return self.until("return", lambda: self.value(body, variables))
 
     def _load(self, method: str, name: str, place: Place) -> Any:
         path = self._library.locate(method, name, place)

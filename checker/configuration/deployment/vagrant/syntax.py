@@ -178,6 +178,9 @@ class _Ruby(Reader):
                 values = self._arguments([x for c in _children(syntax) for x in _children(c)])
                 several = [self._node(syntax, "list", *values)] if values[1:] else values
                 return "call", None, syntax.type, several, None
+            case "yield":
+                values = self._arguments([x for c in _children(syntax) for x in _children(c)])
+                return "call", self._node(syntax, "name", "yield"), "call", values, None
             case "module" if _only_predicates(syntax):
                 return "value", None  # A call of one is unknown.
             case "begin" if rescues := [c for c in _children(syntax) if c.type == "rescue"]:
@@ -248,6 +251,8 @@ class _Ruby(Reader):
             block = ["item"], self._node(syntax, "call", item, method[1], [], None)
         elif given and given[-1].type == "block_argument" and _children(given[-1]):
             block = self.expression(*_children(given.pop()))
+        if not receiver and text_of(name) == "block_given?":
+            return "name", "block_given?"
         subject = self.expression(receiver) if receiver else None
         return "call", subject, text_of(name), self._arguments(given), block
 
