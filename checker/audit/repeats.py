@@ -3,14 +3,21 @@
 import os
 import re
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from attrs import evolve
 
 from splitbrain.audit.entries import Entry, Kind, nearest
+from splitbrain.configuration.deployment import scripts
 from splitbrain.configuration.diagnostics import INVALID, UNKNOWN, Diagnostic
+from splitbrain.configuration.overlooked import lower_text
 from splitbrain.failures.preparation import Check, Prepared
 
 _ARCHIVE = re.compile(r"(?i)[._]?(?:archived?|deprecated|obsolete|unused|old)")
+_DEPLOYS = re.compile(
+    r"\b(?:install|wget|curl|tar|ssh|scp|sudo|systemctl|nohup|daemon(?:ize)?|docker run)\b"
+    r"|\bservice \S+ (?:re)?start"
+)
 _NUMBER = re.compile(r"\d+")
 _STANDALONE = re.compile(r"(?i)single|stand.?alone")
 
@@ -97,6 +104,7 @@ def merge_originals(entries: Sequence[Entry]) -> None:
             or nearest(part, rows, _supersedes)
             or nearest(part, rows, _does_without)
             or nearest(part, rows, _has_no_use_for)
+            or nearest(part, rows, _does_not_run)
         ):
             owner.take(part)
     for part in rows:
@@ -160,6 +168,24 @@ def _does_without(owner: Entry, part: Entry) -> bool:
         for entry in members
     )
     return unused and owner.kind is Kind.DEPLOYMENT and not owner.is_single and owner.contains(part)
+
+
+def _does_not_run(owner: Entry, part: Entry) -> bool:
+    """Whether an unused start script for a container lies in the project of deployed containers.
+
+    A script that installs or deploys anything, or that lists members, is a deployment of its own.
+    """
+    if not (owner.row and part.row and owner.kind is Kind.DEPLOYMENT and owner.contains(part)):
+        return False
+    servers = part.row.target.cluster.servers
+    return (
+        all(node.process and node.process.image for node in owner.row.target.cluster.servers)
+        and all(node.workload.wrapping == scripts.WRAPPING and not node.count for node in servers)
+        and all(problem.rule == UNKNOWN for problem in part.problems)
+        and all(other.kind is Kind.SETTINGS for other in part.parts)
+        and len(part.peers) < 2
+        and not _DEPLOYS.search(lower_text(Path(part.place.file)))
+    )
 
 
 def _has_no_use_for(owner: Entry, part: Entry) -> bool:

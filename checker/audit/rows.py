@@ -129,9 +129,11 @@ def _adds_nothing(user: Entry, supply: Entry) -> bool:
 
 
 def _may_read(user: Entry, part: Entry) -> bool:
-    """Whether a deployment lacks its settings file, or may make it from a template."""
+    """Whether a deployment is malformed, lacks its settings file, or may make it from a template."""
+    if user.kind is Kind.DEPLOYMENT and not user.row:
+        return part.kind is Kind.LAUNCHER and user.problems[0].rule == INVALID
     lacks = any(_LACKS_FILE.search(problem.message) for problem in user.problems)
-    return user.kind is Kind.DEPLOYMENT and user.row is not None and (lacks or part.is_template)
+    return user.kind is Kind.DEPLOYMENT and (lacks or part.is_template)
 
 
 def _merge_edits(entries: Sequence[Entry]) -> None:

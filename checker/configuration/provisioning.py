@@ -166,7 +166,7 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
                 continue  # A resource of the system's own provider, which is a client.
             # Amazon MSK and Confluent Platform run Kafka.
             words = _KAFKA.sub("kafka", match[match.lastindex or 0])
-            words = re.sub(r"/(?:aws|azurerm|google|helm|kubernetes)$|\.git$", "", words)
+            words = re.sub(r"[/-](?:aws|azurerm|google|helm|kubernetes)$|\.git$", "", words)
             if "/hcp-" not in words and any(
                 system.is_name(w) or (pattern is _WORKLOAD and system.image(w))
                 for w in words.replace("::", "_").split()

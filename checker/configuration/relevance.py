@@ -25,7 +25,9 @@ LAUNCHERS = (
 )
 #: The lines of a deployment file that say what it runs.
 _IMAGE = re.compile(r"(?m)(?:\b(?:image|repository)\"?:|^FROM)[ \t]+[\"']?([^\s\"',]+)")
-_INDIRECT = re.compile(r"(?m)^[ \t]*(?:build|context|dockerfile|file|path):.*|\bimage:.*[{$<@%].*")
+_INDIRECT = re.compile(
+    r"(?m)^[ \t]*(?:build|context|dockerfile|file|path):.*|\bimage:.*(?:[{$<%]|@(?!sha256)).*"
+)
 #: Lines in which a program's name is a folder or part of a message.
 _NO_COMMAND = re.compile(
     r"(?mi)^[ \t]*(?:sudo |export )?(?:(?:mkdir|chown|chmod|rm|cd) [^;&|\n]*|\w*DIR=[^\s;]*"

@@ -423,3 +423,76 @@ def test_the_pods_of_one_claim_share_their_data_directory(tmp_path, mount, share
     }
     (row,) = rows_in(tmp_path, {"es.json": json.dumps(item, indent=1)})
     assert ("storage/shared-directory" in str(row)) is shared
+
+
+def strimzi(kind, name, spec, **metadata):
+    metadata = {"name": name, "labels": {"strimzi.io/cluster": "main"}, **metadata}
+    item = {"apiVersion": "kafka.strimzi.io/v1beta2", "kind": kind, "metadata": metadata}
+    return json.dumps(item | {"spec": spec}, indent=1)
+
+
+@pytest.mark.parametrize("file", ["cluster/topic.json", "topics/topic.json"])
+@pytest.mark.parametrize(
+    ("ours", "theirs", "attached"),
+    [("", "", True), ("data", "", True), ("", "data", True), ("data", "other", False)],
+)
+def test_a_topic_belongs_to_the_cluster_of_its_label(tmp_path, file, ours, theirs, attached):
+    servers = {"replicas": 3, "storage": {"type": "persistent-claim"}}
+    config = {"default.replication.factor": 3, "min.insync.replicas": 2}
+    spec = {"kafka": servers | {"version": "3.7.0", "config": config}, "zookeeper": servers}
+    files = {
+        "cluster/kafka.json": strimzi("Kafka", "main", spec, namespace=ours),
+        file: strimzi("KafkaTopic", "orders", {"replicas": 1}, namespace=theirs),
+    }
+    subjects = [check.spec.subject for row in rows_in(tmp_path, files) for check in row.checks]
+    assert ("topic orders" in subjects) is attached
+
+
+@pytest.mark.parametrize(("name", "copied"), [("peers.py", False), ("peers", True)])
+def test_a_program_of_the_tree_on_the_path_may_change_any_setting(tmp_path, name, copied):
+    image = "FROM zookeeper:3.8\n" + f"COPY {name} /usr/bin/\n" * copied
+    files = {
+        "compose.yml": compose(zk={"build": "."}),
+        "Dockerfile": image + 'COPY go.sh /\nENTRYPOINT ["/go.sh"]\n',
+        "go.sh": f"#!/bin/bash\n{name}\nexec /docker-entrypoint.sh zkServer.sh start-foreground\n",
+        name: "#!/usr/bin/env python3\n",
+    }
+    (row,) = rows_in(tmp_path, files)
+    assert "may change any setting" in str(row.problems)
+
+
+@pytest.mark.parametrize(("first", "rows"), [("", 1), ("apt-get install -y default-jre\n", 2)])
+def test_an_unused_start_script_puts_the_containers_in_doubt(tmp_path, first, rows):
+    script = f"#!/bin/sh\n{first}./prepare\nzkServer.sh start-foreground\n"
+    found = rows_in(
+        tmp_path, {"compose.yml": compose(zk={"image": "zookeeper:3.8"}), "launcher.sh": script}
+    )
+    assert len(found) == rows and all(r.target.cluster.guesses for r in found if rows == 1)
+
+
+def test_a_creation_that_redis_cli_refuses_has_no_effect(tmp_path):
+    create = "redis-cli --cluster create {} --cluster-replicas 1\n"
+    hosts = [f"n{n}:6379" for n in range(6)]
+    script = "#!/bin/sh\n" + create.format(" ".join(hosts)) + create.format(" ".join(hosts[:3]))
+    (row,) = rows_in(tmp_path, {"compose.yml": SIX, "create.sh": script})
+    assert size(row) == "6" and len(row.checks) == 1
+
+
+def test_an_image_goes_with_the_malformed_file_that_may_build_it(tmp_path):
+    project = "services:\n  watch:\n    image: redis\n    image: redis\n    build: sentinel\n"
+    found = inventory(write(tmp_path, SENTINEL | {"compose.yml": project}))
+    (row,) = prepare_all(found)
+    assert "already defined" in str(row.problems) and not found.found.problems
+
+
+def test_a_digest_is_no_placeholder(tmp_path):
+    files = {
+        "registry/Chart.yaml": "name: registry\n",
+        "registry/values.yaml": "image: acme/kafka-jmx-agent@sha256\n",
+    }
+    assert not inventory(write(tmp_path, files)).found
+
+
+def test_a_terraform_module_named_after_a_cloud_is_reported(tmp_path):
+    module = 'module "a" {\n  source = "github.com/acme/zookeeper-cluster-aws"\n}\n'
+    assert inventory(write(tmp_path, {"main.tf": module})).found.problems

@@ -113,11 +113,7 @@ class Dispatcher:
 
     def script(self, path: str, state: State, *, search: bool = True) -> Text | None:
         """Return a provided shell script. A bare name is looked up in PATH if `search`."""
-        paths = [path]
-        if search and "/" not in path:
-            folders = [] if state.host else f"{state.value('PATH')}:{_PATH}".split(":")
-            paths = [f"{folder}/{path}" for folder in folders if is_known(folder)]
-        for candidate in paths:
+        for candidate in _located(path, state) if search else [path]:
             file = state.files.get(candidate) or state.files.stock(candidate, state.place)
             if file and not file.problem and not file.directory:
                 first = flatten(file.lines[:1])
@@ -358,7 +354,8 @@ class Dispatcher:
             and not FILE_COMMANDS.keys().isdisjoint(words)
             and external.may_write(call)
         )
-        if script or function or wraps or blind or external.is_script(call.words, self.image):
+        own = script or _has_shebang(call) or external.is_script(call.words, self.image)
+        if own or function or wraps or blind:
             state.give_up(_UNAVAILABLE)
             if not is_known(call.name):
                 state.unparsed = unknown(call.place, "this command is only known at run time")
@@ -397,6 +394,20 @@ class Dispatcher:
         state.write(call.unknown_output())
         if kind in ("server", "container"):
             state.status = 0
+
+
+def _located(path: str, state: State) -> list[str]:
+    """Return the paths at which a command may be."""
+    if "/" in path:
+        return [path]
+    folders = [] if state.host else f"{state.value('PATH')}:{_PATH}".split(":")
+    return [f"{folder}/{path}" for folder in folders if is_known(folder)]
+
+
+def _has_shebang(call: Call) -> bool:
+    """Whether a command is a script that the deployment provides, whatever its name and folder."""
+    files = map(call.state.files.get, _located(call.words[0], call.state))
+    return any(file and flatten(file.lines[:1]).startswith("#!") for file in files)
 
 
 def _identity(kind: Kind, call: Call) -> Sequence[str]:

@@ -146,6 +146,8 @@ def is_script(words: Sequence[str], image: str = "") -> bool:
         )
     if image and name.endswith(".sh") and "/" not in path and name.partition("-")[0] not in image:
         return True  # an image's own scripts are named after it
+    if image and re.search(r"\.(?:py|rb|pl|js|php)$", name):
+        return True
     installed = "/" not in path or re.search(r"(?:^|(?<!/local)/)s?bin/[^/]+$", path)
     return not installed or not is_known(name) or bool(_LAUNCHERS.fullmatch(name))
 

@@ -21,6 +21,7 @@ from splitbrain.configuration.deployment.kubernetes.sets import (
     ManifestSet,
     host_names,
     manifest_sets,
+    owners,
 )
 from splitbrain.configuration.deployment.kubernetes.workloads import container_count, containers_of
 from splitbrain.configuration.diagnostics import InputError, unknown
@@ -93,7 +94,10 @@ def _add(deployment: Deployment, sets: Iterable[ManifestSet], index: Index) -> N
     for group in sets:
         implied, operated = _implied_namespaces(group), _resource_namespaces(group)
         for item in _within_limit(deployment, group, index):
-            namespace = item.namespace or operated.get(item.source, "default")
+            # A member works only in its owner's namespace, which `kubectl apply -n` may supply.
+            near = (o for o in owners(item, index) if not (o.namespace and item.namespace))
+            placed = next((o for o in near if o in group.objects), item)
+            namespace = placed.namespace or operated.get(placed.source, "default")
             scope = printable(f"{group.name} (namespace {namespace})")
             wrapping = printable(f"a Kubernetes {item.kind}")
             workload = Workload(

@@ -45,6 +45,11 @@ class Index:
         """Return the equally near definitions of a name that `origin` refers to."""
         return next(self._candidates(kind, name, origin), [])
 
+    def named(self, kind: str, name: str) -> list[Object]:
+        """Return the definitions of a name in all namespaces and folders."""
+        positions = self._objects.get((kind, name), {}).items()
+        return [item for (_, region), items in positions if region == "**" for item in items]
+
     def data(self, kind: str, name: Tree, origin: Object) -> dict[str, Tree]:
         """Return the entries of a ConfigMap or Secret. Raises InputError if they are unknown."""
         found, title = self.nearest(kind, name.text, origin), f"the {kind} {printable(name.text)}"

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 
 from attrs import frozen
 
-from splitbrain.configuration.deployment.kubernetes.index import Index
+from splitbrain.configuration.deployment.kubernetes.index import MAX_TARGETS, Index
 from splitbrain.configuration.deployment.kubernetes.objects import SUPPORTING, Object
 from splitbrain.configuration.diagnostics import Diagnostic, unknown
 
@@ -59,6 +59,18 @@ def host_names(item: Object) -> set[str]:
     }
 
 
+def owners(item: Object, index: Index) -> list[Object]:
+    """Return the nearest Kafka resources that a topic or a node pool names."""
+    label = item.tree.get("metadata", "labels", "strimzi.io/cluster")
+    name = (label or item.tree.get("spec", "kafkaClusterRef", "name")).text
+    if not (name and item.kind in ("KafkaTopic", "KafkaNodePool")):
+        return []
+    found = index.nearest("Kafka", name, item) or (
+        [] if item.namespace else index.named("Kafka", name)
+    )
+    return found[:MAX_TARGETS]
+
+
 def _folder(item: Object) -> str:
     return os.path.normpath(os.path.dirname(item.source.file))
 
@@ -78,6 +90,7 @@ def _components(objects: Sequence[Object], index: Index) -> list[list[str]]:
 
 def _neighbours(item: Object, index: Index) -> Iterator[Object]:
     yield from index.attached.get(item, ())
+    yield from owners(item, index)
     for name in {label for word in host_names(item) for label in word.split(".")[:2]}:
         if len(services := index.nearest("Service", name, item)) == 1:
             yield services[0]

@@ -116,8 +116,17 @@ def topologies(nodes: Sequence[Node]) -> list[Topology]:
         ]
     added = [line for node in nodes for line in named(node, ADDED_REPLICA)]
     later = [line for node in nodes for line in named(node, mentions.LATER) if line.value]
-    created = (_with_added(_planned(node, count), added) for node in reversed(planned.values()))
+    working = [node for node in planned.values() if not _is_rejected(node)] or planned.values()
+    created = (_with_added(_planned(node, count), added) for node in reversed(working))
     return [_with_spare(shape, len(servers), later) for shape in created]
+
+
+def _is_rejected(node: Node) -> bool:
+    """Whether redis-cli refuses a creation for too few nodes, so that it has no effect."""
+    settings = node.document.settings
+    hosts = words(settings[HOSTS]) if HOSTS in settings and MASTERS not in settings else ()
+    resolved = bool(hosts) and not any(map(is_placeholder, hosts))
+    return resolved and len(hosts) < 3 * (number(settings[REPLICAS]) + 1)
 
 
 def _reject_copies(nodes: Sequence[Node]) -> None:
