@@ -171,15 +171,16 @@ def _does_without(owner: Entry, part: Entry) -> bool:
 
 
 def _does_not_run(owner: Entry, part: Entry) -> bool:
-    """Whether an unused start script for a container lies in the project of deployed containers.
+    """Whether an unread start script or maintenance script lies in the project of containers.
 
     A script that installs or deploys anything, or that lists members, is a deployment of its own.
     """
-    if not (owner.row and part.row and owner.kind is Kind.DEPLOYMENT and owner.contains(part)):
+    if not (owner.row and owner.kind is Kind.DEPLOYMENT and owner.contains(part)):
         return False
-    servers = part.row.target.cluster.servers
+    servers = part.row.target.cluster.servers if part.row else ()
     return (
-        all(node.process and node.process.image for node in owner.row.target.cluster.servers)
+        (bool(servers) or part.place.file.endswith(".sh"))
+        and all(node.process and node.process.image for node in owner.row.target.cluster.servers)
         and all(node.workload.wrapping == scripts.WRAPPING and not node.count for node in servers)
         and all(problem.rule == UNKNOWN for problem in part.problems)
         and all(other.kind is Kind.SETTINGS for other in part.parts)

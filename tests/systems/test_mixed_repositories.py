@@ -496,3 +496,26 @@ def test_a_digest_is_no_placeholder(tmp_path):
 def test_a_terraform_module_named_after_a_cloud_is_reported(tmp_path):
     module = 'module "a" {\n  source = "github.com/acme/zookeeper-cluster-aws"\n}\n'
     assert inventory(write(tmp_path, {"main.tf": module})).found.problems
+
+
+def test_a_maintenance_script_puts_the_containers_in_doubt(tmp_path):
+    script = "#!/bin/sh\nsed -i s/^clientPort.*/clientPort=1/ $(find . -name x)/zoo.cfg\n"
+    files = {"compose.yml": compose(zk={"image": "zookeeper:3.8"}), "renumber.sh": script}
+    found = inventory(write(tmp_path, files))
+    assert found.found.problems
+    (row,) = prepare_all(found)
+    assert not found.found.problems and row.target.cluster.guesses
+
+
+@pytest.mark.parametrize("roles", [' [ "master","data" ]', "['master', 'data']"])
+def test_a_variable_may_hold_a_yaml_list(tmp_path, roles):
+    shared = ["discovery.seed_hosts=a,b,c", "cluster.initial_master_nodes=a,b,c"]
+    services = {
+        name: {
+            "image": "elasticsearch:8.5.3",
+            "environment": [*shared, f"node.name={name}", f"node.roles={roles}"],
+        }
+        for name in "abc"
+    }
+    (row,) = rows_in(tmp_path, {"compose.yml": compose(**services)})
+    assert size(row) == "3"

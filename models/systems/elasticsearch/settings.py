@@ -104,7 +104,7 @@ def known(node: Node, name: str) -> Setting | None:
 def is_array_text(setting: Setting) -> bool:
     """Whether an option or a variable is written like a JSON array. `[::1]` is an address."""
     return isinstance(setting.value, str) and bool(
-        re.fullmatch(r"\[(?![\w:]*::).*\]", setting.value)
+        re.fullmatch(r"\[(?![\w:]*::).*\]", setting.value.strip(), re.DOTALL)
     )
 
 
@@ -114,7 +114,7 @@ def listed(setting: Setting) -> tuple[str, ...]:
         return ()
     found = items(setting)
     if is_array_text(setting):
-        return tuple(filter(None, (item.strip('[]" ') for item in found)))
+        return tuple(filter(None, (item.strip("[]\"' \n") for item in found)))
     return found
 
 
