@@ -27,7 +27,7 @@ from splitbrain.configuration.workspace import Workspace
 #: What may follow a product's name in the name of its server's chart, kind, package or role.
 _SERVER_SUFFIX = (
     r"(?:[-_.]?(?:cluster|server|service|node|broker|ha|k8s|swarm|enterprise|sentinel|sharded|kraft"
-    r"|replicaset|statefulset|ensemble|domain|org|oss|install|setup|role|db?))*(?:[-_]?\d[\w.]*)?"
+    r"|replicaset|statefulset|ensemble|domain|org|oss|starter|hvd|install|setup|role|db?))*(?:[-_]?\d[\w.]*)?"
 )
 _LIBRARY = re.compile(r"(?:python|php|ruby|py)[\d.]*-?|lib(?!rary)")
 Values = Mapping[str, Any]

@@ -10,7 +10,7 @@ from attrs import define, evolve, field
 from splitbrain.configuration.deployment.container import Mount, Programs, Resource
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, unknown
 from splitbrain.configuration.distributions import BaseImage
-from splitbrain.configuration.settings import Setting, Workload
+from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.configuration.shell.filesystem import File, FileSystem
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import Provided
@@ -34,6 +34,7 @@ _SCRIPT = "/tmp/provisioning-script"
 _NEW = BaseImage(
     absent=r".*/[\w.-]*(?:provisioned|installed|bootstrapped|initiali[sz]ed|[._-]done)"
 )
+_PREPARED = Guess("the image has the server that the script requires, but no settings for it")
 #: Commands that change no settings, neither on the user's computer nor on a machine.
 _INERT = re.compile(
     r"(?:sudo +)?(?:echo|printf|sleep|true|date|uname|hostname|whoami|id|nproc|sysctl|which|pwd|ls"
@@ -171,7 +172,16 @@ class Machine:
             state.assign(name, value, export=True)
         shell = "" if lines[0].text.startswith("#!") else "bash "
         command = split_lines(f"{shell}{_SCRIPT} {flatten(arguments)}", (place,))
-        end = Interpreter(self.programs).script(command, state)
+        end = Interpreter(self.programs).script(command, evolve(state))
+        if end.aborted and not state.files.provided.prepared:
+            # The script may require the server that is taken to be absent at first.
+            files = evolve(state.files, provided=evolve(state.files.provided, prepared=True))
+            again = Interpreter(self.programs).script(command, evolve(state, files=files))
+            if not again.aborted:
+                end, self.workload = (
+                    again,
+                    evolve(self.workload, notes=(*self.workload.notes, _PREPARED)),
+                )
         for problem in end.unknown:
             words = render(flatten(tuple(x for x in lines if x.place == problem.location))).split()
             if any(

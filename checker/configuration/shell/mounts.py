@@ -39,7 +39,7 @@ class Provided:
     layers: directories that were copied into the image; later ones lie over earlier ones.
     build_problems: unknown changes to the image, which cannot affect a mount.
     host: the tree beside `place` stands for the machine's files.
-    guest: the machine is new, and has only its mounts.
+    guest: the machine is new, and has only its mounts. prepared: its image may have a server.
     """
 
     workspace: Workspace
@@ -51,6 +51,7 @@ class Provided:
     build_problems: frozenset[Diagnostic] = frozenset()
     image: BaseImage = field(factory=BaseImage)
     guest: bool = False
+    prepared: bool = False
     _cache: dict[str, Entry] = field(factory=dict, init=False)
 
     @property

@@ -50,7 +50,7 @@ def seeks_absent_server(call: Call, programs: Programs) -> bool:
     """Whether a command looks for a server on a new machine that shows no trace of it yet."""
     state = call.state
     probe = state.files.provided.guest and _PROBE.fullmatch(" ".join(call.words))
-    if not probe or state.files.strays or state.unknown:
+    if not probe or state.files.provided.prepared or state.files.strays or state.unknown:
         return False
     name = probe[1] or probe[2]
     traces = (*state.files.changes, *(mount.target for mount in state.files.provided.mounts))

@@ -167,6 +167,7 @@ def _is_complete(voters: Sequence[Node]) -> bool:
     if not all(node.count for node in voters):
         # A development agent, or an image in bootstrap mode, is alone if it joins nothing.
         image = voters[0].workload.wrapping == dockerfile.WRAPPING
+        image |= _is_unique(voters[0])
         return (
             len(voters) == 1
             and (enabled(voters[0], "-dev") or (image and expectation(voters[0]).value == 1))
@@ -196,6 +197,14 @@ def _is_enclosed(node: Node) -> bool:
         return False
     moved = settings.keys() & {"ports.server", "ports.serf_lan", *ADDRESSES}
     return not (moved or {inner for _, inner in ports} & {"8300", "8301"})
+
+
+def _is_unique(node: Node) -> bool:
+    """Whether a fixed port allows one such container on a host, and no other host can join it."""
+    ports = node.workload.published or ()
+    closed = {inner for _, inner in ports}.isdisjoint(("8300", "8301"))
+    moved = node.document.settings.keys() & {"ports.server", "ports.serf_lan"}
+    return closed and not moved and any(outer.isdecimal() for outer, _ in ports)
 
 
 def _is_per_host(node: Node, voters: Sequence[Node]) -> bool:

@@ -150,7 +150,9 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
 def join_targets(document: Document) -> frozenset[str]:
     """Return the hosts and cloud auto-join queries through which an agent joins."""
     settings = filter(None, map(document.settings.get, JOINS))
-    return frozenset(parse_address(item)[0] for setting in settings for item in items(setting))
+    clouds = (re.match(r"retry_join_(ec2|gce|azure)", name) for name in document.settings)
+    hosts = (parse_address(item)[0] for setting in settings for item in items(setting))
+    return frozenset((*hosts, *(f"provider={cloud[1]}" for cloud in clouds if cloud)))
 
 
 def _host_folder(document: Document, files: Files) -> str:

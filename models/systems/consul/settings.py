@@ -75,7 +75,8 @@ SCHEMA = Schema(
         *ignored(
             "servers are assumed to reach and trust each other",
             """encrypt encrypt_* tls.* tls_* verify_* ca_file ca_path cert_file key_file server_name
-            ports.* serf_lan* advertise_addr_* advertise_addrs.* disable_keyring_file""",
+            ports.* serf_lan* advertise_addr_* advertise_addrs.* disable_keyring_file
+            retry_join_ec2* retry_join_gce* retry_join_azure*""",
         ),
         *_with_blocks(
             "no part in elections or replication within a datacenter",

@@ -65,6 +65,21 @@ READ = {
         3,
         "2",
     ),
+    "Terraform 0.11": (terraform(user_data(2) + '\ntags {\n"a/${b}" = "c",\n}'), 3, "2"),
+    "state of a group's instance": (
+        terraform(
+            'preserved_state {\nmetadata = { startup-script = "' + AGENT + ' -bootstrap" }\n}'
+        )
+        | {"boot.tpl": ""},
+        3,
+        "1",
+    ),
+    "prepared image": (
+        vagrant(SHELL + "2")
+        | {"start.sh": "if [ ! -d /etc/consul.d ]; then exit 1; fi\n" + START["start.sh"]},
+        3,
+        "2",
+    ),
     "too few machines": (vagrant(SHELL + "3", loop="[5].each do |i|"), 1, "3"),
     "loaded function": (
         vagrant(SHELL + "size", 'require_relative "lib"') | {"lib.rb": "def size(n = 2)\n n\nend"},

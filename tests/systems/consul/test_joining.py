@@ -76,3 +76,17 @@ def test_a_shared_file_needs_a_join(tmp_path, join, joined):
 def test_a_managed_cluster_has_no_row(tmp_path):
     write(tmp_path, {"main.tf": 'resource "hcp_consul_cluster" "main" {\n  tier = "plus"\n}\n'})
     assert not inventory(tmp_path).found.problems
+
+
+def test_the_auto_join_of_old_releases_counts(tmp_path):
+    file = 'server = true\nbootstrap_expect = 3\nretry_join_ec2 {\n  tag_key = "a"\n}'
+    assert is_joined(tmp_path, {"server.hcl": file})
+
+
+@pytest.mark.parametrize(
+    ("ports", "alone"), [("-p 80:8500", True), ("-p 8301:8301", False), ("", False)]
+)
+def test_a_container_that_nothing_can_join_is_alone(tmp_path, ports, alone):
+    script = f'[ -f "$2" ] || docker run --name "$1" {ports} consul agent -server -bootstrap'
+    (cluster,) = audited(write(tmp_path, {"up.sh": script}))
+    assert bool(cluster.problems) != alone

@@ -160,7 +160,8 @@ def _code(block: Body, path: str = "") -> Iterator[tuple[str, Place]]:
 
 def _boot(instance: Instance, site: "_Site") -> None:
     """Apply user data and start-up scripts."""
-    block, metadata = instance.block, instance.argument("metadata")
+    block = instance.block
+    metadata = instance.argument("metadata", *block.named("preserved_state")[:1])
     given = {name: instance.argument(name) for name in (*_USER_DATA, "metadata_startup_script")}
     if isinstance(metadata, dict):
         given |= {f"metadata.{name}": metadata.get(name) for name in (*_METADATA, "startup-script")}

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from attrs import define, field
+from attrs import define, evolve, field
 
 from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.expressions import Expression, Reader
@@ -35,8 +35,33 @@ class Body:
 
 def parse(source: Source) -> Body:
     """Parse attributes and blocks."""
-    reader = _Terraform(source, "", "\n")
+    try:
+        reader = _Terraform(source, "", "\n")
+    except InputError:
+        reader = _Terraform(evolve(source, text=_upgraded(source.text)), "", "\n")
     return reader.body(reader.root)
+
+
+def _upgraded(text: str) -> str:
+    """Remove what blocks could have before Terraform 0.12: quoted keys, and commas after arguments."""
+    lines, openers, heredoc = text.split("\n"), [""], ""
+    for number, line in enumerate(lines):
+        if heredoc:
+            heredoc = "" if line.strip() == heredoc else heredoc
+            continue
+        if openers[-1] == "block":
+            line = re.sub(
+                r'^\s*"([^"]*)"(?=\s*=)', lambda m: re.sub(r"^(?=\d)|[^\w-]", "_", m[1]), line
+            )
+        code = re.sub(r'"(?:[^"\\$]|\\.|\$\{[^{}]*\}|\$)*+"|#.*|//.*', "", line)
+        for sign in re.findall(r"[][{}()]", code):
+            if sign in "[{(":
+                openers.append("block" if re.fullmatch(r"[\w\s-]+\{\s*", code) else sign)
+            elif openers[1:]:
+                openers.pop()
+        lines[number] = line.rstrip().removesuffix(",") if openers[-1] == "block" else line
+        heredoc = "".join(re.findall(r"<<-?(\w+)\s*$", code))
+    return "\n".join(lines)
 
 
 def parse_template(source: Source) -> Expression:
