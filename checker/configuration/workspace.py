@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from itertools import pairwise
 from pathlib import Path
@@ -34,7 +34,7 @@ class Workspace:
     used: the files that another file refers to. They are not checked on their own.
     generated: the files that scripts write into the tree, and the folders above them.
     by_name: the paths of the relevant files, by base name.
-    walked: all files in the named folders.
+    walked: all files in the named folders, each with its folder.
     texts: the cache of `text`, which copies of the workspace share.
     """
 
@@ -44,7 +44,7 @@ class Workspace:
     other_roots: Sequence[Path] = ()
     generated: dict[Path, Source | list[str]] = field(factory=dict)
     by_name: dict[str, list[Path]] = field(factory=dict)
-    walked: Collection[Path] = ()
+    walked: Mapping[Path, Path] = field(factory=dict)
     texts: _Texts = field(factory=_Texts, eq=False, repr=False)
     _cache: dict[Path, Source] = field(factory=dict, init=False)
 

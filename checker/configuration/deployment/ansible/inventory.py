@@ -199,6 +199,12 @@ def _readable(paths: Iterable[Path], project: Project) -> Iterator[Inventory]:
         except InputError:
             if "template" in path.name:
                 continue  # An inventory is made from it.
+            if (
+                path.is_file()
+                and not project.workspace.text(path)
+                and not _NAME.fullmatch(path.name)
+            ):
+                continue  # A binary file in a folder of such a name.
             # Other files have such names too, as /etc/hosts does.
             if path.is_dir() or re.search(r"(?m)^all:|\bansible_host\b", project.read(path).text):
                 raise

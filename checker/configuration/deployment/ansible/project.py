@@ -20,6 +20,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 
 SUFFIXES = ("", ".yml", ".yaml", ".json")
+_PROJECT_MARKS = (".git", "ansible.cfg", "roles", "group_vars", "inventory", "inventories", "hosts")
 
 
 @define
@@ -73,9 +74,21 @@ class Project:
         return []
 
     def folders(self) -> list[Path]:
-        """Return the playbook's folder and the two above it, from which it may be run."""
-        here = Path(self.place.file).parent
-        return [*filter(None, (self.find(here / up) for up in (".", "..", "../..")))]
+        """Return the playbook's folder and the two above it, from which it may be run.
+
+        A folder above the named one must show that it is the same project, not one of its neighbours.
+        """
+        playbook, folders = Path(self.place.file), []
+        named = self.workspace.walked.get(playbook, playbook.parent).resolve()
+        for folder in filter(
+            None, (self.find(playbook.parent / up) for up in (".", "..", "../.."))
+        ):
+            is_inside = folder.resolve().is_relative_to(named)
+            if is_inside or any(os.path.exists(folder / name) for name in _PROJECT_MARKS):
+                folders.append(folder)
+            if named.is_relative_to(folder.resolve()) and os.path.exists(folder / ".git"):
+                break
+        return folders
 
     def option(self, name: str) -> list[Path]:
         """Return the paths in a setting of the nearest ansible.cfg. Raises InputError."""

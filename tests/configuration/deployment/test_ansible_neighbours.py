@@ -1,0 +1,34 @@
+"""A playbook takes no inventory from the projects beside its own."""
+
+import pytest
+
+from tests.support.systems import audited, inventory, write
+
+PLAY = {
+    "own/site.yml": "- hosts: all\n  tasks: [{template: src=env.j2 dest=/etc/default/etcd}]\n",
+    "own/env.j2": "ETCD_NAME={{ inventory_hostname }}\nETCD_LISTEN_PEER_URLS=http://0.0.0.0:2380\n"
+    "ETCD_INITIAL_CLUSTER={% for h in groups.all %}{{ h }}=http://{{ h }}:2380"
+    "{{ ',' if not loop.last }}{% endfor %}\n",
+    "devops/servers": "[db]\nn[1:3]\n",
+}
+
+
+@pytest.mark.parametrize(
+    ("marks", "used"),
+    [
+        ((), False),
+        (("ansible.cfg",), True),
+        ((".git/HEAD",), True),
+        ((".git/HEAD", "own/.git"), False),
+    ],
+)
+def test_an_inventory_outside_the_named_folder(tmp_path, monkeypatch, marks, used):
+    monkeypatch.chdir(write(tmp_path, PLAY | dict.fromkeys(marks, "")))
+    sizes = [len(row.target.cluster.servers) for row in audited("own") if not row.problems]
+    assert sizes == [3] * used
+
+
+def test_a_binary_file_is_no_inventory(tmp_path):
+    write(tmp_path, PLAY)
+    (tmp_path / "devops/tool.jar").write_bytes(b"PK\0\0\xbd\xff\xbd")
+    assert not inventory(tmp_path).found.problems
