@@ -51,7 +51,8 @@ def search(sources: Sequence[Source], discovery: Discovery) -> tuple[Found, set[
             found.problems += result.problems
             unread = {*discovery.systems} - {system for system, _ in result.nodes}
             # A definition may also deploy other systems in ways that are not evaluated.
-            kept = {s.file for s in sources if any(x.mentioned(s.text) for x in unread)}
+            read = (s for s in sources if s.file in used)
+            kept = {s.file for s in read if any(x.mentioned(s.text) for x in unread)}
             covered |= used - kept
     return found, covered
 

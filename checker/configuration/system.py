@@ -5,6 +5,7 @@ A package registers a `SystemSpec` in the entry-point group `splitbrain.systems`
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cache
 from typing import Any
 
 from attrs import field, frozen
@@ -222,9 +223,7 @@ class SystemSpec:
 
     def mentioned(self, text: str) -> bool:
         """Whether a text contains one of the system's keywords."""
-        # Lowering both sides is several times faster than re.IGNORECASE.
-        pattern = re.sub(r"(?<!\\)[A-Z]", lambda letter: letter[0].lower(), self.keywords)
-        return bool(re.search(pattern, text.lower()))
+        return bool(_in_lower_case(self.keywords).search(text.lower()))
 
     def is_name(self, name: str) -> bool:
         """Whether a name is that of the server, as in cp-kafka, and not of a tool, as in kafka-ui."""
@@ -247,3 +246,9 @@ class SystemSpec:
             code,
         )
         return bool(program) or self.files[0] in code or any(map(self.image, words))
+
+
+@cache
+def _in_lower_case(pattern: str) -> re.Pattern[str]:
+    # Lowering both sides is several times faster than re.IGNORECASE.
+    return re.compile(re.sub(r"(?<!\\)[A-Z]", lambda letter: letter[0].lower(), pattern))
