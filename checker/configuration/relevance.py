@@ -36,7 +36,9 @@ _NO_COMMAND = re.compile(
 #: Comments, and the files of a kustomization that install an operator's resource definitions.
 _DEFINITIONS = re.compile(r"#.*|\S+\.io_\S+|\S*(?:webhook|cainjection)_in_\S+|newName:.*operator.*")
 _SERVICE = re.compile(r"(?m)^ {1,4}[\w-]+:[ \t]*$")
-_TOOL = re.compile(r"(?i)\b[a-z]+[-_](?:(?:web)?ui|dashboard|exporter|browser|console)(?![a-z])")
+_TOOL = re.compile(
+    r"(?i)(?<![a-z])[a-z]+[-_](?:(?:web)?ui|dashboard|exporter|browser|console)(?![a-z])"
+)
 _CHART = re.compile(r"\bchart: *[\"']?([\w./-]+)")
 _KIND = re.compile(r"(?m)^[ \t-]*\"?kind\"?: *\"?(\w+)")
 _NAME = re.compile(r"(?:name|serviceName|app)\"?: *[\"']?([\w.-]+)")

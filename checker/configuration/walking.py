@@ -25,6 +25,9 @@ SKIPPED_FOLDERS = {
         ".ruff_cache",
         ".history",
         ".ipynb_checkpoints",
+        "Godeps",
+        "bower_components",
+        "site-packages",
     ),
 }
 #: The folders of a vendored release that hold its own code, tests and documentation.

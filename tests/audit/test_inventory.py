@@ -67,7 +67,7 @@ def test_exclude(tmp_path):
 def test_an_unreadable_file_counts_only_if_it_looks_like_a_supported_system(tmp_path):
     outside = write(tmp_path, {"secret.yml": NODE}) / "secret.yml"
     files = {"a.yml": NODE, "node_modules/b.yml": NODE, "large.json": " " * (MOST_BYTES + 1)}
-    folder = write(tmp_path / "here", files)
+    folder = write(tmp_path / "here", files | {"Godeps/_workspace/c.yml": NODE})
     (folder / "image.cfg").write_bytes(b"\0\xff")
     (folder / "wide.yml").write_bytes(NODE.encode("utf-16"))
     (folder / "link.yml").symlink_to(outside)
@@ -190,3 +190,9 @@ def test_a_script_with_a_start_command_and_optional_overrides(tmp_path):
 def test_an_invalid_compose_file_that_builds_a_server_is_reported(tmp_path):
     write(tmp_path, {"compose.yml": "services:\n  zookeeper:\n    build: .\n    build: .\n"})
     assert names(inventory(tmp_path).found.problems) == ["compose.yml"]
+
+
+@pytest.mark.parametrize(("image", "count"), [("our_redis_exporter_image", 0), ("redis_image", 1)])
+def test_a_template_that_runs_only_an_exporter_is_unrelated(tmp_path, image, count):
+    text = f"services:\n  a:\n    image: {{{{ {image} }}}}:1\n"
+    assert len(inventory(write(tmp_path, {"compose.yaml.j2": text})).found.problems) == count
