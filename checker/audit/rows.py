@@ -108,7 +108,9 @@ def _merge_decided(entries: Sequence[Entry]) -> None:
     users = _open(entries, Kind.DEPLOYMENT, Kind.LAUNCHER)
     supplies = defaultdict(list)
     for entry in (entry for entry in entries if entry.is_passive and not entry.problems):
-        if user := nearest(entry, users, _may_use):
+        unfinished = entry.is_single and entry.is_template and entry.kind is Kind.SETTINGS
+        renderers = users if unfinished else ()
+        if user := nearest(entry, users, _may_use) or nearest(entry, renderers, _may_render):
             if entry.is_single or (_may_read(user, entry) and not entry.is_sized):
                 user.take(entry)
             else:

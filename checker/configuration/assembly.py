@@ -54,6 +54,8 @@ class Assembler:
             self._base_image,
             self._release_files,
             is_service=lambda name: any(system.is_name(name) for system in self.systems),
+            spares=lambda text: any(s.spared and s.mentioned(text) for s in self.systems),
+            mentions=lambda text: any(system.mentioned(text) for system in self.systems),
         )
 
     def _base_image(self, reference: str) -> BaseImage:

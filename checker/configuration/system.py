@@ -199,6 +199,8 @@ class SystemSpec:
     presumed: Callable[[Process], Process | None] = lambda process: None
     #: Whether the server itself takes settings from variables.
     reads_environment: bool = True
+    #: It is a guess, and no reason for no verdict, that unread code which names no system spares it.
+    spared: bool = False
     #: Like `programs`, for client commands. `tool` returns fragments for those that describe a cluster.
     tools: str = ""
     tool: Callable[[Process], Iterable[Node]] = lambda process: ()

@@ -105,6 +105,8 @@ class Programs:
     is_service: whether a name is that of a server's init script or unit.
     base_image: image reference -> what it contains.
     release_files: the top folder of a release archive -> its known files.
+    mentions: whether a text names a system. spares: likewise, of one with `SystemSpec.spared`.
+    excuses: whether an unread command, by its text and location, is guessed to change nothing.
     """
 
     is_server: Callable[[tuple[str, ...], str], bool]
@@ -113,6 +115,9 @@ class Programs:
     base_image: Callable[[str], BaseImage] = lambda image: BaseImage()
     release_files: Callable[[str], Mapping[str, str]] = lambda name: {}
     is_service: Callable[[str], bool] = lambda name: False
+    mentions: Callable[[str], bool] = lambda text: True
+    spares: Callable[[str], bool] = lambda text: False
+    excuses: Callable[[str, Place], bool] = lambda text, place: False
 
 
 @frozen

@@ -11,6 +11,7 @@ from splitbrain.configuration.deployment.container import Mount, Programs, Resou
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, unknown
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.settings import Guess, Setting, Workload
+from splitbrain.configuration.shell.excuses import with_guesses
 from splitbrain.configuration.shell.filesystem import File, FileSystem
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import Provided
@@ -138,11 +139,15 @@ class Machine:
     def write(self, path: str, text: str, place: Place) -> None:
         """Create a file."""
         file = File(split_lines(text, origin(text, place)))
-        self.state.files = self.state.files.put(path, file, place)
+        self.state.files = self.state.files.put(self._expanded(path), file, place)
+
+    def _expanded(self, path: str) -> str:
+        return self.state.value("HOME") + path[1:] if path.startswith("~/") else path
 
     def upload(self, source: Path, target: str, place: Place) -> None:
         """Copy a file of the tree, or the content of a folder."""
         workspace, files = self.state.files.provided.workspace, self.state.files
+        target = self._expanded(target)
         try:
             found = workspace.find(source, place) if is_known(str(source)) else None
             if found is None:
@@ -172,7 +177,12 @@ class Machine:
             state.assign(name, value, export=True)
         shell = "" if lines[0].text.startswith("#!") else "bash "
         command = split_lines(f"{shell}{_SCRIPT} {flatten(arguments)}", (place,))
-        end = Interpreter(self.programs).script(command, evolve(state))
+        end, guesses = with_guesses(
+            lambda programs: (Interpreter(programs).script(command, evolve(state)), ()),
+            state,
+            self.programs,
+        )
+        self.workload = evolve(self.workload, notes=(*self.workload.notes, *guesses))
         if end.aborted and not state.files.provided.prepared:
             # The script may require the server that is taken to be absent at first.
             files = evolve(state.files, provided=evolve(state.files.provided, prepared=True))

@@ -48,7 +48,9 @@ _SYSTEM_LIBRARIES = re.compile(
     r"|.*/(?:\.bashrc|\.bash_profile|\.profile|nvm\.sh|bin/activate)"
 )
 _SELECTS_DAEMON = re.compile(r"\$\{output_of_(?:docker_machine|minikube|ssh_agent)\}")
-_UNAVAILABLE = "this command may change any setting: its code is not shell, or not among the files"
+#: Installs a client library, which may have the name of its server.
+_LIBRARY = re.compile(r"(?:gem|npm|yarn|go|cargo|cpanm) (?:install|get|add) ")
+UNAVAILABLE = "this command may change any setting: its code is not shell, or not among the files"
 #: Unsupported options and malformed operands surface as these.
 _UNSUPPORTED = (UndecidableError, ValueError, LookupError)
 
@@ -153,8 +155,8 @@ class Dispatcher:
                 state.options |= {"library"}
             elif self.programs.is_server(tuple(map(render, call.arguments)), self.image):
                 self._launch("server", Call(call.arguments, state))
-            elif not _SYSTEM_LIBRARIES.fullmatch(path):
-                state.give_up(_UNAVAILABLE, variables=True)
+            elif not (_SYSTEM_LIBRARIES.fullmatch(path) or self._is_excused(call)):
+                state.give_up(UNAVAILABLE, variables=True)
             return [state]
         self._use(lines, state)
         inner = evolve(state, arguments=tuple(arguments) or state.arguments)
@@ -251,7 +253,7 @@ class Dispatcher:
             return self.command(call.arguments, state, functions=False)
         elif self.programs.is_server(words, self.image):
             if (file := state.files.get(call.words[0])) and "/" in words[0]:
-                state.give_up(file.problem or _UNAVAILABLE)
+                state.give_up(file.problem or UNAVAILABLE)
             self._launch("server", call)
         elif packages.installs(words):
             packages.install(words, state, self.programs, call.place)
@@ -342,7 +344,7 @@ class Dispatcher:
         parts = tuple(" ".join(words).split())
         lists = call.name == "find" and not any(re.match("-(?:exec|ok)", word) for word in words)
         wraps = (
-            not (lists or external.TOOLS.fullmatch(call.name))
+            not (lists or external.TOOLS.fullmatch(call.name) or _LIBRARY.match(" ".join(words)))
             and (not state.host or state.files.provided.guest)
             and any(
                 self.programs.is_server(parts[start:], "")
@@ -355,12 +357,15 @@ class Dispatcher:
             and external.may_write(call)
         )
         own = script or _has_shebang(call) or external.is_script(call.words, self.image)
-        if own or function or wraps or blind:
-            state.give_up(_UNAVAILABLE)
+        if wraps or blind or ((own or function) and not self._is_excused(call)):
+            state.give_up(UNAVAILABLE)
             if not is_known(call.name):
                 state.unparsed = unknown(call.place, "this command is only known at run time")
         if external.may_write(call):
             external.spoil_named(call, flatten(state.stdin or ()))
+
+    def _is_excused(self, call: Call) -> bool:
+        return self.programs.excuses(render(" ".join(call.words)), call.place)
 
     def _launch(self, kind: Kind, call: Call) -> None:
         state = call.state

@@ -316,7 +316,9 @@ class FileSystem:
     def append(self, path: str, lines: Text, place: Place) -> "FileSystem":
         """Append to a file."""
         # A new machine has no settings in a drop-in directory, except those of a package.
-        new = self.provided.guest and posixpath.dirname(self.resolve(path)).endswith(".d")
+        folder, name = posixpath.split(self.resolve(path))
+        unpackaged = folder == "/etc/default" and f"/etc/alternatives/{name}" not in self.changes
+        new = self.provided.guest and (folder.endswith(".d") or unpackaged)
         new = new and not (self.get(path) or self.stock(path, place))
         file = File() if new or self.is_absent(path) else self.original(path, place)
         return self.put(path, File(concatenate(file.lines, lines), file.problem), place)

@@ -54,6 +54,7 @@ SYSTEM = SystemSpec(
     variables="ETCD_INITIAL_CLUSTER",
     programs=launch.PROGRAMS,
     launch=launch.launch,
+    spared=True,
     tools=launch.TOOLS,
     kinds=operators.KINDS,
     resource=operators.resource,

@@ -44,13 +44,38 @@ def vagrant(script):
     ("line", "harmless"),
     [
         ("source <(kubectl completion bash)", True),
+        ("gem install etcd", True),
         ("source <(kubectl get cm a)", False),
         ("wget https://a.example/kubernetes-server-linux-amd64.tar.gz -P /etc/systemd", True),
         ("wget https://a.example/etcd.service -P /etc/systemd/system", False),
     ],
 )
 def test_steps_that_install_kubernetes(tmp_path, line, harmless):
-    assert any(row.checks for row in audited(write(tmp_path, vagrant(line)))) == harmless
+    rows = audited(write(tmp_path, vagrant(line)))
+    assert any(row.checks and not row.target.cluster.guesses for row in rows) == harmless
+
+
+@pytest.mark.parametrize("machine", [True, False])
+@pytest.mark.parametrize(
+    ("line", "guessed"),
+    [
+        ('eval "$(rbenv init -)"', True),
+        ("curl https://a.example/tune.sh | bash", True),
+        ("curl https://a.example/etcd.sh | bash", False),
+        ("./tune.py; ./tune.py etcd", False),
+    ],
+)
+def test_unread_code_that_names_no_system_is_a_guess(tmp_path, line, guessed, machine):
+    files = vagrant(line)
+    rows = audited(write(tmp_path, files if machine else {"a.sh": files["a.sh"]}))
+    assert [bool(row.target.cluster.guesses) for row in rows if row.checks] == [True] * guessed
+
+
+def test_a_new_machine_has_no_defaults_for_a_server_without_a_package(tmp_path):
+    files = vagrant("echo ETCD_UNSAFE_NO_FSYNC=true >> /etc/default/etcd")
+    files["a.sh"] = files["a.sh"].replace("ExecS", "EnvironmentFile=/etc/default/etcd\nExecS")
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {"unsafe_no_fsync": "true"}
 
 
 def test_roles_that_are_uploaded_to_a_machine_do_not_run_there(tmp_path):

@@ -1,0 +1,46 @@
+"""A second run of a script, in which unread commands that name no system change nothing."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+from attrs import evolve
+
+from splitbrain.configuration.deployment.container import Programs
+from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.settings import Guess
+from splitbrain.configuration.shell.dispatch import UNAVAILABLE
+from splitbrain.configuration.shell.state import State
+from splitbrain.configuration.shell.text import flatten
+
+#: The end of a script, and the assumptions made.
+Result = tuple[State, tuple[str, ...]]
+
+
+def with_guesses(run: Callable[[Programs], Result], start: State, programs: Programs) -> Result:
+    """Run a script. Guesses are made only if they save a server's files or its start."""
+    strict, earlier = run(programs), _harmful(start, programs)
+    if _harmful(strict[0], programs) <= earlier:
+        return strict
+    places: dict[Place, None] = {}
+
+    def excuses(text: str, place: Place) -> bool:
+        code = start.files.provided.workspace.text(Path(place.file)).split("\n")
+        if programs.mentions(f"{text} {code[place.line - 1 : place.line]}"):
+            return False
+        places[place] = None
+        return True
+
+    end, notes = run(evolve(programs, excuses=excuses))
+    if not (places and _harmful(end, programs) <= earlier):
+        return strict
+    return end, (*notes, *(Guess(f"the command at {place} changes no setting") for place in places))
+
+
+def _harmful(state: State, programs: Programs) -> set[Diagnostic]:
+    """Return the unread commands that make a spared system's files or start unknown."""
+    servers = (x for x in state.launches if x.kind == "server" and programs.spares(x.words[0].text))
+    found = {problem for server in servers for problem in server.state.unknown}
+    for path, file in state.files.changes.items():
+        if file and file.problem and programs.spares(f"{path} {flatten(file.lines)}"):
+            found.add(file.problem)
+    return {problem for problem in found if problem.message == UNAVAILABLE}
