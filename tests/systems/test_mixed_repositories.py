@@ -519,3 +519,30 @@ def test_a_variable_may_hold_a_yaml_list(tmp_path, roles):
     }
     (row,) = rows_in(tmp_path, {"compose.yml": compose(**services)})
     assert size(row) == "3"
+
+
+@pytest.mark.parametrize(("tag", "starts"), [("3.4.14", True), ("3.8", False), ("latest", False)])
+def test_old_releases_ignore_one_entry_without_an_election_port(tmp_path, tag, starts):
+    server = {"image": f"zookeeper:{tag}", "environment": ["ZOO_SERVERS=server.1=zk:2181"]}
+    (row,) = rows_in(tmp_path, {"compose.yml": compose(zk=server)})
+    assert bool(row.checks and row.checks[0].spec.single) is starts
+
+
+@pytest.mark.parametrize(
+    ("version", "flag", "guessed"),
+    [
+        ("v1beta1", {}, True),
+        ("v1beta1", {"persistenceEnabled": False}, False),
+        ("v1beta2", {}, False),
+    ],
+)
+def test_an_early_opstree_cluster_keeps_its_claim_by_a_guess(tmp_path, version, flag, guessed):
+    item = {
+        "apiVersion": f"redis.redis.opstreelabs.in/{version}",
+        "kind": "RedisCluster",
+        "metadata": {"name": "a"},
+        "spec": {"clusterSize": 3, "storage": {"volumeClaimTemplate": {"spec": {}}}, **flag},
+    }
+    (row,) = rows_in(tmp_path, {"redis.json": json.dumps(item, indent=1)})
+    assert bool(row.target.cluster.guesses) is guessed
+    assert ("ephemeral" in row.checks[0].values) is not guessed

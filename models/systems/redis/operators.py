@@ -10,7 +10,7 @@ from splitbrain.configuration.deployment.container import Resource
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.images import split_reference
-from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.models.systems.redis.command import PROGRAMS, flags
 from splitbrain.models.systems.redis.pods import Pods, count, enabled, lines, require_unset
 from splitbrain.models.systems.redis.settings import RESTARTS_AS_REPLICA, words
@@ -169,7 +169,13 @@ def _sentinel(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
 
 def _cluster(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
     spec = resource.tree.get("spec")
-    pods = _pods(resource, spec, enabled(spec.get("persistenceEnabled"), False))
+    flag, version = spec.get("persistenceEnabled"), resource.tree.get("apiVersion").text
+    early = version.endswith("/v1beta1") and not flag and spec.get("storage", "volumeClaimTemplate")
+    if early:
+        guess = Guess("the operator is older than persistenceEnabled, and so mounts the claim")
+        notes = (*resource.workload.notes, guess)
+        resource = evolve(resource, workload=evolve(resource.workload, notes=notes))
+    pods = _pods(resource, spec, enabled(flag, bool(early)))
     size, roles = spec.get("clusterSize"), (spec.get("redisLeader"), spec.get("redisFollower"))
     leaders, followers = (count(role.get("replicas"), count(size, 3)) for role in roles)
     shape = pods.shape(size, leaders, followers // max(1, leaders))

@@ -104,6 +104,11 @@ def read_server(node: Node, fragments: Sequence[Node] = ()) -> Server:
             if name.startswith(inputs.MEMBERSHIP):
                 raise refused(setting.place, f"{name} is set together with dynamicConfigFile")
         settings |= _dynamic(node, dynamic, fragments)
+    lines = [name for name in settings if name.startswith("server.")]
+    if len(lines) == 1 and node.workload.release < (3, 5):
+        # These releases accept an entry without an election port, and ignore a list of one.
+        short = re.fullmatch(r"[\w.-]+:\d{1,4}", settings[lines[0]].text.strip())
+        settings = {name: s for name, s in settings.items() if not (short and name in lines)}
     return Server(node, settings, read_list(settings), _myid(node))
 
 
