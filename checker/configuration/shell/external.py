@@ -25,7 +25,7 @@ QUERIES = re.compile(
     r"|id|getent|stat|df|du|ps|pgrep|pidof|kill|pkill|killall|which|type|hash|command|nproc|free"
     r"|diff|cmp|jq|base64|md5sum|sha\d+sum|uuidgen|tput|bc|more|less|file|systemctl|service"
     r"|(?:\w+\.)?kubectl|microk8s|k3s|oc|helm|docker|docker-compose|podman|nerdctl|cub|[\w-]+(?:-cli|Cli\.sh|-stop\.sh)"
-    r"|journalctl|kind|kubeadm|minikube|docker-machine|update-alternatives|mvn|gradle|wait-?for[\w.-]*"
+    r"|journalctl|cloud-init|kind|kubeadm|minikube|docker-machine|update-alternatives|mvn|gradle|wait-?for[\w.-]*"
 )
 #: Programs that are likely to write settings or start servers without naming them.
 _LAUNCHERS = re.compile(

@@ -21,6 +21,7 @@ from splitbrain.configuration.shell.text import (
 )
 
 #: Variables that the shell or the machine sets. The values of the user who runs the check differ.
+_FLAGS = re.compile(r"(?:\w+_)?(?:FLAGS|OPTIONS|OPTS|ARGS)")
 _DYNAMIC = re.compile(r"HOME|HOSTNAME|PATH|USER|E?UID|PPID|RANDOM|SECONDS|OSTYPE|PIPESTATUS|[$!_-]")
 
 
@@ -146,6 +147,11 @@ class State:
             return value
         if name in self.variables or (name.isdecimal() and self.arguments is not None):
             return ""
+        if self.files.provided.guest and _FLAGS.fullmatch(name):
+            # A here-document expands what was meant for the unit that it writes.
+            lines = (x for f in self.files.changes.values() if f for x in f.lines)
+            if not (self.unknown or any(f"{name}=" in line.text for line in lines)):
+                return ""
         inherited = re.fullmatch(self.files.provided.image.inherited, name)
         return placeholder(name) if self.host or inherited else unset(name)
 

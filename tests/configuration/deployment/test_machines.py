@@ -80,6 +80,17 @@ READ = {
         3,
         "2",
     ),
+    "keyword parameters": (
+        vagrant(SHELL + "n(1, b: 2)", "def n(a, b:, c: 1)\n a * b * c\nend"),
+        3,
+        "2",
+    ),
+    "flags that nothing sets": (
+        vagrant(SHELL + "2")
+        | {"start.sh": "cloud-init status\n" + START["start.sh"][:-1] + " $FLAGS"},
+        3,
+        "2",
+    ),
     "too few machines": (vagrant(SHELL + "3", loop="[5].each do |i|"), 1, "3"),
     "loaded function": (
         vagrant(SHELL + "size", 'require_relative "lib"') | {"lib.rb": "def size(n = 2)\n n\nend"},
@@ -372,6 +383,14 @@ REFUSED = {
     "dynamic part": archive(f"#!/bin/sh\n{AGENT} -bootstrap-expect 3", more='dynamic "part" {}'),
     "command in quotes": vagrant(SHELL + "3", "system('echo \"$(./tune)\"')"),
     "pattern that backtracks": vagrant(SHELL + '("n" =~ /(n+)+/ ? 0 : 1)'),
+    "flags in a profile": vagrant(SHELL + "2")
+    | {
+        "start.sh": "echo FLAGS=-bootstrap >/etc/environment\n" + START["start.sh"][:-1] + " $FLAGS"
+    },
+    "local script that connects": terraform(
+        user_data(2) + '\nprovisioner "local-exec" {\ncommand = "./a.sh"\n}'
+    )
+    | {"a.sh": "ssh a b"},
     "output of a command": vagrant(SHELL + "`cat n`"),
     "run-time condition": vagrant(SHELL + '1 if Vagrant.has_plugin?("x")'),
     "conditional assignment": vagrant(SHELL + "n", 'n = 3\nn = 1 if File.exist?("/x")'),
@@ -424,8 +443,10 @@ def test_syntax_that_is_not_read_is_located(tmp_path, files, file, line):
     assert (problem.location.file, problem.location.line) == (str(tmp_path / file), line)
 
 
-def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path):
-    step = '\nprovisioner "local-exec" {\ncommand = "aws s3 ls && curl example.com/a"\n}'
-    (cluster,) = audited(write(tmp_path, terraform(user_data(3) + step)))
+@pytest.mark.parametrize("command", ["aws s3 ls && curl example.com/a", "./key.sh 1"])
+def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path, command):
+    step = f'\nprovisioner "local-exec" {{\ncommand = "{command}"\n}}'
+    files = terraform(user_data(3) + step) | {"key.sh": "#!/bin/sh\nopenssl rand $1 > key"}
+    (cluster,) = audited(write(tmp_path, files))
     assert not cluster.problems
     assert "main.tf:4 changes no server" in cluster.target.cluster.doubt

@@ -205,3 +205,16 @@ def test_a_release_in_a_disabled_module_has_no_row(tmp_path):
         "a/main.tf": 'resource "helm_release" "a" {\n  chart = "consul"\n}',
     }
     assert not inventory(write(tmp_path, files)).found.problems
+
+
+@pytest.mark.parametrize(("first", "known"), [("ping: {}", True), ("apt: name=consul", False)])
+def test_a_new_host_has_no_server_to_ask_for_its_version(tmp_path, first, known):
+    tasks = [
+        first,
+        "{command: consul --version, register: old}",
+        "{copy: {dest: /etc/consul.d/a.hcl, content: 'bootstrap_expect = 2'}, when: old.rc != 0}",
+        f"shell: {AGENT} -config-dir /etc/consul.d",
+    ]
+    playbook = "- hosts: all\n  tasks:\n" + "".join(f"  - {task}\n" for task in tasks)
+    (cluster,) = audited(write(tmp_path, {"site.yml": playbook, "hosts": "[all]\na\nb\nc"}))
+    assert bool(cluster.problems) != known

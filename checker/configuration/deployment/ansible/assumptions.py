@@ -80,3 +80,12 @@ def starts_unless_running(task: Tree, condition: Place, before: State, after: St
     return bool(probe and started and when.place.line == condition.line) and others.isdisjoint(
         launch.identity for launch in started
     )
+
+
+def sought_program(arguments: dict[str, Any]) -> str:
+    """Return the program whose presence or version a command asks for, or ""."""
+    command = str(arguments.get(FREE) or arguments.get("cmd"))
+    probe = re.fullmatch(
+        r"(?:which|command -v) ([\w-]+)|(?:\S*/)?([\w-]+) (?:-v|-{0,2}version)", command
+    )
+    return probe[1] or probe[2] if probe else ""

@@ -90,6 +90,8 @@ class Run:
     _folder: Path = Factory(lambda self: Path(self.project.place.file).parent, takes_self=True)
     _handlers: list[tuple[Tree, Scopes]] = field(factory=list)
     _notified: dict[tuple[Host, str], Place | None] = field(factory=dict)
+    #: The arguments of the tasks that have run on each host.
+    _arguments: dict[Host, list[str]] = field(factory=lambda: defaultdict(list))
     _ended: dict[Host, Place | None] = field(factory=dict)
     #: Whether the conditions of a line only test registered results.
     _probes: dict[Place, bool] = field(factory=dict)
@@ -316,6 +318,8 @@ class Run:
             return {"ansible_facts": variables}
         if task.module in ("add_host", "group_by"):
             self.problems[unknown(task.tree.place, "this changes the inventory at run time")] = None
+        elif self._misses_server(task, arguments, scope):
+            return {"rc": 1, "failed": True, "stdout": "", "stdout_lines": []}
         elif task.module != "meta":
             return printed(self._apply(task, arguments, scope))
         elif arguments[FREE] == "flush_handlers":
@@ -323,6 +327,15 @@ class Run:
         elif arguments[FREE].startswith("end_"):
             self._ended[scope.host] = scope.undecided
         return {}
+
+    def _misses_server(self, task: Task, arguments: dict[str, Any], scope: Scope) -> bool:
+        """Whether a command looks for a server that no earlier task on its host has named."""
+        name, earlier = assumptions.sought_program(arguments), self._arguments[scope.host]
+        absent = self.programs.is_service(name) and not any(name in text for text in earlier)
+        earlier.append(str(arguments))
+        if absent:
+            self.project.notes[f"the task at {task.tree.place} finds no {name} yet"] = None
+        return absent
 
     def _apply(self, task: Task, arguments: dict[str, Any], scope: Scope) -> Text:
         """Change a host, and return the output of the task's command."""

@@ -39,7 +39,7 @@ from splitbrain.configuration.shell.text import (
     to_setting,
 )
 from splitbrain.configuration.sources import Source
-from splitbrain.configuration.workspace import Workspace
+from splitbrain.configuration.workspace import Workspace, read_file
 
 _USER_DATA = ("user_data", "user_data_base64", "userdata", "custom_data")
 _METADATA = ("user-data", "user_data")
@@ -62,11 +62,13 @@ _OWN_INPUT = re.compile(r" -e|--extra| (?:-i|--inventory\S*?)[ =]*\S*,")
 #: The playbook is checked on its own, so this matters only if the machines get servers without it.
 PLAYS = "this playbook may change the machines"
 _COMMAND = "this command may change the machines"
-#: Signs that a command reaches a machine, edits a file, or runs code that may do either.
+#: Programs that reach a machine or edit a file.
 _REMOTE = re.compile(
-    r"(?m)\b(?:ssh|scp|rsync|ssm|ansible\S*|salt\S*|knife|bolt|docker|make|sed|tee|cp|mv|\w*sh|python\S*)\b(?!-)"
-    r"|(?:^|[;&|])\s*(?:\S*/|[^\s\0-\x7f])|\.(?:py|rb|ps1)\b"
+    r"\b(?:ssh|scp|rsync|ssm|ansible\S*|salt\S*|knife|bolt|docker|make|sed|tee|cp|mv)\b(?!-)"
 )
+#: Code that is not shown.
+_CALL = re.compile(r"(?m)\b\w*sh\b(?!-)|(?:^|[;&|])\s*(?:[\w.~-]*/|[^\s\0-\x7f])|\.(?:py|rb|ps1)\b")
+_SCRIPT = re.compile(r"(?:\b(?:ba)?sh +)?([\w./-]+\.sh)\b")
 LOCAL_FILES = ("local_file", "local_sensitive_file")
 _ABSTRACT = ("null_resource", "terraform_data")
 #: Resources that stand for any number of machines, and the arguments that give the number.
@@ -93,7 +95,9 @@ def machines(
             elif not is_inert(command := to_text(instance.argument("command", step)), workspace):
                 rest = _PLAYBOOK.sub("", command)
                 plain = is_inert(rest, workspace) and not _OWN_INPUT.search(command)
-                if plain or _REMOTE.search(command) or writes_input(command, workspace):
+                if plain or _may_reach(
+                    command, instance.module.configuration.folder, step.place, workspace
+                ):
                     site.unapplied[step.place] = PLAYS if plain else _COMMAND
                 else:
                     suspects[step.place] = unknown(step.place, _COMMAND)
@@ -110,6 +114,18 @@ def machines(
         for place in site.strays:
             machine.distrust(place, "it is not known to which machine this provisioner connects")
     return found
+
+
+def _may_reach(command: str, folder: Path, place: Place, workspace: Workspace) -> bool:
+    """Whether a local command, or a shell script that it runs, may change a machine or its input."""
+    texts = [_SCRIPT.sub("", command)]
+    try:
+        for name in _SCRIPT.findall(command):
+            texts.append(read_file(workspace.find(folder / name, place) or Path()).text)
+    except InputError:
+        return True
+    code = re.sub(r"(?m)^\s*#.*", "", "\n".join(texts))
+    return bool(_REMOTE.search(code) or _CALL.search(code)) or writes_input(code, workspace)
 
 
 def _is_machine(key: Instance | str) -> bool:

@@ -23,7 +23,7 @@ PURE = re.compile(
     r"|zip|take|drop|slice|dig|index|sample|shuffle|dup|clone|g?sub|tr|scan|match|chomp|chop|lines"
     r"|chars|[lr](?:strip|just)|capitalize|succ|next|pred|abs|ceil|floor|round|chr|ord|class"
     r"|read|readlines|glob|(?:base|dir|ext)name|expand_path|absolute_path|realpath|pwd|home|mkdir"
-    r"|mkdir_p|load|safe_load|load_file|parse|dump|generate|now|strftime|hex|uuid|\w*(?:en|de)code64"
+    r"|mkdir_p|load|safe_load|load_file|parse|dump|generate|now|utc|strftime|hex|uuid|\w*(?:en|de)code64"
     r"|gethostname|nprocessors|require_version|puts|print|info|warn|debug|logger|instance"
     r"|installed_plugins|user_plugins_file|install_plugin"
 )

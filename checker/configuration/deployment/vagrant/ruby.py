@@ -272,10 +272,13 @@ class Ruby:
         return self._library.function(name, arguments, place)
 
     def _invoke(self, function: Expression, arguments: Sequence[Any], block: Block | None) -> Any:
-        _, names, defaults, body = function.parts
-        variables: Variables = ChainMap(dict(zip(names, arguments, strict=False)))
-        for name, default in [*zip(names, defaults, strict=True)][len(arguments) :]:
-            variables[name] = self.value(default, variables)
+        _, names, defaults, keywords, body = function.parts
+        named = bool(keywords and arguments) and isinstance(arguments[-1], dict)
+        given = dict(zip(names, arguments[: len(arguments) - named], strict=False))
+        variables: Variables = ChainMap(given | (arguments[-1] if named else {}))
+        for name, default in zip(names, defaults, strict=True):
+            if name not in variables:
+                variables[name] = self.value(default, variables)
         variables.update({"yield": block, "block_given?": bool(block)})
         return self.until("return", lambda: self.value(body, variables))
 

@@ -21,6 +21,8 @@ _LISTS = ("array", "string_array", "right_assignment_list", "left_assignment_lis
 _PATTERN = re.compile(
     r"(?:/|%r\{)((?:[\w^$|. ()-]|\\[dws.A-]|\[\^?[\w-]+\]|(?<![)*+?])[*+?]){1,100})[/}](i?)"
 )
+_NAMED = ("optional_parameter", "keyword_parameter")
+_ORDER = " ".join(("identifier", *_NAMED))
 _ESCAPE = re.compile(r"(?s)\\(?:([abefnrtv]|x[0-7][0-9a-fA-F]|[01]?[0-7]{1,2}(?![0-7]))|(.))")
 
 
@@ -163,15 +165,16 @@ class _Ruby(Reader):
             case "method":
                 label, parameters = fields(syntax, "name parameters")
                 given = _children(parameters)
-                names = [p.children[0] if p.type == "optional_parameter" else p for p in given]
+                names = [p.children[0] if p.type in _NAMED else p for p in given]
                 defaults = [self._fields(p, "value")[0] for p in given]
-                if (kinds := [p.type for p in given]) != sorted(kinds):  # Optional ones come last.
+                if (kinds := [p.type for p in given]) != sorted(kinds, key=_ORDER.find):
                     raise self.unsupported(parameters)
                 return (
                     "def",
                     text_of(label),
                     self._names(names),
                     defaults,
+                    kinds.count("keyword_parameter"),
                     *self._fields(syntax, "body"),
                 )
             case "next" | "return":
