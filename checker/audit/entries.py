@@ -25,7 +25,7 @@ from splitbrain.failures.preparation import Prepared
 _SUBFOLDER = re.compile(
     r"conf\w*(?:\.d)?|etc|templates?|files|tasks|handlers|defaults|vars|scripts?|shell|bin|lib"
     r"|manifests|recipes|attributes|systemd|docker|k8s|kubernetes|deploy\w*|install|provision\w*"
-    r"|tests?|build|(?:docker-)?compose|ansible|terraform|vagrant|packer|puppet|salt|nomad|stacks?"
+    r"|tests?|build|(?:docker-)?compose|ansible|terraform|vagrant|packer|playbooks?|plays|puppet|salt|nomad|stacks?"
 )
 #: The files of a role or a cookbook belong to it, whatever their format.
 _IN_ROLE = re.compile(r"(?:^|/)(?:tasks|handlers|defaults|templates|files|roles)/")

@@ -85,6 +85,9 @@ def load(
         text = to_source(file.lines, str(local or path), source.place())
         if text.name == source.file or (text.name == text.file and _updates_image(file, source)):
             continue
+        copied = text.file not in (source.file, text.name) and is_script(text)
+        if copied and all(place.file == text.file for place in text.places):
+            continue  # It copies another script, which is checked on its own.
         if problem := file.defect:
             deployment.problems.append((text, problem))
         else:

@@ -20,6 +20,7 @@ from splitbrain.configuration.shell.text import (
     is_known,
     limit,
     placeholder,
+    render,
     to_source,
     unescape,
 )
@@ -122,7 +123,9 @@ def _installed_unit(
         return Deployment(problems=[(texts[0], error.diagnostic)])
     if not paths[0].endswith(".service") and any(f"{name.upper()}_" in text.text for text in texts):
         texts.insert(0, evolve(texts[0], text=_PACKAGED.format(name), missing={}))
-    return _start(texts, files, workload, programs, installed=True)
+    # A unit in a user's folder is still to be installed, perhaps with edits.
+    uploaded = re.match(r"(?:/tmp|/root|/home/\w+|\$\{HOME\})/(?!\.config/)", render(paths[0]))
+    return _start(texts, files, workload, programs, installed=not uploaded)
 
 
 def _start(

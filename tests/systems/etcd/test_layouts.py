@@ -2,8 +2,10 @@
 
 import pytest
 
+from splitbrain.audit.rows import one_row_each
 from splitbrain.models.systems.etcd import network
-from tests.support.systems import audited, write
+from splitbrain.models.systems.etcd.spec import SYSTEM
+from tests.support.systems import audited, inventory, write
 from tests.systems.etcd.deployments import IMAGE, command, compose, unusual
 
 
@@ -105,3 +107,35 @@ end
 """
     (prepared,) = audited(write(tmp_path, {"Vagrantfile": text, "a.sh": script}))
     assert prepared.target.cluster.guesses[0] == "etcd is not started on n2"
+
+
+def rows_and_lines(folder):
+    found = inventory(folder).found
+    rows, lines = one_row_each(audited(folder), found.problems, [SYSTEM])
+    return len(rows) + len(lines)
+
+
+def test_playbooks_in_their_own_folder_share_the_row_of_their_role(tmp_path):
+    files = {
+        "ansible.cfg": "[defaults]\ninventory = aws.yml\n",
+        "aws.yml": "plugin: aws_ec2\n",
+        "playbooks/site.yml": "- hosts: etcd\n  roles:\n  - etcd\n",
+        "roles/etcd/templates/etcd.service.j2": "[Service]\n"
+        "ExecStart=/bin/etcd --initial-cluster {{ l }}\n",
+    }
+    assert rows_and_lines(write(tmp_path, files)) == 1
+
+
+def test_a_script_that_packs_another_has_no_row(tmp_path):
+    files = {"a.sh": f"{command(1)}\n", "pack.sh": "mkdir p\ncp *.sh p/\ntar cf p.tar p/\n"}
+    assert not inventory(write(tmp_path, files)).found.problems
+
+
+def test_a_unit_that_is_uploaded_to_the_home_folder_may_still_be_edited(tmp_path):
+    step = 'provisioner "file" {\nsource = "etcd.service"\ndestination = "~/etcd.service"\n}'
+    files = {
+        "main.tf": f'resource "aws_instance" "a" {{\n{step}\n}}\n',
+        "etcd.service": f"[Service]\nExecStart=/bin/{command(1).replace('name e1', 'name ${N}')}\n",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {}
