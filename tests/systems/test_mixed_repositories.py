@@ -546,3 +546,25 @@ def test_an_early_opstree_cluster_keeps_its_claim_by_a_guess(tmp_path, version, 
     (row,) = rows_in(tmp_path, {"redis.json": json.dumps(item, indent=1)})
     assert bool(row.target.cluster.guesses) is guessed
     assert ("ephemeral" in row.checks[0].values) is not guessed
+
+
+@pytest.mark.parametrize(("declared", "rows"), [("settings", 1), ("other", 2)])
+def test_a_volume_that_is_never_mounted_is_no_further_cluster(tmp_path, declared, rows):
+    variables = {"ZOOKEEPER_CONNECT": "zk-headless:2181", "DEFAULT_REPLICATION_FACTOR": "2"}
+    env = [{"name": f"KAFKA_CFG_{name}", "value": value} for name, value in variables.items()]
+    pod = {
+        "containers": [{"name": "kafka", "image": "bitnami/kafka:3.6", "env": env}],
+        "volumes": [{"name": "config", "configMap": {"name": declared}}],
+    }
+    spec = {"replicas": 3, "template": {"spec": pod}}
+    text = "broker.id=-1\nzookeeper.connect=zk:2181\ndefault.replication.factor=3\n"
+    items = {
+        "kafka": {"apiVersion": "apps/v1", "kind": "StatefulSet", "spec": spec},
+        "settings": {"apiVersion": "v1", "kind": "ConfigMap", "data": {"server.properties": text}},
+    }
+    files = {
+        f"{name}.json": json.dumps(item | {"metadata": {"name": name}}, indent=1)
+        for name, item in items.items()
+    }
+    found = rows_in(tmp_path, files)
+    assert len(found) == rows and found[0].checks[0].values["nodes"] == 2

@@ -2,6 +2,7 @@
 
 import posixpath
 import re
+from contextlib import suppress
 
 from attrs import evolve
 
@@ -45,6 +46,17 @@ def mount_of(entry: Tree, environment: Environment) -> Mount:
         if volume.get("name").text == name:
             return _from_volume(mount, volume, pod)
     raise InputError(entry.place, f"the pod has no volume {printable(name)}")
+
+
+def use_unmounted(pod: Pod) -> None:
+    """Record the ConfigMaps that a pod declares but never mounts, which describe no other cluster."""
+    containers = (*pod.spec.get("containers").elements, *pod.spec.get("initContainers").elements)
+    mounted = {m.get("name").text for c in containers for m in c.get("volumeMounts").elements}
+    for volume in pod.spec.get("volumes").elements:
+        if (name := volume.get("configMap", "name")) and volume.get("name").text not in mounted:
+            with suppress(InputError):
+                entries = pod.index.data("ConfigMap", name, pod.owner)
+                pod.index.use("ConfigMap", name, pod.owner, entries)
 
 
 def _from_volume(mount: Mount, volume: Tree, pod: Pod) -> Mount:

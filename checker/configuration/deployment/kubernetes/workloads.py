@@ -17,7 +17,7 @@ from splitbrain.configuration.deployment.kubernetes.environment import Environme
 from splitbrain.configuration.deployment.kubernetes.index import Index
 from splitbrain.configuration.deployment.kubernetes.objects import AUTOSCALERS, Object
 from splitbrain.configuration.deployment.kubernetes.pod import Pod
-from splitbrain.configuration.deployment.kubernetes.volumes import mount_of
+from splitbrain.configuration.deployment.kubernetes.volumes import mount_of, use_unmounted
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.process import Storage
@@ -152,6 +152,7 @@ def _counts(item: Object, index: Index) -> list[Setting | None]:
 
 
 def _pod_containers(pod: Pod, workload: Workload, unknown: list[Diagnostic]) -> Iterator[Container]:
+    use_unmounted(pod)
     init: list[Container] = []
     for tree in pod.spec.get("initContainers").elements:
         container = _container(tree, pod, workload, [])
