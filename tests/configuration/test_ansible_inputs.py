@@ -87,3 +87,17 @@ def test_an_unread_task_that_names_no_system_is_a_guess(tmp_path, task, guessed)
     rows = audited(write(tmp_path, files))
     assert all(row.target.cluster.guesses if row.checks else row.problems for row in rows)
     assert any(row.checks for row in rows) == guessed
+
+
+@pytest.mark.parametrize(
+    "names",
+    [
+        "groups.etcd | reverse",
+        "groups.etcd | map('extract', hostvars) | sort(attribute='inventory_hostname')"
+        " | map(attribute='inventory_hostname', default='')",
+        "groups.etcd | join(' ') | trim(',') | regex_findall('[0-9.]+')",
+    ],
+)
+def test_filters_that_list_the_members(tmp_path, names):
+    (prepared,) = audited(write(tmp_path, play(LIST.replace("groups.etcd", names))))
+    assert unusual(prepared) == {}

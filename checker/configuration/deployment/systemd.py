@@ -52,6 +52,10 @@ _DECIDING = re.compile(r"\s*(?:Exec|Environment|(?!\w+=)[^\s#;\[])")
 _ASSIGNMENT = re.compile(
     r"""\s*(?:#[^\\=]*|\w+=(?!.*[A-Z_]{3}=)(?:"[^"\\]*"|'[^'\\]*'|[^"'\\]*))?\s*"""
 )
+#: Flags without which a server forms the same cluster.
+_OPTIONAL_FLAGS = re.compile(
+    r"(?:--(?:enable-(?:v2|pprof)|log[\w-]*|debug|metrics)(?:[= ]\w+)?\s*)+"
+)
 #: A command in notes that have the name of a unit.
 _WRITING = re.compile(
     r"(?:\$ )?(?:sudo )?(?:(?:sed|perl) .*-\w*i|(?:echo|printf|cat) .*(?:>|\btee\b))"
@@ -182,6 +186,8 @@ def _service(texts: Sequence[Source]) -> _Service:
             name, equals, value = map(str.strip, line.partition("="))
             if line.startswith("["):
                 section = line
+            elif _OPTIONAL_FLAGS.fullmatch(line):
+                continue
             elif re.match(r"--?[a-z]", line) and section == "[Service]":
                 message = "systemd ignores these flags, because the line before ends the command"
                 fix = "End each line of the command with a backslash, and remove blank lines."

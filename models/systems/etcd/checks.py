@@ -194,6 +194,8 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
         yield "all members have these settings and form one cluster"
     elif others := [seat.name for seat in seats if seat.listed and not seat.present]:
         yield f"the members that are not in the files ({', '.join(others)}) have the same settings"
+    if variable := _shared_address(seats):
+        yield Guess(f"{variable} has another value for each member")
     for server in (seat.server for seat in seats):
         kind = server.node.document.format
         if server.node.fragment:
@@ -214,3 +216,14 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
             yield Guess("the hosts have the names in initial-cluster, not those in the inventory")
         if server.text(_STATE) == "existing":
             yield f"members with {_STATE}=existing have already joined the cluster"
+
+
+def _shared_address(seats: Sequence[Seat]) -> str:
+    """Return a variable of the user's from which all services of a Compose file take their peer URL."""
+    servers = [
+        s.server for s in seats if s.present and "compose" in s.server.node.workload.wrapping
+    ]
+    urls = [server.find("initial-advertise-peer-urls") for server in servers]
+    if len(urls) < 2 or not (urls[0] and all(url and url.text == urls[0].text for url in urls)):
+        return ""
+    return next((name for name in urls[0].missing if name.isupper() and name != "HOSTNAME"), "")

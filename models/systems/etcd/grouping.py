@@ -37,7 +37,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Report each distribution and each unrendered role once, and leave out what only serves others."""
     additions = [node for node in nodes if node.fragment == growth.ADDITION]
     nodes = _without_helpers([node for node in nodes if node.fragment != growth.ADDITION])
-    nodes = _without_idle_units(nodes)
+    nodes = _without_spare_files(_without_idle_units(nodes))
     files = [node for node in nodes if not (node.fragment or node.process)]
     loaded = {node: _loaded(node, files) for node in nodes}
     commands = defaultdict(list)
@@ -95,6 +95,22 @@ def _without_idle_units(nodes: Sequence[Node]) -> list[Node]:
             guesses |= dict.fromkeys(group, Guess(f"etcd is not started on {names}"))
             idle |= bare
     return [n.assuming(guesses[n]) if n in guesses else n for n in nodes if n not in idle]
+
+
+def _without_spare_files(nodes: Sequence[Node]) -> list[Node]:
+    """Guess that a machine does not start the member that it runs again from another file."""
+    running, kept = {}, {node: node for node in nodes}
+    for node in sorted(nodes, key=lambda node: not node.process):
+        name, workload = node.document.settings.get("name"), node.workload
+        if not (name and workload.machine) or node.unknown:
+            continue
+        key = workload.scope, workload.machine, name.text
+        if node.process:
+            running[key] = node
+        elif server := running.get(key):
+            kept[server] = kept[server].assuming(Guess(f"nothing loads {node.place.file}"))
+            del kept[node]
+    return [*kept.values()]
 
 
 def _is_client(node: Node) -> bool:

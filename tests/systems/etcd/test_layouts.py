@@ -1,8 +1,11 @@
 """Layouts of files and containers that public repositories have."""
 
+import re
+
 import pytest
 
 from splitbrain.audit.rows import one_row_each
+from splitbrain.configuration.settings import Guess
 from splitbrain.models.systems.etcd import network
 from splitbrain.models.systems.etcd.spec import SYSTEM
 from tests.support.systems import audited, inventory, write
@@ -139,3 +142,24 @@ def test_a_unit_that_is_uploaded_to_the_home_folder_may_still_be_edited(tmp_path
     }
     (prepared,) = audited(write(tmp_path, files))
     assert unusual(prepared) == {}
+
+
+def test_a_second_file_for_a_running_member_is_no_second_member(tmp_path):
+    files = vagrant(
+        "printf 'ETCD_NAME=e1\\nETCD_INITIAL_CLUSTER=e1=http://e1:2380\\n' > /opt/etcd.conf"
+    )
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {}
+    assert prepared.target.cluster.guesses
+
+
+def test_one_variable_for_the_peer_urls_of_all_services(tmp_path):
+    text = re.sub(r"urls=http://e\d", "urls=http://${ADDRESS}", compose()["compose.yaml"])
+    (prepared,) = audited(write(tmp_path, {"compose.yaml": text}))
+    assert any(isinstance(note, Guess) for note in prepared.checks[0].spec.assumptions)
+
+
+@pytest.mark.parametrize(("flag", "read"), [("--enable-v2=true", True), ("--pre-vote=true", False)])
+def test_a_flag_after_the_end_of_a_command(tmp_path, flag, read):
+    files = {"etcd.service": f"[Service]\nExecStart=/bin/{command(1)}\n  {flag}\n"}
+    assert any(row.checks for row in audited(write(tmp_path, files))) == read

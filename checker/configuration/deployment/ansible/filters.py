@@ -89,9 +89,12 @@ def _attribute(value: Any, path: Any) -> Any:
     return reduce(member, keys, value)
 
 
-def _map(values: Any, name: str = "", *arguments: Any, attribute: Any = None) -> list[Any]:
-    function = FILTERS[name] if name else partial(_attribute, path=attribute)
-    return [function(value, *arguments) for value in elements(values)]
+def _map(values: Any, name: str = "", *arguments: Any, **options: Any) -> list[Any]:
+    if name:
+        function = FILTERS[name.rpartition(".")[2]]
+        return [function(value, *arguments, **options) for value in elements(values)]
+    found = [_attribute(value, options["attribute"]) for value in elements(values)]
+    return [_default(value, options.get("default", value)) for value in found]
 
 
 def _select(keep: bool, values: Any, path: Any, test: str = "truthy", *arguments: Any) -> list[Any]:
@@ -115,6 +118,7 @@ def substitute(value: Any, pattern: str, replacement: str = "", scanned: str | N
     """
     text = to_text(value)
     trims = pattern in (",$", ".$") and text.endswith(",")
+    trims |= pattern in (r"\s+", r"\s") and not replacement
     if not (trims or re.fullmatch(r"\^?(?:\(\.[*+]\))?\$?", pattern)):
         certain((text if scanned is None else scanned, pattern))
     limit(len(re.findall(pattern, text)) * len(replacement) + len(text) * replacement.count("\\"))
@@ -170,6 +174,14 @@ def _json(value: Any, indent: int | None = None) -> str:
 
 def _yaml(value: Any, indent: int = 4) -> str:
     return yaml.safe_dump(json.loads(_json(value)), indent=indent)
+
+
+def _sorted(values: Any, attribute: Any = None) -> list[Any]:
+    def key(value: Any) -> Any:
+        value = certain(value if attribute is None else _attribute(value, attribute))
+        return value.lower() if isinstance(value, str) else value
+
+    return sorted(elements(values), key=key)
 
 
 def _unique(values: Any) -> list[Any]:
@@ -251,6 +263,10 @@ FILTERS: dict[str, Function] = {
     "list": elements,
     "first": lambda values: member(elements(values), 0),
     "last": lambda values: member(elements(values), -1),
+    "reverse": lambda values: (
+        known(values)[::-1] if isinstance(values, str) else elements(values)[::-1]
+    ),
+    "items2dict": lambda items: {certain(item["key"]): item["value"] for item in elements(items)},
     "flatten": flattened,
     "join": _join,
     "map": _map,
@@ -271,7 +287,8 @@ FILTERS: dict[str, Function] = {
     "indent": lambda text, width=4: _replace(text, "\n", "\n" + " " * min(width, 99)),
     "lower": lambda value: to_text(value).lower(),
     "upper": lambda value: to_text(value).upper(),
-    "trim": lambda value: to_text(value).strip(),
+    "trim": lambda value, characters=None: _strip(str.strip, to_text(value), characters),
+    "sort": _sorted,
     "regex_replace": lambda value, pattern, replacement="": substitute(value, pattern, replacement),
     "replace": _replace_separator,
     "bool": to_bool,
@@ -283,7 +300,8 @@ FILTERS: dict[str, Function] = {
         regex_search=lambda text, pattern: (match := re.search(pattern, text)) and match[0],
         min=min,
         max=max,
-        sort=lambda values: sorted(values, key=lambda v: v.lower() if isinstance(v, str) else v),
+        sum=sum,
+        regex_findall=lambda text, pattern: re.findall(pattern, text),
         dictsort=lambda values: sorted(values.items()),
         unique=_unique,
         union=lambda first, second: _unique(first + second),
