@@ -1,7 +1,7 @@
 """Which Consul servers form one datacenter, beyond the shared evidence."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import product
 from os.path import commonpath
@@ -48,7 +48,21 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     groups = [part for group in groups for part in _without_lone_agents(group)]
     groups = _with_founders([part for group in groups for part in _by_size(group)])
     groups = _with_remote_members(groups)
-    return [_unless_only_guessed(group) for group in groups]
+    return [_unless_only_guessed(group) for group in _doubting_founders(groups)]
+
+
+def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:
+    """A file in bootstrap mode may start the cluster that other files of its folder join."""
+
+    def area(group: Sequence[Node]) -> object:
+        return _folder(group), membership(group[0]).cluster, variant_of(group[0].place.file)
+
+    plain = [group for group in groups if not any(n.count or n.fragment for n in group)]
+    joining = {area(g): g[0] for g in plain if any(map(joins, g)) and not _is_founder(g)}
+    for group in groups:
+        other = _is_founder(group) and not group[0].count and joining.get(area(group))
+        guess = other and Guess(f"the servers of {other.place.file} do not join this one")
+        yield [node.assuming(guess) for node in group] if guess else group
 
 
 def _unless_only_guessed(group: list[Node]) -> list[Node]:
@@ -163,7 +177,12 @@ def _by_size(group: list[Node]) -> list[list[Node]]:
         if any(n.process or n.count or membership(n).name for n in group)
         else _expectations(group)
     )
-    if len(sizes) == len({*sizes} - {0}) == len(group):
+    # Bootstrap mode is how the first server of a cluster starts.
+    first = any(map(joins, group)) and any(
+        "bootstrap" in n.document.settings and size == 1
+        for n, size in zip(group, sizes, strict=False)
+    )
+    if len(sizes) == len({*sizes} - {0}) == len(group) and not first:
         guess = Guess("the files that expect different numbers of servers are not used together")
         joined = len(group) > 1 and any(map(joins, group))
         return [[node.assuming(guess) if joined else node] for node in group]

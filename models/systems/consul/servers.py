@@ -29,10 +29,10 @@ def enabled(node: Node, name: str) -> bool:
 
 
 def literal(node: Node, name: str) -> str:
-    """Return a name or an address, or "" if it is unset or computed."""
+    """Return a name or an address, or "" if it is unset, computed or a placeholder."""
     setting = SCHEMA.find(node, name)
     known = setting and not setting.missing and re.fullmatch(r"[\w.:-]+", setting.text)
-    return known[0].lower() if known else ""
+    return known[0].lower() if known and not re.fullmatch(r"__\w+__", known[0]) else ""
 
 
 def joins(node: Node) -> frozenset[str]:

@@ -28,7 +28,8 @@ from splitbrain.models.systems.consul.settings import SCHEMA
 
 SYSTEM = SystemSpec(
     title="Consul",
-    keywords=rf'consul|bootstrap_?expect|(?:retry|start)_join|State +Voter|"Voter"|{charts.KEYWORDS}',
+    keywords=rf'consul|bootstrap_?expect|(?:retry|start)_join|State +Voter|"Voter"|{charts.KEYWORDS}'
+    r'|bootstrap(?:" *: *| += +)true',
     member_sign=r"bootstrap[-_]expect(?:\W{1,6}[2-9${<%]|.?(?:\] *=| *=>) *[a-z@])",
     schema=SCHEMA,
     models=(

@@ -90,3 +90,19 @@ def test_a_container_that_nothing_can_join_is_alone(tmp_path, ports, alone):
     script = f'[ -f "$2" ] || docker run --name "$1" {ports} consul agent -server -bootstrap'
     (cluster,) = audited(write(tmp_path, {"up.sh": script}))
     assert bool(cluster.problems) != alone
+
+
+def first_and_others(name):
+    common = f'server = true\nnode_name = "{name}"\n'
+    others = 'bootstrap_expect = 3\nretry_join = ["a", "b", "c"]'
+    return {"first.hcl": f"{common}bootstrap = true", "others.hcl": common + others}
+
+
+def test_a_file_in_bootstrap_mode_starts_the_cluster_beside_it(tmp_path):
+    (cluster,) = audited(write(tmp_path, first_and_others("__NAME__")))
+    assert cluster.checks[0].values["bootstrap_expect"] == "1,3,3"
+
+
+def test_such_a_file_is_alone_only_by_a_guess(tmp_path):
+    first, _ = audited(write(tmp_path, first_and_others("a")))
+    assert "do not join this one" in first.target.cluster.doubt

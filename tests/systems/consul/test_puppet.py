@@ -54,7 +54,7 @@ READ = {
     "settings in Hiera": (
         project(
             servers("hiera_include('classes')"),
-            data__common_yaml="classes: [consul]\nconsul::config_hash: {server: true}",
+            data__common_yaml="a: %{::fqdn}\nclasses: [consul]\nconsul::config_hash: {server: true}",
             data__nodes__consul1_yaml="consul::config_hash: {server: true, bootstrap: true}",
         ),
         "1,0,0",

@@ -5,6 +5,8 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from attrs import evolve
+
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.formats.expressions import is_unknown, plain, spliced, to_text
 from splitbrain.configuration.formats.tree import Tree, load
@@ -21,7 +23,7 @@ def levels(
     """
     if not (found := workspace.find(path, place)):
         raise KeyError(path)
-    (config,) = load(workspace.read(found))
+    (config,) = _load(found, workspace)
     for directory, name in _paths(config):
         data = path.parent / directory
         if directory.startswith("/"):
@@ -31,9 +33,16 @@ def levels(
         name = _interpolated(name, facts, place)
         for file in sorted(data.glob(UNKNOWN.sub("*", name).removeprefix("./"))):
             own = workspace.find(file, place)
-            for tree in load(workspace.read(own))[:1] if own else ():
+            for tree in _load(own, workspace)[:1] if own else ():
                 values = _interpolated(plain(tree) or {}, facts, tree.place)
                 yield dict.fromkeys(values, placeholder("fact")) if is_unknown(name) else values
+
+
+def _load(path: Path, workspace: Workspace) -> list[Tree]:
+    """Old releases of Ruby accept a plain scalar that begins with `%`."""
+    source = workspace.read(path)
+    text = re.sub(r"(?m)(?<=[:-] )( *)(%\{[^\"\n]*?) *$", r'\1"\2"', source.text)
+    return load(evolve(source, text=text))
 
 
 def _paths(config: Tree) -> Iterator[tuple[str, str]]:
