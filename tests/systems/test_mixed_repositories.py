@@ -568,3 +568,21 @@ def test_a_volume_that_is_never_mounted_is_no_further_cluster(tmp_path, declared
     }
     found = rows_in(tmp_path, files)
     assert len(found) == rows and found[0].checks[0].values["nodes"] == 2
+
+
+def test_sentinels_beside_only_cluster_nodes_rest_on_a_guess(tmp_path):
+    watch = {"image": "bitnami/redis-sentinel:7.2", "environment": ["REDIS_MASTER_HOST=n0"]}
+    project = compose(**{f"n{n}": SHARDED for n in range(6)}, watch=watch | {"scale": 3})
+    guessed = {
+        row.checks[0].spec.model: bool(row.target.cluster.guesses)
+        for row in rows_in(tmp_path, {"compose.yml": project})
+    }
+    assert guessed == {"redis-cluster": False, "redis-sentinel": True}
+
+
+def test_a_script_in_a_hidden_folder_may_run_in_the_one_above(tmp_path):
+    files = {
+        f".ci/{port}.conf": f"port {port}\ncluster-enabled yes\n" for port in range(7000, 7006)
+    }
+    script = "#!/bin/sh\n" + "".join(f"redis-server {name} &\n" for name in files)
+    assert [size(row) for row in rows_in(tmp_path, files | {".ci/start.sh": script})] == ["6"]

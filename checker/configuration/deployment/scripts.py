@@ -128,7 +128,7 @@ def _updates_image(file: File, script: Source) -> bool:
 def _directory(source: Source, files: FileSystem) -> str:
     """Return the script's folder, or the one above if only there its relative paths exist."""
     start = re.split(r"\bcd ", source.text)[0]
-    paths = set(re.findall(r"(?<=[\s=\"'])(?:\./)?\w[\w.-]*(?:/[\w.-]+)+", start)[:50])
+    paths = set(re.findall(r"(?<=[\s=\"'])(?:\./)?\.?\w[\w.-]*(?:/[\w.-]+)+", start)[:50])
     above = os.path.dirname(files.directory)
     # A relative `cd` depends on the folder too.
     if re.search(r"""\bcd (?!["']?/)""", source.text) or not files.provided.local(above):

@@ -49,6 +49,9 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
     ]
     sharded = {node.workload.scope for node in nodes if node.process and _role(node) == "cluster"}
     watching = [g for g in groups if "sentinel" in _roles(g) and g[0].workload.scope not in sharded]
+    for group in (g for g in groups if _roles(g) == {"sentinel"} and g not in watching):
+        guess = Guess("the monitored master is no node of the Redis Cluster beside it")
+        group[:] = [node.assuming(guess) for node in group]
     joined: set[Node] = set()
     # A spare file beside those that sentinels use does not belong to another project's containers.
     lines = (line for g in watching for node in g if node.image for line in named(node, MONITOR))
