@@ -101,3 +101,10 @@ def test_an_unread_task_that_names_no_system_is_a_guess(tmp_path, task, guessed)
 def test_filters_that_list_the_members(tmp_path, names):
     (prepared,) = audited(write(tmp_path, play(LIST.replace("groups.etcd", names))))
     assert unusual(prepared) == {}
+
+
+def test_lookups_of_different_names_are_different_addresses(tmp_path):
+    listed = ",".join(f"10.0.0.{n}=http://{{{{ lookup('dig', 'e{n}') }}}}:2380" for n in "123")
+    text = f"ETCD_NAME={{{{ inventory_hostname }}}}\nETCD_INITIAL_CLUSTER={listed}\n"
+    (prepared,) = audited(write(tmp_path, play(text)))
+    assert unusual(prepared) == {}

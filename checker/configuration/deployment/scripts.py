@@ -51,7 +51,7 @@ def is_script(source: Source) -> bool:
     extension = os.path.splitext(source.basename)[1]
     if source.text.startswith("#!"):
         return bool(_SHEBANG.match(source.text))
-    plain = not extension and source.basename != "Vagrantfile"
+    plain = not extension and source.basename.lower() not in ("vagrantfile", "readme")
     return extension in (".sh", ".bash") or (plain and bool(_COMMAND.search(source.text)))
 
 

@@ -317,7 +317,9 @@ class FileSystem:
         """Append to a file."""
         # A new machine has no settings in a drop-in directory, except those of a package.
         folder, name = posixpath.split(self.resolve(path))
-        unpackaged = folder == "/etc/default" and f"/etc/alternatives/{name}" not in self.changes
+        made = posixpath.dirname(folder) == "/etc" and folder in self.changes
+        package = f"/etc/alternatives/{posixpath.basename(folder) if made else name}"
+        unpackaged = (made or folder == "/etc/default") and package not in self.changes
         new = self.provided.guest and (folder.endswith(".d") or unpackaged)
         new = new and not (self.get(path) or self.stock(path, place))
         file = File() if new or self.is_absent(path) else self.original(path, place)

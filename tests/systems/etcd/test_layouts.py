@@ -163,3 +163,15 @@ def test_one_variable_for_the_peer_urls_of_all_services(tmp_path):
 def test_a_flag_after_the_end_of_a_command(tmp_path, flag, read):
     files = {"etcd.service": f"[Service]\nExecStart=/bin/{command(1)}\n  {flag}\n"}
     assert any(row.checks for row in audited(write(tmp_path, files))) == read
+
+
+@pytest.mark.parametrize("package", ["jq", "etcd"])
+def test_appending_to_a_file_in_a_new_folder(tmp_path, package):
+    files = vagrant(f"yum install {package}\nmkdir -p /etc/etcd\necho A=1 >> /etc/etcd/etcd.conf")
+    files["a.sh"] = files["a.sh"].replace("ExecS", "EnvironmentFile=/etc/etcd/etcd.conf\nExecS")
+    assert any(row.checks for row in audited(write(tmp_path, files))) == (package == "jq")
+
+
+def test_a_readme_without_an_extension_is_prose(tmp_path):
+    text = "cat > a <<E\nE\nsystemctl start etcd\netcd --name a (or b\n"
+    assert not inventory(write(tmp_path, {"README": text})).found

@@ -43,6 +43,11 @@ _MUTATORS = ("append", "extend", "update", "pop", "remove", "insert", "setdefaul
 _ONE_VALUE = re.compile(r"""([ \t"'-]*\w[\w.-]*(?:=|:? +)["']?)\w+([ \t"'\\]*\n?)""")
 
 
+def _terms(call: nodes.Call) -> Iterator[Any]:
+    """Yield what tells the results of two lookups apart."""
+    return call.find_all((nodes.Name, nodes.Const))
+
+
 def _update(mapping: Any, more: Any) -> None:
     dict.update(mapping, dict.copy(more))
 
@@ -99,6 +104,9 @@ class Template:
     def _unknown(self, node: nodes.Node) -> str:
         name = node if isinstance(node, nodes.Name) else node.find(nodes.Name)
         label = name.name if name else "expression"
+        if isinstance(node, nodes.Call) and label in ("lookup", "query", "q"):
+            terms = (n.name if isinstance(n, nodes.Name) else n.value for n in _terms(node))
+            label = re.sub(r"\W", "_", "_".join(map(str, terms)))
         # What is computed for different items of a loop must stay distinct.
         loop = self.local.get("loop")
         varies = isinstance(loop, dict) and any(
