@@ -74,6 +74,12 @@ class _Script:
 
 
 def _bitnami_setup(script: _Script) -> Iterator[Setting]:
+    empty = script.process.environment.get("ALLOW_EMPTY_PASSWORD")
+    if empty and empty.text.lower() in TRUE:
+        yield script.line("protected-mode", "no")
+    remote = script.get("ALLOW_REMOTE_CONNECTIONS")
+    if not remote or remote.text.lower() in TRUE:
+        yield script.line("bind", "0.0.0.0", "::")
     yield script.line("appendonly", script.get("AOF_ENABLED") or "yes")
     if policy := script.get("RDB_POLICY"):
         yield evolve(policy, name="save", value=policy.text.replace("#", " "))
