@@ -116,7 +116,7 @@ def shared_directory(directories: Mapping[Node, str]) -> Iterator[Diagnostic]:
     for node, directory in directories.items():
         with suppress(InputError):
             volume = node.storage(directory)
-            named = re.match("the (?:volume|host path) [^${]+$", volume.description)
+            named = re.match("the (?:volume(?! claim )|host path) [^${]+$", volume.description)
             key = node.place.file, node.workload.host, volume.description, directory
             # The replicas of one service may run on different hosts, but a claim is one disk.
             claimed = re.match("the persistentVolumeClaim volume [^${]+$", volume.description)

@@ -134,3 +134,26 @@ def test_a_local_image_is_built_from_the_folder_of_its_last_word(tmp_path):
 def test_a_mirror_of_the_official_image(tmp_path):
     (spec,) = ensembles(tmp_path, image="mirror.example/hub/docker.io/zookeeper:3.9.3")
     assert spec.parameters["nodes"].value == 3
+
+
+def test_claim_templates_of_one_name_are_separate_volumes(tmp_path):
+    def member(number):
+        servers = " ".join(f"server.{n}=zk{n}:2888:3888;2181" for n in "123")
+        container = {
+            "image": "zookeeper:3.9",
+            "env": [
+                {"name": "ZOO_MY_ID", "value": number},
+                {"name": "ZOO_SERVERS", "value": servers},
+            ],
+            "volumeMounts": [{"name": "data", "mountPath": path} for path in ("/data", "/datalog")],
+        }
+        spec = {
+            "template": {"spec": {"containers": [container]}},
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+        }
+        metadata = {"name": f"zk{number}"}
+        return {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata, "spec": spec}
+
+    (row,) = audited(write(tmp_path, {"zk.yaml": yaml.dump_all(map(member, "123"))}))
+    assert row.checks[0].values["nodes"] == 3
+    assert "storage/shared-directory" not in str(row)
