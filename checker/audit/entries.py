@@ -12,7 +12,7 @@ from attrs import define, field
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import docker_run, dockerfile, scripts, systemd
-from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT
+from splitbrain.configuration.deployment.machine import DEFINITIONS
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.grouping import membership
 from splitbrain.configuration.overlooked import lower_text
@@ -64,7 +64,7 @@ class Entry:
     def project(self) -> tuple[str, ...]:
         """The folder of its project. A machine's is that of its Vagrantfile or root module."""
         workload = self.row.target.cluster.nodes[0].workload if self.row else None
-        machine = workload and workload.wrapping in (VAGRANT, TERRAFORM)
+        machine = workload and workload.wrapping in DEFINITIONS
         file = workload.scope if workload and machine else _MODULE.sub("main.tf", self.place.file)
         folder = Path(os.path.abspath(file)).parent
         while folder != Path.cwd() and _SUBFOLDER.fullmatch(folder.name.lower()):

@@ -1,4 +1,4 @@
-"""Finds the nodes on the machines of Vagrantfiles and Terraform configurations.
+"""Finds the nodes on the machines of Vagrant, Terraform and CloudFormation.
 
 A definition that cannot be evaluated gets no verdict if it, or a file that it names, deploys a system.
 """
@@ -14,7 +14,7 @@ from attrs import evolve
 
 from splitbrain.configuration import machines, provisioning
 from splitbrain.configuration.assembly import Assembler
-from splitbrain.configuration.deployment import scripts
+from splitbrain.configuration.deployment import cloudformation, scripts
 from splitbrain.configuration.deployment.container import Programs
 from splitbrain.configuration.deployment.machine import Machine
 from splitbrain.configuration.deployment.terraform import resources
@@ -35,7 +35,16 @@ _Evaluation = Callable[[Workspace, Programs], list[Machine]]
 def search(sources: Sequence[Source], discovery: Discovery) -> tuple[Found, set[str]]:
     """Return the nodes, and the files that need no check of their own."""
     projects: list[tuple[list[Source], list[_Evaluation]]] = [
-        ([s], [partial(provisioners.machines, s)]) for s in sources if not s.file.endswith(".tf")
+        (
+            [s],
+            [
+                partial(
+                    (provisioners if s.file.endswith("Vagrantfile") else cloudformation).machines, s
+                )
+            ],
+        )
+        for s in sources
+        if not s.file.endswith(".tf")
     ]
     modules = [s for s in sources if s.file.endswith(".tf")]
     for root in roots(modules):

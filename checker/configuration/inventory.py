@@ -19,6 +19,7 @@ from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.leftovers import leftovers
 from splitbrain.configuration.overlooked import report_overlooked
+from splitbrain.configuration.provisioning import format_of
 from splitbrain.configuration.relevance import concerns, is_deployment
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.settings import Workload
@@ -130,8 +131,9 @@ class Inventory:
         return covered
 
     def _machines(self, sources: Sequence[Source], discovery: Discovery) -> tuple[Found, set[str]]:
-        """Return the nodes that Vagrant and Terraform deploy, and the files that this accounts for."""
+        """Return the nodes on defined machines, and the files that this accounts for."""
         definitions = [s for s in sources if s.file.endswith(("Vagrantfile", ".tf"))]
+        definitions += (s for s in sources if _is_stack(s, discovery))
         if not definitions:
             return Found(), set()
         from splitbrain.configuration import infrastructure  # It imports Jinja.
@@ -309,3 +311,9 @@ def _chart_summary(folder: Path) -> Source:
             lines += [f"image: {name}" for name in re.findall(r"\bname: *(\S+)", text)]
         lines += re.findall(r"(?m)^kind:.*|\b(?:image|repository): *[\"']?\w.*", text)
     return Source("Chart.yaml", "\n".join(lines))
+
+
+def _is_stack(source: Source, discovery: Discovery) -> bool:
+    """Whether it is a CloudFormation template whose user data may deploy a system."""
+    named = "UserData" in source.text and format_of(source).startswith("CloudFormation")
+    return named and any(system.mentioned(source.text) for system in discovery.systems)

@@ -12,7 +12,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment import compose, scripts, systemd, upstart
 from splitbrain.configuration.deployment.container import Deployment
 from splitbrain.configuration.deployment.declarations import path_of
-from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT, Machine
+from splitbrain.configuration.deployment.machine import DEFINITIONS, Machine
 from splitbrain.configuration.deployment.vagrant import puppet
 from splitbrain.configuration.diagnostics import INVALID, Diagnostic, InputError, unknown
 from splitbrain.configuration.discovery import Discovery
@@ -249,7 +249,7 @@ def _on_host(system: SystemSpec, node: Node, host: Machine) -> Node:
         own if contained else evolve(machine, place=own.place, name=name),
         version=own.version or (version if version and version.value else None),
         wrapping=machine.wrapping
-        if machine.wrapping in (VAGRANT, TERRAFORM) or not contained
+        if machine.wrapping in DEFINITIONS or not contained
         else own.wrapping,
         replicas=machine.replicas and (own.replicas or machine.replicas),
         scope=machine.scope,

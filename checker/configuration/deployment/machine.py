@@ -28,6 +28,9 @@ from splitbrain.configuration.shell.text import (
 from splitbrain.configuration.workspace import Workspace
 
 VAGRANT, TERRAFORM = "a Vagrantfile", "a Terraform configuration"
+CLOUDFORMATION = "a CloudFormation template"
+#: The formats that define all their machines.
+DEFINITIONS = (VAGRANT, TERRAFORM, CLOUDFORMATION)
 HOST_NAMES = "each host has the name that the inventory gives it"
 #: Vagrant uploads a script to /tmp, where it may find files that were uploaded before.
 _SCRIPT = "/tmp/provisioning-script"

@@ -37,6 +37,7 @@ TOOLS = re.compile(
     r"cfssl(?:json|-certinfo)?(?:_[\d._]*linux[\w-]*)?|openssl|keytool|pip[\d.]*|(?:patroni|calico|cri|istio)ctl|cilium|ctr|psql|initdb"
     r"|pg_(?:ctl|ctlcluster|isready|basebackup|dropcluster|createcluster)|create(?:db|user)"
     r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
+    r"|\w+[_-]exporter|prometheus|telegraf|vault|nomad|envoy|aws|gcloud|gsutil|az"
 )
 _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
 #: An option of `su` that takes a value, and the value if it is attached.

@@ -9,7 +9,7 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.deployment import docker_run, dockerfile
 from splitbrain.configuration.deployment.container import MAX_REPLICAS
-from splitbrain.configuration.deployment.machine import TERRAFORM, VAGRANT
+from splitbrain.configuration.deployment.machine import CLOUDFORMATION, TERRAFORM, VAGRANT
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
 from splitbrain.configuration.quorum import (
     Member,
@@ -175,9 +175,10 @@ def _is_complete(voters: Sequence[Node]) -> bool:
             and not voters[0].workload.replicas
         )
     wrappings, alone = {node.workload.wrapping for node in voters}, len(voters) == 1
-    # A Terraform module of one server may be called for each of several.
+    # A module or stack of one server may be called for each of several.
     if wrappings == {VAGRANT} or (
-        wrappings == {TERRAFORM} and not (alone and expectation(voters[0]).value != 1)
+        wrappings in ({TERRAFORM}, {CLOUDFORMATION})
+        and not (alone and expectation(voters[0]).value != 1)
     ):
         return True
     if not alone and any(_is_per_host(node, voters) for node in voters):

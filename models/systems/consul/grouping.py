@@ -1,5 +1,6 @@
 """Which Consul servers form one datacenter, beyond the shared evidence."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -29,6 +30,7 @@ from splitbrain.models.systems.consul.servers import (
 )
 from splitbrain.models.systems.consul.settings import SCHEMA
 
+_TEMPLATE = re.compile(r"\.(?:j2|erb|te?mpl(?:ate)?|t?f?tpl)$")
 #: Limit on the servers in bootstrap mode that other servers are compared with.
 _MAX_FOUNDERS = 50
 
@@ -52,7 +54,10 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
 
 
 def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:
-    """A file in bootstrap mode may start the cluster that other files of its folder join."""
+    """A file in bootstrap mode may start the cluster that other files of its folder join.
+
+    A template that nothing renders does not show how many hosts get it.
+    """
 
     def area(group: Sequence[Node]) -> object:
         return _folder(group), membership(group[0]).cluster, variant_of(group[0].place.file)
@@ -60,8 +65,11 @@ def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:
     plain = [group for group in groups if not any(n.count or n.fragment for n in group)]
     joining = {area(g): g[0] for g in plain if any(map(joins, g)) and not _is_founder(g)}
     for group in groups:
-        other = _is_founder(group) and not group[0].count and joining.get(area(group))
-        guess = other and Guess(f"the servers of {other.place.file} do not join this one")
+        guess, lone = None, _is_founder(group) and not group[0].count
+        if lone and (other := joining.get(area(group))):
+            guess = Guess(f"the servers of {other.place.file} do not join this one")
+        elif lone and _TEMPLATE.search(group[0].place.file):
+            guess = Guess("only one server gets this template")
         yield [node.assuming(guess) for node in group] if guess else group
 
 

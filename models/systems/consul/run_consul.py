@@ -13,7 +13,7 @@ from splitbrain.configuration.deployment.machine import TERRAFORM
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Guess, Setting
-from splitbrain.models.systems.consul.files import directory, merged, read
+from splitbrain.models.systems.consul.files import directory, is_server, merged, read
 from splitbrain.models.systems.consul.settings import CLEANUP, EXPECT
 
 PROGRAM = "run-consul"
@@ -35,15 +35,20 @@ def nodes(process: Process) -> list[Node]:
     words, place = [word.text for word in process.argv], process.argv[0].place
     if "--client" in words:
         return []
-    if "--server" not in words or {"--skip-consul-config", "--config-dir"} & {*words}:
-        message = f"the settings of this {PROGRAM} are not among the files"
-        raise UnknownValueError(place, message, "Check the directory that it loads.")
     files = {
         name: read(text) for name, text in directory(process.files, "/opt/consul/config").items()
     }
-    files["default.json"] = [*_written(process.argv)]
+    writes = "--server" in words and "--skip-consul-config" not in words
+    if writes:
+        files["default.json"] = [*_written(process.argv)]
+    if "--config-dir" in words or not files:
+        message = f"the settings of this {PROGRAM} are not among the files"
+        raise UnknownValueError(place, message, "Check the directory that it loads.")
     document = merged(place.file, (setting for name in sorted(files) for setting in files[name]))
-    return [Node(process.workload, document, files=process.files, process=process).assuming(_GUESS)]
+    node = Node(process.workload, document, files=process.files, process=process).assuming(_GUESS)
+    if not is_server(document) and "--server" in words:
+        raise UnknownValueError(place, f"no file gives the role of this {PROGRAM}")
+    return [node] if is_server(document) else []
 
 
 def _written(argv: Sequence[Setting]) -> Iterator[Setting]:

@@ -19,6 +19,10 @@ _BETWEEN = re.compile(r"\W+el(?:se|s?if)\b")
 _CLOSES = re.compile(r"\W+end(?:if|for)?\b")
 _SILENT = re.compile(r"\{#|<%#|\W+(?:set\b.*=|raw\b|endraw\b)")
 _ROLE = re.compile(r'\bserver"?\s*[:=]\s*true\b')
+#: A tag that prints whether the agent is a server. A port has the same key.
+_ROLE_VALUE = re.compile(
+    r"""(?im)^([ \t]*"?server"?[ \t]*[:=][ \t]*)\{\{(?![^{}]*port)[^{}\n]*\}\}"""
+)
 _ROLE_TEST = re.compile(r"(?i)\W+if [^=<>!]*(?:server|master)(?:(?! and | or |not).)*")
 #: A test that counts or compares servers, or asks for the first, is true for only some of them.
 _NO_ROLE_TEST = re.compile(
@@ -38,7 +42,7 @@ def for_server(source: Source) -> Source:
     """Resolve the tags of a template. Raises UnknownValueError if one may do anything."""
     if not (_STATEMENT.search(source.text) or source.basename.endswith((".j2", ".erb"))):
         return source
-    text = _JOINS.sub(_joins, _COMMENT.sub("", source.text))
+    text = _JOINS.sub(_joins, _ROLE_VALUE.sub(r"\1true", _COMMENT.sub("", source.text)))
     text, closing = _branch(iter(_STATEMENT.split(text)), source)
     if closing:
         raise UnknownValueError(source.place(), "the template closes a block that is not open")

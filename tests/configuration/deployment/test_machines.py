@@ -91,6 +91,14 @@ READ = {
         3,
         "2",
     ),
+    "template by file name": (
+        terraform(
+            'user_data = "${template_file.t.rendered}"',
+            'resource "template_file" "t" {\nfilename = "boot.tpl"\nvars {\nsize = 2\n}\n}',
+        ),
+        3,
+        "2",
+    ),
     "too few machines": (vagrant(SHELL + "3", loop="[5].each do |i|"), 1, "3"),
     "loaded function": (
         vagrant(SHELL + "size", 'require_relative "lib"') | {"lib.rb": "def size(n = 2)\n n\nend"},

@@ -218,3 +218,14 @@ def test_a_new_host_has_no_server_to_ask_for_its_version(tmp_path, first, known)
     playbook = "- hosts: all\n  tasks:\n" + "".join(f"  - {task}\n" for task in tasks)
     (cluster,) = audited(write(tmp_path, {"site.yml": playbook, "hosts": "[all]\na\nb\nc"}))
     assert bool(cluster.problems) != known
+
+
+@pytest.mark.parametrize("flags", ["", "--server --skip-consul-config"])
+def test_run_consul_loads_its_directory(tmp_path, flags):
+    write_file = "printf 'server = true\\nbootstrap = true' > /opt/consul/config/a.hcl"
+    files = {
+        "main.tf": 'resource "aws_instance" "a" {\n  user_data = file("a.sh")\n}',
+        "a.sh": f"#!/bin/bash\n{write_file}\n/opt/consul/bin/run-consul {flags}",
+    }
+    (cluster,) = audited(write(tmp_path, files))
+    assert cluster.checks[0].spec.single

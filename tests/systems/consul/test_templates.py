@@ -94,3 +94,11 @@ def test_an_unused_copy_of_a_deployed_file_has_no_row(tmp_path):
     files = {"compose.yaml": f"services:\n  a: {{image: consul, command: {command}}}"}
     copy = 'server = true\nbootstrap = true\nnode_name = "a"\nbind_addr = "0.0.0.0"'
     assert len(audited(write(tmp_path, files | {"old/a.hcl": copy}))) == 1
+
+
+@pytest.mark.parametrize("expect", [1, 3])
+def test_a_tag_that_prints_the_role_stands_for_a_server(tmp_path, expect):
+    text = f"server = {{{{ is_server | lower }}}}\nbootstrap_expect = {expect}\n"
+    (cluster,) = audited(write(tmp_path, {"consul.hcl.j2": text}))
+    assert cluster.checks[0].values["nodes"] == expect
+    assert ("only one server" in cluster.target.cluster.doubt) == (expect == 1)

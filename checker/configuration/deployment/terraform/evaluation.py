@@ -159,6 +159,8 @@ class Instance:
             return self.child.output(name)
         if self.kind == "template_file" and name == "rendered":
             text = self.argument("template")
+            if text is None:  # Before 0.7, it named the file.
+                text = self.module.call("file", [self.argument("filename")], self.block.place)
             if self.block.named("vars"):  # Before 0.12, `$$` was an escape everywhere.
                 text = Argument(re.sub(r"\$\$(?!\{)", "$", text), origin(text, self.block.place))
             return self.module.render(text, self.argument("vars") or {})
@@ -336,7 +338,7 @@ class Module:
                 pairs = list(self._loop(node, names))
                 return {certain(k): v for k, v in pairs} if key else [value for _, value in pairs]
             case "call", (name, arguments):
-                return self._call(name, each(arguments), node.place)
+                return self.call(name, each(arguments), node.place)
         return node.parts[0]
 
     def _loop(self, node: Expression, names: Names) -> Iterator[tuple[Any, Any]]:
@@ -347,7 +349,8 @@ class Module:
             if not condition or _truth(self.value(condition, inner)):
                 yield to_text(self.value(key, inner)) if key else "", self.value(value, inner)
 
-    def _call(self, name: str, arguments: list[Any], place: Place) -> Any:
+    def call(self, name: str, arguments: list[Any], place: Place) -> Any:
+        """Apply a function."""
         if name not in ("file", "filebase64", "templatefile"):
             if name.endswith("..."):
                 name, arguments = name[:-3], [*arguments[:-1], *collection(arguments[-1])]
