@@ -117,7 +117,12 @@ def _is_sample(system: SystemSpec, cluster: Cluster, running: bool) -> bool:
     if not release or len({Path(node.place.file).parent for node in servers}) > 1:
         return False
     settings = (item for node in servers for item in node.document.settings.items())
-    return not any(re.search(release.edited, f"{name}={s.text}") for name, s in settings) and all(
+    built = any(map(_is_image, servers))
+    edited = (
+        re.search(release.edited, f"{name}={s.text}") or (built and s.missing)
+        for name, s in settings
+    )
+    return not any(edited) and all(
         (_is_image(node) or (_is_loose(node) and not node.process))
         and (running or _is_shipped(system, node))
         for node in servers

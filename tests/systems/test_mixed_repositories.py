@@ -586,3 +586,47 @@ def test_a_script_in_a_hidden_folder_may_run_in_the_one_above(tmp_path):
     }
     script = "#!/bin/sh\n" + "".join(f"redis-server {name} &\n" for name in files)
     assert [size(row) for row in rows_in(tmp_path, files | {".ci/start.sh": script})] == ["6"]
+
+
+@pytest.mark.parametrize(("ports", "fails"), [("111", True), ("112", True), ("123", False)])
+def test_local_servers_need_a_client_port_each(tmp_path, ports, fails):
+    base = "tickTime=2000\ninitLimit=10\nsyncLimit=5\ndataDir=/d/{}\nclientPort=218{}\n"
+    base += "".join(f"server.{n}=127.0.0.1:288{n}:388{n}\n" for n in "123")
+    files = {f"zoo{n}.cfg": base.format(n, port) for n, port in enumerate(ports, 1)}
+    (row,) = rows_in(tmp_path, files)
+    assert any(d.rule == "network/unreachable" for d in row.checks[0].spec.diagnostics) is fails
+
+
+def test_a_lone_default_profile_on_the_port_of_a_local_peer_is_no_member(tmp_path):
+    text = "server.port={}\neureka.instance.hostname={}\neureka.client.service-url.defaultZone={}\n"
+    urls = {n: f"http://127.0.0.1:876{n}/eureka/" for n in "123"}
+    files = {
+        f"application-peer{n}.properties": text.format(
+            f"876{n}", f"peer{n}", ",".join(url for other, url in urls.items() if other != n)
+        )
+        for n in urls
+    }
+    lone = text.format(8761, "localhost", urls["1"]) + "eureka.client.register-with-eureka=false\n"
+    rows = rows_in(tmp_path, files | {"application.properties": lone})
+    assert sorted(map(size, rows)) == ["1", "3"]
+
+
+def test_a_script_edits_the_stock_file_of_a_confluent_package(tmp_path):
+    script = """#!/bin/sh
+yum install -y confluent-community-2.12
+sed -i 's/localhost:2181/zk:2181/' /etc/kafka/server.properties
+printf 'default.replication.factor=3\\nmin.insync.replicas=2\\n' >> /etc/kafka/server.properties
+"""
+    (row,) = rows_in(tmp_path, {"install.sh": script})
+    assert row.checks[0].values["nodes"] == 3
+
+
+def test_an_image_with_an_inserted_line_is_not_skipped_as_stock(tmp_path):
+    image = """FROM centos:7
+RUN wget -q https://example.org/kafka_2.12-2.3.0.tgz && tar xf kafka_2.12-2.3.0.tgz -C /opt
+WORKDIR /opt/kafka_2.12-2.3.0
+RUN sed -i '24 i advertised.listeners=PLAINTEXT://k1:9092' config/server.properties
+CMD bin/kafka-server-start.sh config/server.properties
+"""
+    other = compose(k={"image": "apache/kafka:3.7.0"})
+    assert len(rows_in(tmp_path, {"broker/Dockerfile": image, "other/compose.yml": other})) == 2

@@ -58,6 +58,11 @@ def _are_numbered(first: Server, second: Server) -> bool:
     )
 
 
+def _is_local_only(server: Server) -> bool:
+    hosts = [peer.host for peer in server.known_peers()] or [server.address.host or "localhost"]
+    return not server.is_container and all(map(is_local, hosts))
+
+
 def _are_variants(first: Server, second: Server) -> bool:
     """Whether two configurations are for one address, as `dev` and `prod` may be."""
     if first.node.process and first.node.workload.scope == second.node.workload.scope:
@@ -70,6 +75,11 @@ def _are_variants(first: Server, second: Server) -> bool:
             for a, b in ((first, second), (second, first))
             for peer in a.known_peers()
         )
+    # Servers that list only localhost share a machine, on which one of them can have the port.
+    if all(map(_is_local_only, (first, second))) and bool(first.known_peers()) != bool(
+        second.known_peers()
+    ):
+        return True
     return _key(first.address) == _key(second.address) or any(
         not server.known_peers() and not server.address.host for server in (first, second)
     )

@@ -29,6 +29,10 @@ _WITH_ZOOKEEPER = {
         "dataDir=/tmp/zookeeper clientPort=2181 maxClientCnxns=0"
     ),
 }
+_CONFLUENT = {
+    path.replace("config/", "/etc/kafka/"): text.replace("/tmp/", "/var/lib/").replace("-logs", "")
+    for path, text in _WITH_ZOOKEEPER.items()
+}
 
 
 def _files(release: Release) -> dict[str, str]:
@@ -58,4 +62,6 @@ DISTRIBUTION = Distribution(
     _files,
     edited=r"^(?:zookeeper\.connect=(?!localhost:2181$)|controller\.quorum\.\S*=(?!(?:1@)?localhost:9093$)"
     r"|broker\.id=(?!0$)|node\.id=(?![12]$)|default\.replication|min\.insync|unclean)",
+    # Confluent 8 has KRaft files, and only packages for Scala 2.13.
+    packages={r"confluent-(?:platform-oss|community|kafka)-2\.1[12](?:[-=.].*)?": _CONFLUENT},
 )

@@ -79,6 +79,7 @@ def _collisions(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Report ports and directories that are used twice on one host."""
     rule, fix = "zookeeper/may-not-start", "Give each its own."
     first: dict[tuple[str, str], Server] = {}
+    sockets = {(s.text("clientPortAddress"), s.text("clientPort")) for s in servers}
     for server in servers:
         entries = [*server.listed.entries.values()]
         addresses = [(entry.host, entry.port) for entry in entries if entry.host != "0.0.0.0"]
@@ -102,7 +103,12 @@ def _collisions(servers: Sequence[Server]) -> Iterator[Diagnostic]:
                 and first.setdefault((name, server.text(name)), server) is not server
             ):
                 message = f"several servers on one host have the same {name}"
-                yield Diagnostic(rule, "warning", server.settings[name].place, message, fix)
+                place = server.settings[name].place
+                # A surplus file may be a copy that is never started.
+                if name == "clientPort" and len(sockets) < len(entries) <= len(servers):
+                    yield unreachable(place, message, fix)
+                else:
+                    yield Diagnostic(rule, "warning", place, message, fix)
 
 
 def _ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
