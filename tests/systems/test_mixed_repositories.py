@@ -630,3 +630,20 @@ CMD bin/kafka-server-start.sh config/server.properties
 """
     other = compose(k={"image": "apache/kafka:3.7.0"})
     assert len(rows_in(tmp_path, {"broker/Dockerfile": image, "other/compose.yml": other})) == 2
+
+
+@pytest.mark.parametrize(
+    ("stream", "trigger", "guessed"),
+    [("redis", "", True), ("other", "ImageChange", True), ("other", "ConfigChange", False)],
+)
+def test_an_image_stream_may_replace_an_official_image(tmp_path, stream, trigger, guessed):
+    container = {"name": "redis", "image": "redis:7.2", "args": SHARDED["command"].split()}
+    spec = {"replicas": 6, "template": {"spec": {"containers": [container]}}}
+    spec["triggers"] = [{"type": trigger}]
+    items = [
+        {"kind": "DeploymentConfig", "metadata": {"name": "redis"}, "spec": spec},
+        {"kind": "ImageStream", "metadata": {"name": stream}},
+    ]
+    files = {f"{i['kind']}.json": json.dumps({"apiVersion": "v1"} | i, indent=1) for i in items}
+    (row,) = rows_in(tmp_path, files)
+    assert any("image stream" in guess for guess in row.target.cluster.guesses) is guessed

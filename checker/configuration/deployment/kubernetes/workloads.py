@@ -21,7 +21,7 @@ from splitbrain.configuration.deployment.kubernetes.volumes import mount_of, use
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.process import Storage
-from splitbrain.configuration.settings import Setting, Workload
+from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.traces.characters import printable
 
 _HOOKS = (("lifecycle", "postStart"), ("startupProbe",), ("livenessProbe",), ("readinessProbe",))
@@ -65,6 +65,7 @@ def containers_of(
         replica = evolve(
             workload,
             replicas=count,
+            notes=(*workload.notes, *_image_streams(item, index)),
             hostname=pod.hostname,
             aliases=aliases,
             host=printable(pod.host),
@@ -74,6 +75,18 @@ def containers_of(
             balanced=frozenset(a for a in aliases if a.partition(".")[0] in balanced),
         )
         yield from _pod_containers(pod, replica, unknown)
+
+
+def _image_streams(item: Object, index: Index) -> Iterator[Guess]:
+    """OpenShift replaces an image by a trigger, or may find its name among the image streams."""
+    triggers = item.tree.get("spec", "triggers").elements
+    triggered = item.tree.get("metadata", "annotations", "image.openshift.io/triggers") or any(
+        trigger.get("type").text == "ImageChange" for trigger in triggers
+    )
+    for container in item.pod.get("spec", "containers").elements:
+        name = container.get("image").text.partition(":")[0]
+        if triggered or index.named("ImageStream", name):
+            yield Guess(f"no image stream replaces the image {printable(name)}")
 
 
 def _gate(item: Object, services: Collection[Object]) -> Setting | None:
