@@ -6,8 +6,6 @@ from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
 
-from attrs import evolve
-
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.found import Found
@@ -54,8 +52,7 @@ def report_overlooked(
         guess = Guess(f"the program at {problem.location} does not change this file")
         for index, (owner, node) in enumerate(found.nodes):
             if is_code and owner is system and _is_undeployed(node):
-                workload = evolve(node.workload, notes=(*node.workload.notes, guess))
-                found.nodes[index] = owner, evolve(node, workload=workload)
+                found.nodes[index] = owner, node.assuming(guess)
 
 
 def _is_undeployed(node: Node) -> bool:

@@ -15,7 +15,6 @@ from splitbrain.configuration.assembly import Assembler
 from splitbrain.configuration.deployment.ansible.generated import (
     for_playbook,
     generated_inventories,
-    is_near,
 )
 from splitbrain.configuration.deployment.ansible.inventory import (
     Inventory,
@@ -301,8 +300,8 @@ def _workload(run: Run, host: Host) -> Workload:
     guesses = [Guess(f"the placeholder {host.name} stands for one host")] if lone else []
     if run.inventory.is_example:
         guesses.append(Guess(f"the real inventory is like {inventory}"))
-    if (writer := run.inventory.writer) and not is_near(run.inventory, run.project):
-        guesses.append(Guess(f"{place.file} uses the inventory that {writer} writes"))
+    if writer := run.inventory.writer:  # Terraform may give it other hosts and variables too.
+        guesses.append(Guess(f"{place.file} gets only the inventory that {writer} writes"))
     return Workload(
         place,
         WRAPPING,

@@ -162,7 +162,7 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
         return
     for pattern in (_WORKLOAD,) if format == _VARIABLES else (_WORKLOAD, _INSTALLATION):
         for match in (m for m in pattern.finditer(code) if not _REMOVED.match(code, m.end())):
-            if format.startswith("Terraform") and f'"{system.title.lower()}_' in match[0][:20]:
+            if re.match(rf'resource\s+"{system.title.lower()}_', match[0]):
                 continue  # A resource of the system's own provider, which is a client.
             # Amazon MSK and Confluent Platform run Kafka.
             words = _KAFKA.sub("kafka", match[match.lastindex or 0])

@@ -28,7 +28,7 @@ from splitbrain.configuration.host_scripts import HostScripts
 from splitbrain.configuration.private_images import with_only_build
 from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.relevance import PROJECTS, concerns, is_deployment
-from splitbrain.configuration.settings import Document, Setting, Workload
+from splitbrain.configuration.settings import Document, Guess, Setting, Workload
 from splitbrain.configuration.shell.external import is_script
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
@@ -167,9 +167,10 @@ class Resolver:
         found = self.resolve(
             (kubernetes if is_manifest else compose).load([source], self.workspace)
         )
+        guesses = [note for note in origin.notes if isinstance(note, Guess)]
         for index, (system, node) in enumerate(found.nodes):
             workload = evolve(node.workload, scope=f"{origin.scope} {node.workload.scope}")
-            found.nodes[index] = system, evolve(node, workload=workload)
+            found.nodes[index] = system, evolve(node, workload=workload).assuming(*guesses)
         return found
 
     def _container(

@@ -21,10 +21,10 @@ def terraform(content=INI, count="3", name="hosts"):
 def test_terraform_writes_the_inventory(tmp_path, content):
     (prepared,) = audited(write(tmp_path, play(inventory=terraform(content))))
     assert unusual(prepared) == {}
-    assert not prepared.target.cluster.guesses
+    assert "gets only the inventory" in prepared.target.cluster.doubt
 
 
-def test_an_inventory_that_is_written_elsewhere_is_a_guess(tmp_path):
+def test_an_inventory_may_be_written_elsewhere(tmp_path):
     files = {f"ansible/{name}": text for name, text in play().items() if name != "hosts"}
     (prepared,) = audited(write(tmp_path, files | terraform()))
     assert unusual(prepared) == {}
@@ -108,3 +108,15 @@ def test_lookups_of_different_names_are_different_addresses(tmp_path):
     text = f"ETCD_NAME={{{{ inventory_hostname }}}}\nETCD_INITIAL_CLUSTER={listed}\n"
     (prepared,) = audited(write(tmp_path, play(text)))
     assert unusual(prepared) == {}
+
+
+@pytest.mark.parametrize(
+    ("first", "known"),
+    [("set_fact: {o: {force: 'true'}}", True), ("{include_vars: o.yml, when: a.rc}", False)],
+)
+def test_a_fact_replaces_an_earlier_fact_and_keeps_unknown_keys(tmp_path, first, known):
+    tasks = f"  - {first}\n  - set_fact: {{o: {{b: 1}}}}\n"
+    files = play(LIST + "ETCD_FORCE_NEW_CLUSTER={{ o.force | default('false') }}\n", tasks)
+    files |= {"ansible.cfg": "[defaults]\nhash_behaviour = merge\n", "o.yml": "o: {force: 'true'}"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {} if known else prepared.problems

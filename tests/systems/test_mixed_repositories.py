@@ -6,6 +6,7 @@ import pytest
 
 from splitbrain.audit.checking import describe, prepare_all
 from splitbrain.configuration.secrets import Secrets
+from splitbrain.configuration.settings import Guess
 from tests.support.systems import audited, inventory, write
 
 SHARDED = {"image": "redis:7.2", "command": "redis-server --cluster-enabled yes"}
@@ -476,6 +477,7 @@ def test_a_creation_that_redis_cli_refuses_has_no_effect(tmp_path):
     script = "#!/bin/sh\n" + create.format(" ".join(hosts)) + create.format(" ".join(hosts[:3]))
     (row,) = rows_in(tmp_path, {"compose.yml": SIX, "create.sh": script})
     assert size(row) == "6" and len(row.checks) == 1
+    assert any(isinstance(note, Guess) for note in row.checks[0].spec.assumptions)
 
 
 def test_an_image_goes_with_the_malformed_file_that_may_build_it(tmp_path):
@@ -647,3 +649,21 @@ def test_an_image_stream_may_replace_an_official_image(tmp_path, stream, trigger
     files = {f"{i['kind']}.json": json.dumps({"apiVersion": "v1"} | i, indent=1) for i in items}
     (row,) = rows_in(tmp_path, files)
     assert any("image stream" in guess for guess in row.target.cluster.guesses) is guessed
+
+
+def pooled(folder, name, replicas, kafka=True):
+    pool = {"replicas": replicas, "roles": ["controller", "broker"]}
+    pool["storage"] = {"type": "persistent-claim"}
+    owner = {f"{folder}/kafka.json": strimzi("Kafka", "main", {"kafka": {"version": "3.8.0"}})}
+    return {f"{folder}/pool.json": strimzi("KafkaNodePool", name, pool)} | (owner if kafka else {})
+
+
+def test_a_shared_topic_does_not_mix_the_pools_of_two_clusters(tmp_path):
+    topic = {"topics/a.json": strimzi("KafkaTopic", "orders", {"replicas": 1})}
+    found = rows_in(tmp_path, pooled("a", "p", 1) | pooled("b", "q", 2) | topic)
+    assert sorted(map(size, found)) == ["1", "2"]
+
+
+def test_a_further_pool_in_another_folder_is_a_guess(tmp_path):
+    (row,) = rows_in(tmp_path, pooled("a", "p", 2) | pooled("b", "q", 1, kafka=False))
+    assert "b/pool.json:1 is applied too" in row.target.cluster.doubt

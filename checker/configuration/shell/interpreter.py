@@ -244,10 +244,12 @@ class Interpreter:
             lines = content(expander.string(redirect.target.parts), state)
             return Call(["cat"], state).unknown_output() if lines is None else lines
         result, size = [], 0
+        state.options |= {"document"}
         for word in [redirect.target] if redirect.operator == "<<<" else redirect.lines:
             text = expander.string(word.parts) + "\n"
             limit(size := size + len(text))
             result += [*split_lines(text, word.places)]
+        state.options -= {"document"}
         return tuple(result)
 
     def _open(self, redirect: Redirect, state: State) -> str | None:

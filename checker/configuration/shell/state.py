@@ -20,8 +20,8 @@ from splitbrain.configuration.shell.text import (
     unset,
 )
 
-#: Variables that the shell or the machine sets. The values of the user who runs the check differ.
 _FLAGS = re.compile(r"(?:\w+_)?(?:FLAGS|OPTIONS|OPTS|ARGS)")
+#: Variables that the shell or the machine sets. The values of the user who runs the check differ.
 _DYNAMIC = re.compile(r"HOME|HOSTNAME|PATH|USER|E?UID|PPID|RANDOM|SECONDS|OSTYPE|PIPESTATUS|[$!_-]")
 
 
@@ -147,7 +147,7 @@ class State:
             return value
         if name in self.variables or (name.isdecimal() and self.arguments is not None):
             return ""
-        if self.files.provided.guest and _FLAGS.fullmatch(name):
+        if "document" in self.options and self.files.provided.guest and _FLAGS.fullmatch(name):
             # A here-document expands what was meant for the unit that it writes.
             lines = (x for f in self.files.changes.values() if f for x in f.lines)
             if not (self.unknown or any(f"{name}=" in line.text for line in lines)):

@@ -205,7 +205,8 @@ def _is_unique(node: Node) -> bool:
     ports = node.workload.published or ()
     closed = {inner for _, inner in ports}.isdisjoint(("8300", "8301"))
     moved = node.document.settings.keys() & {"ports.server", "ports.serf_lan"}
-    return closed and not moved and any(outer.isdecimal() for outer, _ in ports)
+    fixed = any(outer.isdecimal() for outer, _ in ports)
+    return closed and not moved and fixed and node.workload.default_bridge
 
 
 def _is_per_host(node: Node, voters: Sequence[Node]) -> bool:

@@ -19,7 +19,7 @@ from splitbrain.configuration.settings import Document, Setting, Workload, items
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.models.systems.consul.role_values import with_role_values
-from splitbrain.models.systems.consul.settings import ADDRESSES, EXPECT, JOINS, SCHEMA
+from splitbrain.models.systems.consul.settings import ADDRESSES, AUTO_JOIN, EXPECT, JOINS, SCHEMA
 from splitbrain.models.systems.consul.templates import for_server
 
 EXTENSIONS = (".hcl", ".json")
@@ -150,7 +150,7 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
 def join_targets(document: Document) -> frozenset[str]:
     """Return the hosts and cloud auto-join queries through which an agent joins."""
     settings = filter(None, map(document.settings.get, JOINS))
-    clouds = (re.match(r"retry_join_(ec2|gce|azure)", name) for name in document.settings)
+    clouds = (re.match(AUTO_JOIN, name) for name in document.settings)
     hosts = (parse_address(item)[0] for setting in settings for item in items(setting))
     return frozenset((*hosts, *(f"provider={cloud[1]}" for cloud in clouds if cloud)))
 

@@ -33,7 +33,8 @@ def _names(host: str, node: Node) -> bool:
     # Only Consul's own DNS resolves a node name, so it counts where it may be the host's name.
     names = names if workload.private_network else addresses(node)
     pod = re.sub(r"(?<=\.svc)\..*", "", host)
-    project = rf"[\w-]+[-_]{re.escape(workload.name.lower())}(?:[-_]\d+)?"
+    name = re.escape(workload.name.lower())
+    project = rf"[\w-]+(?:_{name}|[-_]{name}[-_]\d+)"  # Swarm's service, or Compose's container
     prefixed = "compose" in workload.wrapping and re.fullmatch(rf"(?:tasks\.)?{project}", host)
     return host in names or pod in names or bool(prefixed)
 

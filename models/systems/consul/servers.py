@@ -16,6 +16,7 @@ from splitbrain.configuration.settings import integer
 from splitbrain.models.systems.consul.files import is_server, join_targets
 from splitbrain.models.systems.consul.settings import (
     ADDRESSES,
+    AUTO_JOIN,
     EXPECT,
     OTHER_EXTENSION,
     SCHEMA,
@@ -88,6 +89,11 @@ def _validate(node: Node) -> None:
     path = node.document.settings.get(OTHER_EXTENSION)
     if path and not (node.workload.version and node.workload.release < (1,)):
         raise InputError(path.place, f"{path.text} must end in .hcl or .json since Consul 1.0")
+    released = node.workload.version or (node.process and node.process.image)
+    modern = released and node.workload.release >= (1,)
+    for name, setting in node.document.settings.items() if modern else ():
+        if old := re.match(AUTO_JOIN, name):
+            raise InputError(setting.place, f"Consul refuses to start: 1.0 removed {old[0]}")
     factor = node.document.settings.get("performance.raft_multiplier")
     if factor and not factor.missing and not 1 <= integer(factor) <= 10:
         raise InputError(factor.place, f"Consul refuses to start: {factor.name} must be 1 to 10")

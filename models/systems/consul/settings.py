@@ -7,6 +7,8 @@ from splitbrain.configuration.settings import Setting, integer, require_filled
 EXPECT = "bootstrap_expect"
 CLEANUP, MIN_QUORUM = "autopilot.cleanup_dead_servers", "autopilot.min_quorum"
 JOINS = ("retry_join", "start_join")
+#: The cloud auto-join of releases before 1.0.
+AUTO_JOIN = r"retry_join_(ec2|gce|azure)"
 ADDRESSES = ("advertise_addr", "bind_addr")
 #: A `-config-file` that is named neither as HCL nor as JSON.
 OTHER_EXTENSION = "-config-file"

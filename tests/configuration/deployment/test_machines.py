@@ -39,6 +39,8 @@ SIZE = 'variable "n" {\n  default = 2\n}'
 UNIT = "[Service]\nExecStart=/bin/consul agent -config-dir /etc/consul.d\n"
 CONFIGURE = """node.vm.provision :shell, inline: 'echo "server = true
 bootstrap_expect = 2" > /etc/consul.d/consul.hcl'"""
+FLAGGED = f"cat > /etc/systemd/system/consul.service <<E\n[Service]\nExecStart=/bin/{AGENT}"
+FLAGGED += " -bootstrap-expect 2 $FLAGS\nE\n"
 READ = {
     "arguments": (vagrant(SHELL + "[i == 2 ? 1 : 0]"), 3, "0,1,0"),
     "environment default": (
@@ -86,8 +88,7 @@ READ = {
         "2",
     ),
     "flags that nothing sets": (
-        vagrant(SHELL + "2")
-        | {"start.sh": "cloud-init status\n" + START["start.sh"][:-1] + " $FLAGS"},
+        vagrant(SHELL + "2") | {"start.sh": "cloud-init status\n" + FLAGGED},
         3,
         "2",
     ),
@@ -392,9 +393,13 @@ REFUSED = {
     "command in quotes": vagrant(SHELL + "3", "system('echo \"$(./tune)\"')"),
     "pattern that backtracks": vagrant(SHELL + '("n" =~ /(n+)+/ ? 0 : 1)'),
     "flags in a profile": vagrant(SHELL + "2")
-    | {
-        "start.sh": "echo FLAGS=-bootstrap >/etc/environment\n" + START["start.sh"][:-1] + " $FLAGS"
-    },
+    | {"start.sh": "echo FLAGS=-bootstrap >/etc/environment\n" + FLAGGED},
+    "flags from the image": vagrant(SHELL + "2")
+    | {"start.sh": ". /etc/profile\n" + START["start.sh"][:-1] + " $FLAGS"},
+    "hash or keywords": vagrant(SHELL + "n({b: 3})", "def n(a = {}, b: 1)\n b\nend"),
+    "return in a block": vagrant(
+        SHELL + "n", "def each_one\n yield\nend\ndef n\n each_one { return 1 }\n 3\nend"
+    ),
     "local script that connects": terraform(
         user_data(2) + '\nprovisioner "local-exec" {\ncommand = "./a.sh"\n}'
     )

@@ -28,6 +28,8 @@ def compose(*joins):
         ("shop_c1_1", True),
         ("tasks.shop_c1", True),
         ("'provider=aws tag_key=a tag_value=b'", True),
+        ("shop-c1-1", True),
+        ("consul-c1", False),
         ("consul1", False),
         ("172.17.0.2", False),
         ("127.0.0.1", False),
@@ -84,7 +86,13 @@ def test_the_auto_join_of_old_releases_counts(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("ports", "alone"), [("-p 80:8500", True), ("-p 8301:8301", False), ("", False)]
+    ("ports", "alone"),
+    [
+        ("-p 80:8500", True),
+        ("-p 80:8500 --net overlay", False),
+        ("-p 8301:8301", False),
+        ("", False),
+    ],
 )
 def test_a_container_that_nothing_can_join_is_alone(tmp_path, ports, alone):
     script = f'[ -f "$2" ] || docker run --name "$1" {ports} consul agent -server -bootstrap'
@@ -106,3 +114,12 @@ def test_a_file_in_bootstrap_mode_starts_the_cluster_beside_it(tmp_path):
 def test_such_a_file_is_alone_only_by_a_guess(tmp_path):
     first, _ = audited(write(tmp_path, first_and_others("a")))
     assert "do not join this one" in first.target.cluster.doubt
+
+
+@pytest.mark.parametrize(("tag", "starts"), [("0.8.5", True), ("1.7.3", False), ("latest", False)])
+def test_later_releases_reject_the_old_auto_join(tmp_path, tag, starts):
+    files = compose("-config-file /a.json") | {"a.json": '{"retry_join_ec2": {"tag_key": "a"}}'}
+    service = f"image: consul:{tag}\n    volumes: [./a.json:/a.json]"
+    files["compose.yaml"] = files["compose.yaml"].replace("image: consul", service)
+    (cluster,) = audited(write(tmp_path, files))
+    assert ("removed retry_join_ec2" in str(cluster.problems)) != starts

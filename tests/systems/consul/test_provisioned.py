@@ -229,3 +229,21 @@ def test_run_consul_loads_its_directory(tmp_path, flags):
     }
     (cluster,) = audited(write(tmp_path, files))
     assert cluster.checks[0].spec.single
+
+
+@pytest.mark.parametrize(("test", "guessed"), [("found", True), ("not found", False)])
+def test_a_task_that_is_skipped_without_a_server_is_a_guess(tmp_path, test, guessed):
+    tasks = [
+        "{command: which consul, register: old}",
+        "set_fact: {found: '{{ old.rc == 0 }}'}",
+        f"{{copy: {{dest: /etc/consul.d/a.hcl, content: 'bootstrap = true'}}, when: {test}}}",
+        f"shell: {AGENT} -config-dir /etc/consul.d",
+    ]
+    playbook = "- hosts: all\n  tasks:\n" + "".join(f"  - {task}\n" for task in tasks)
+    (cluster,) = audited(write(tmp_path, {"site.yml": playbook, "hosts": "[all]\na\nb\nc"}))
+    assert ("no server yet" in cluster.target.cluster.doubt) == guessed
+
+
+def test_an_image_is_no_resource_of_the_provider(tmp_path):
+    text = 'resource "openstack_compute_volume" "a" {\n  image = "consul_server"\n}\n'
+    assert inventory(write(tmp_path, {"main.tf": text})).found.problems

@@ -72,6 +72,11 @@ REFUSED = {
     "lambda": project(servers(f"[1].each |$x| {{ {consul(3)} }}")),
     "unknown level": project(servers(consul("hiera('a')")), data__nodes__x_yaml="a: 3")
     | {"hiera.yaml": HIERA.replace("hostname", "role")},
+    "absolute level": project(servers(consul(3)))
+    | {"hiera.yaml": HIERA.replace("common", "/etc/common")},
+    "list that doubles": project(
+        "$a0 = [1]\n" + "".join(f"$a{n + 1} = [$a{n}, $a{n}]\n" for n in range(40)) + consul("$a40")
+    ),
     "syntax": project(servers(consul(3)) + "{"),
     "recursion": project("$a = " + "!" * 5000 + "true\n" + consul(3)),
 }

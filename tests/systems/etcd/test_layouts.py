@@ -175,3 +175,9 @@ def test_appending_to_a_file_in_a_new_folder(tmp_path, package):
 def test_a_readme_without_an_extension_is_prose(tmp_path):
     text = "cat > a <<E\nE\nsystemctl start etcd\netcd --name a (or b\n"
     assert not inventory(write(tmp_path, {"README": text})).found
+
+
+def test_the_guess_about_unread_code_reaches_a_written_compose_file(tmp_path):
+    script = f"cat > /srv/compose.yaml <<E\n{compose()['compose.yaml']}\nE\n./tune.py\n"
+    (prepared,) = audited(write(tmp_path, {"a.sh": script}))
+    assert prepared.target.cluster.guesses

@@ -62,7 +62,7 @@ def _filled(unknown: re.Match[str], file: Instance) -> str:
     return unknown[0] if re.search(r"""[\w"](?: *=|: )""", line) else known(unknown[0])
 
 
-def is_near(inventory: Inventory, project: Project) -> bool:
+def _is_near(inventory: Inventory, project: Project) -> bool:
     """Whether it is written where the playbook's own inventories would be."""
     return Path(project.place.file).parent in inventory.path.parents[:3] or (
         inventory.path in map(Path, map(os.path.normpath, project.option("inventory")))
@@ -71,4 +71,4 @@ def is_near(inventory: Inventory, project: Project) -> bool:
 
 def for_playbook(generated: Sequence[Inventory], project: Project) -> list[Inventory]:
     """Return those that are written near a playbook, or else all."""
-    return [inventory for inventory in generated if is_near(inventory, project)] or [*generated]
+    return [inventory for inventory in generated if _is_near(inventory, project)] or [*generated]

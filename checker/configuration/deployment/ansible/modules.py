@@ -14,12 +14,7 @@ from splitbrain.configuration.deployment.ansible import filters
 from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.scope import Scope
 from splitbrain.configuration.deployment.ansible.task import FREE
-from splitbrain.configuration.deployment.ansible.values import (
-    FAILURES,
-    as_list,
-    is_opaque,
-    to_text,
-)
+from splitbrain.configuration.deployment.ansible.values import FAILURES, as_list, is_opaque, to_text
 from splitbrain.configuration.deployment.container import Mount, Programs, Resource
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
 from splitbrain.configuration.formats.expressions import to_tree

@@ -92,6 +92,8 @@ class Run:
     _notified: dict[tuple[Host, str], Place | None] = field(factory=dict)
     #: The arguments of the tasks that have run on each host.
     _arguments: dict[Host, list[str]] = field(factory=lambda: defaultdict(list))
+    #: The variables that follow from a search for a server that is taken to be absent.
+    _sought: set[str] = field(factory=set)
     _ended: dict[Host, Place | None] = field(factory=dict)
     #: Whether the conditions of a line only test registered results.
     _probes: dict[Place, bool] = field(factory=dict)
@@ -277,7 +279,15 @@ class Run:
         inner = admitted(scope, task.tree, self._probes)
         if not (inner or _BY_HOST.search(str(scope.conditions))):
             self.disabled.update(dormant.files_of(task, scope))
+        if not inner and self._follows_search((scope.conditions, native(task.tree.get("when")))):
+            guess = (
+                f"the hosts have no server yet, so that the task at {task.tree.place} is skipped"
+            )
+            self.project.notes[Guess(guess)] = None
         return inner
+
+    def _follows_search(self, code: object) -> bool:
+        return bool(self._sought) and not self._sought.isdisjoint(re.findall(r"\w+", str(code)))
 
     def _include(self, task: Task, scopes: Scopes) -> None:
         tree, batches = task.tree, defaultdict(list)
@@ -313,8 +323,12 @@ class Run:
         if task.module in ("set_fact", "include_vars"):
             variables = _variables(task, arguments, scope)
             for host in (receiver.host for receiver in receivers):
-                layer = host.facts if task.module == "set_fact" else host.included
-                layer.update(self.project.layered(layer, variables))
+                if task.module == "set_fact":  # A fact replaces the earlier one, and is not merged.
+                    host.facts.update(variables)
+                else:
+                    host.included.update(self.project.layered(host.included, variables))
+            if self._follows_search((task.arguments, scope.conditions)):
+                self._sought.update(variables)
             return {"ansible_facts": variables}
         if task.module in ("add_host", "group_by"):
             self.problems[unknown(task.tree.place, "this changes the inventory at run time")] = None
@@ -334,6 +348,7 @@ class Run:
         absent = self.programs.is_service(name) and not any(name in text for text in earlier)
         earlier.append(str(arguments))
         if absent:
+            self._sought.add(task.tree.get("register").text)
             self.project.notes[f"the task at {task.tree.place} finds no {name} yet"] = None
         return absent
 

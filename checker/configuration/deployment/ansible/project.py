@@ -14,6 +14,7 @@ from attrs import define, field
 
 from splitbrain.configuration.deployment.ansible.values import Budget, native
 from splitbrain.configuration.diagnostics import InputError, Place
+from splitbrain.configuration.formats.expressions import is_unknown
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.shell.text import UNKNOWN, is_known
 from splitbrain.configuration.sources import Source
@@ -112,6 +113,8 @@ class Project:
             for name in combined.keys() & layer.keys() if self.merges else ():
                 if isinstance(combined[name], dict) and isinstance(layer[name], dict):
                     layer = {**layer, name: self.layered(combined[name], layer[name])}
+                elif is_unknown(combined[name]) and isinstance(layer[name], dict):
+                    layer = {**layer, name: combined[name]}
             combined.update(layer)
         return combined
 

@@ -10,11 +10,12 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain.configuration.deployment.kubernetes.index import MAX_TARGETS, Index
 from splitbrain.configuration.deployment.kubernetes.objects import SUPPORTING, Object
 from splitbrain.configuration.diagnostics import Diagnostic, unknown
+from splitbrain.configuration.settings import Guess
 
 #: Limit on variants times files in a set.
 MAX_COMBINATIONS = 10_000
@@ -34,14 +35,25 @@ def manifest_sets(objects: Sequence[Object], index: Index) -> Iterator[ManifestS
     """Group the objects of a tree."""
     folders: dict[str, dict[str, list[Object]]] = defaultdict(lambda: defaultdict(list))
     for item in objects:
-        folders[_folder(item)][item.source.file].append(item)
+        for folder in {*map(_folder, owners(item, index) or [item])}:
+            folders[folder][item.source.file].append(item)
     for names in _components(objects, index):
-        files = {file: items for name in names for file, items in folders[name].items()}
+        files: dict[str, list[Object]] = defaultdict(list)
+        for file, items in (entry for name in names for entry in folders[name].items()):
+            files[file] = [*dict.fromkeys((*files[file], *items))]
         if len(_contested(files)) * len(files) <= MAX_COMBINATIONS:
-            yield from _variants(names[0], files)
+            sets = _variants(names[0], files)
         else:
-            for name in names:
-                yield from _variants(name, folders[name])
+            sets = (variant for name in names for variant in _variants(name, folders[name]))
+        yield from (_doubting_pools(variant, names) for variant in sets)
+
+
+def _doubting_pools(group: ManifestSet, folders: Sequence[str]) -> ManifestSet:
+    """If a Kafka has its own node pools, one in another folder may be for another environment."""
+    pools = [item for item in group.objects if item.kind == "KafkaNodePool"]
+    far = [pool for pool in pools if _folder(pool) not in folders]
+    guesses = (Guess(f"the node pool at {pool.tree.place} is applied too") for pool in far)
+    return group if far == pools else evolve(group, notes=(*group.notes, *guesses))
 
 
 def host_names(item: Object) -> set[str]:
@@ -90,7 +102,6 @@ def _components(objects: Sequence[Object], index: Index) -> list[list[str]]:
 
 def _neighbours(item: Object, index: Index) -> Iterator[Object]:
     yield from index.attached.get(item, ())
-    yield from owners(item, index)
     for name in {label for word in host_names(item) for label in word.split(".")[:2]}:
         if len(services := index.nearest("Service", name, item)) == 1:
             yield services[0]

@@ -28,9 +28,9 @@ def levels(
         data = path.parent / directory
         if directory.startswith("/"):
             data = folder / directory.removeprefix("/vagrant").lstrip("/")
-        if not data.is_dir():
-            raise KeyError(directory)
         name = _interpolated(name, facts, place)
+        if not workspace.find(data, place) or re.search(r"^/|\.\./", name):
+            raise KeyError(directory)
         for file in sorted(data.glob(UNKNOWN.sub("*", name).removeprefix("./"))):
             own = workspace.find(file, place)
             for tree in _load(own, workspace)[:1] if own else ():

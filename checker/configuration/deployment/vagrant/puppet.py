@@ -69,7 +69,7 @@ def classes(
     if config := options.get("hiera_config_path") or (base != folder and base / "hiera.yaml"):
         with suppress(*(() if "hiera_config_path" in options else (KeyError,))):
             run.data += hiera.levels(folder / config, folder, run.top, workspace, place)
-    files = sorted(path.rglob("*.pp")) if path.is_dir() else [path]
+    files = sorted(path.rglob("*.pp")) if workspace.find(path, place) and path.is_dir() else [path]
     for body in [*map(run.load, files)]:
         run.block(body, run.top)
     run.node(hostname)
@@ -315,7 +315,7 @@ class _Run:
             return int(text) if text.isdecimal() else _LITERALS.get(text, text)
         if text in ("(", "["):
             values = self._values(token.inner, scope)
-            return values if text == "[" else values[0]
+            return _attempt(list, values) if text == "[" else values[0]
         return _attempt(self._hash, token.inner, scope) if text == "{" else placeholder("value")
 
     def _variable(self, name: str, scope: _Scope) -> Any:

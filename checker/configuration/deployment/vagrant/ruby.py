@@ -274,6 +274,10 @@ class Ruby:
     def _invoke(self, function: Expression, arguments: Sequence[Any], block: Block | None) -> Any:
         _, names, defaults, keywords, body = function.parts
         named = bool(keywords and arguments) and isinstance(arguments[-1], dict)
+        if named and len(arguments) <= len(names) - keywords:
+            raise UnknownValueError(function.place, "a hash may or may not be these keywords")
+        if block and _returns(block.body):
+            raise UnknownValueError(block.body.place, "this block leaves the method around it")
         given = dict(zip(names, arguments[: len(arguments) - named], strict=False))
         variables: Variables = ChainMap(given | (arguments[-1] if named else {}))
         for name, default in zip(names, defaults, strict=True):
@@ -370,6 +374,10 @@ class Ruby:
             kept = [x for x, truth in zip(found, keep, strict=True) if truth == (name == "select")]
             return dict(kept) if isinstance(subject, dict) else kept
         return results if name in ("map", "collect", "with_index") else subject
+
+
+def _returns(code: object) -> bool:
+    return any(map(_returns, code)) if isinstance(code, list | tuple) else code == "return"
 
 
 def _assigns_literal(statement: Expression) -> bool:

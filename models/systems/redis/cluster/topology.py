@@ -117,8 +117,14 @@ def topologies(nodes: Sequence[Node]) -> list[Topology]:
     added = [line for node in nodes for line in named(node, ADDED_REPLICA)]
     later = [line for node in nodes for line in named(node, mentions.LATER) if line.value]
     working = [node for node in planned.values() if not _is_rejected(node)] or planned.values()
+    guesses = [
+        Guess(f"another command creates the cluster, which the one at {node.place} fails to do")
+        for node in planned.values()
+        if node not in working
+    ]
     created = (_with_added(_planned(node, count), added) for node in reversed(working))
-    return [_with_spare(shape, len(servers), later) for shape in created]
+    shapes = (evolve(shape, assumptions=(*shape.assumptions, *guesses)) for shape in created)
+    return [_with_spare(shape, len(servers), later) for shape in shapes]
 
 
 def _is_rejected(node: Node) -> bool:
