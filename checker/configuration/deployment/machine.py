@@ -34,9 +34,9 @@ DEFINITIONS = (VAGRANT, TERRAFORM, CLOUDFORMATION)
 HOST_NAMES = "each host has the name that the inventory gives it"
 #: Vagrant uploads a script to /tmp, where it may find files that were uploaded before.
 _SCRIPT = "/tmp/provisioning-script"
-#: A new machine has no file by which a script records that it has run.
+#: A new machine has no file by which a script records that it has run, or overrides an Upstart job.
 _NEW = BaseImage(
-    absent=r".*/[\w.-]*(?:provisioned|installed|bootstrapped|initiali[sz]ed|[._-]done)"
+    absent=r".*/[\w.-]*(?:provisioned|installed|bootstrapped|initiali[sz]ed|[._-]done)|/etc/service/[\w-]+"
 )
 _PREPARED = Guess("the image has the server that the script requires, but no settings for it")
 #: Commands that change no settings, neither on the user's computer nor on a machine.

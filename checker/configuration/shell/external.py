@@ -141,6 +141,8 @@ def is_script(words: Sequence[str], image: str = "") -> bool:
     pip = re.match(r"(?:-m pip|(?:\S*/)?get-pip\.py)(?: |$)", " ".join(words[1:3]))
     if TOOLS.fullmatch(name) or (name.startswith("python") and pip):
         return False
+    if not image and re.fullmatch(r"(?:start|restart|stop) [a-z][\w-]*", " ".join(words)):
+        return False  # Upstart
     if _INTERPRETERS.fullmatch(name):
         return len(words) > 1 and not any(
             re.fullmatch(r"-\w*[ce]|-|--version", word) for word in words

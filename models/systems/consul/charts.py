@@ -125,16 +125,19 @@ def _size(replicas: Setting) -> int:
 
 def _servers(replicas: Setting, tag: Tree, settings: Iterable[Setting], note: str) -> list[Node]:
     place, version = replicas.place, tag_version(tag.text)
+    document = merged(place.file, settings)
+    # Several releases may share one template of values.
+    datacenter = document.settings.get("datacenter")
     workload = Workload(
         place,
         "Helm values",
-        "consul-server",
+        f"{datacenter.text if datacenter and not datacenter.missing else 'consul'}-server",
         Setting("image", version, tag.place) if version else None,
         Setting("replicas", "1", place),
         scope=str(place),
+        aliases=frozenset({"consul-server"}),
         notes=(f"values that the file does not set have the defaults of {note}",),
     )
-    document = merged(place.file, settings)
     volume = Storage("persistent", "the chart's volume claim", place)
     return [Node(workload, document, volume=volume) for _ in range(_size(replicas))]
 

@@ -44,6 +44,11 @@ JOINED = (
 READ = {
     "parameter": (stack(script("${Size}")), 4, "4"),
     "monitoring": (stack(script("2\\ncp a /bin/node_exporter\\n/bin/node_exporter &")), 4, "2"),
+    "Upstart": (
+        stack(script("2\\n[ -f /etc/service/a ] && . /etc/service/a\\nstart vault")),
+        4,
+        "2",
+    ),
     "mapping and condition": (stack(JOINED, "!If [Large, 3, 1]"), 3, "2"),
     "metadata": (stack(INIT, metadata=json.dumps({"config": CONFIG})), 4, "4"),
 }

@@ -297,3 +297,12 @@ def test_a_backslash_in_a_compose_command_does_not_join_lines(tmp_path):
     text = "services:\n  a:\n    image: consul\n    command: |\n      agent \\\n      -server\n"
     (cluster,) = audited(write(tmp_path, {"compose.yaml": text}))
     assert "not a flag" in str(cluster.problems)
+
+
+def test_releases_that_share_a_template_have_a_row_each(tmp_path):
+    release = 'chart = "consul"\nvalues = [templatefile("v.tpl", { dc = each.key })]'
+    files = {
+        "main.tf": f'resource "helm_release" "a" {{\nfor_each = toset(["a", "b"])\n{release}\n}}',
+        "v.tpl": "global:\n  datacenter: ${dc}\nserver:\n  replicas: 3\n",
+    }
+    assert [c.target.cluster.name for c in audited(write(tmp_path, files))] == ["a", "b"]
