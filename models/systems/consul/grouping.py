@@ -12,6 +12,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.deployment import docker_run, dockerfile
+from splitbrain.configuration.deployment.machine import DEFINITIONS
 from splitbrain.configuration.diagnostics import InputError, unknown
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
@@ -101,6 +102,10 @@ def _without_parts(nodes: Sequence[Node]) -> Sequence[Node]:
         for essence in _essences(node):
             deployed[essence].add(literal(node, "datacenter"))
     nodes = [n for n in nodes if n.count or n.unknown or not _is_copy(n, deployed)]
+    provisioned = {_script(n) for n in nodes if n.workload.wrapping in DEFINITIONS} - {None}
+    nodes = [
+        n for n in nodes if n.workload.wrapping in DEFINITIONS or _script(n) not in provisioned
+    ]
     containers = [n for n in nodes if n.process and n.process.image and not n.fragment]
     projects = {_folder([n]) for n in containers if n.count}
     projects |= {
@@ -224,6 +229,13 @@ def _essences(node: Node) -> Iterable[object]:
 def _file_name(node: Node) -> str:
     role = node.document.settings.get("server")
     return Path(role.place.file).name if role and not role.form else ""
+
+
+def _script(node: Node) -> object:
+    """Return a key that a copy of a script shares. One in bootstrap mode may run on further hosts."""
+    if node.unknown or not node.place.file.endswith(".sh") or _expectations([node]) < [2]:
+        return None
+    return Path(node.place.file).name, literal(node, "datacenter"), joins(node), _deciding(node)
 
 
 def _deciding(node: Node, flags: bool = True) -> frozenset[object]:

@@ -140,3 +140,22 @@ def test_an_image_in_bootstrap_mode_is_a_single_server(tmp_path):
     text = 'FROM consul\nCMD ["agent", "-server", "-bootstrap-expect", "1"]'
     (cluster,) = audited(write(tmp_path, {"Dockerfile": text}))
     assert cluster.checks[0].spec.single
+
+
+@pytest.mark.parametrize(("deployed", "unused", "rows"), [(3, 3, 1), (3, 2, 2), (1, 1, 2)])
+def test_an_unused_copy_of_a_deployed_script_has_no_row(tmp_path, deployed, unused, rows):
+    script = f"#!/bin/sh\n{RUN} -retry-join $PEER -bootstrap-expect "
+    files = {
+        "main.tf": 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("up.sh")\n}',
+        "up.sh": f"{script}{deployed}",
+        "other/up.sh": f"{script}{unused}",
+    }
+    assert len(audited(write(tmp_path, files))) == rows
+
+
+def test_vagrant_boots_a_machine_with_cloud_init(tmp_path):
+    files = {
+        "Vagrantfile": 'Vagrant.configure(2) { |c| c.vm.provision :cloud_init, user_data: "a.yml" }',
+        "a.yml": f"#cloud-config\nruncmd:\n- {SERVER} -bootstrap-expect 3\n",
+    }
+    assert only(tmp_path, files).checks[0].values["nodes"] == 1

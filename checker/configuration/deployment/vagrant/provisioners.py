@@ -14,6 +14,7 @@ from splitbrain.configuration.deployment.ansible.playbook import Run
 from splitbrain.configuration.deployment.ansible.project import Project
 from splitbrain.configuration.deployment.ansible.scope import Host
 from splitbrain.configuration.deployment.ansible.values import Budget
+from splitbrain.configuration.deployment.cloud_init import boot
 from splitbrain.configuration.deployment.container import Mount, Programs
 from splitbrain.configuration.deployment.machine import VAGRANT, Machine
 from splitbrain.configuration.deployment.vagrant import puppet
@@ -31,6 +32,9 @@ from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.shell.merging import join
 from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.shell.text import (
+    Argument,
+    Text,
+    flatten,
     from_source,
     is_known,
     origin,
@@ -54,6 +58,7 @@ _OPTIONS = {
     "shell": r"inline|path|args|env|privileged|keep_color|binary|upload_path|sensitive|reboot|reset"
     r"|md5|sha\d+",
     "file": "source|destination",
+    "cloud_init": "user_data|meta_data|wait|path|inline|content_type",
     "docker": "images|version",
     "ansible": _ANSIBLE,
     "ansible_local": _ANSIBLE,
@@ -178,6 +183,9 @@ def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
                 _HOME, re.sub(r"^(?:~|\$HOME|\$\{HOME\})/", "", options["destination"])
             )
             machine.upload(_local(folder, options["source"]), target, step.place)
+        elif step.kind == "cloud_init":
+            lines = _content(step, options.get("user_data") or options.get("path"), folder)
+            boot(machine, [("", Argument(flatten(lines), [x.place for x in lines]))], step.place)
         elif step.kind == "docker":
             for name, arguments, place in step.calls:
                 machine.run(split_lines(_docker(name, arguments), (place,)))
@@ -193,15 +201,19 @@ def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
         machine.state = join([evolve(machine.state, place=before.place), before])
 
 
-def _shell(step: Provisioner, machine: Machine, folder: Path) -> None:
+def _content(step: Provisioner, name: str | None, folder: Path) -> Text:
+    """Return a file of the project, or else the step's `inline` text."""
     options, workspace = step.options, step.ruby.workspace
-    if options.get("path"):
-        path = workspace.find(_local(folder, certain(options["path"])), step.place)
-        if path is None:
-            raise KeyError(options["path"])
-        lines = from_source(workspace.read(path))
-    else:
-        lines = split_lines(options["inline"], origin(options["inline"], step.place))
+    if not name:
+        return split_lines(options["inline"], origin(options["inline"], step.place))
+    if not (path := workspace.find(_local(folder, certain(name)), step.place)):
+        raise KeyError(name)
+    return from_source(workspace.read(path))
+
+
+def _shell(step: Provisioner, machine: Machine, folder: Path) -> None:
+    options = step.options
+    lines = _content(step, options.get("path"), folder)
     given = options.get("args")
     if isinstance(given, list):
         # Vagrant uses double quotes, so the guest's shell expands what is between them.
