@@ -120,3 +120,9 @@ def test_a_fact_replaces_an_earlier_fact_and_keeps_unknown_keys(tmp_path, first,
     files |= {"ansible.cfg": "[defaults]\nhash_behaviour = merge\n", "o.yml": "o: {force: 'true'}"}
     (prepared,) = audited(write(tmp_path, files))
     assert unusual(prepared) == {} if known else prepared.problems
+
+
+def test_the_template_of_an_inventory_is_skipped(tmp_path):
+    files = play() | {"hosts.j2.ini": "[etcd]\na ansible_host={{ ip }}\n{% if ha %}\n"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert unusual(prepared) == {}

@@ -12,7 +12,7 @@ from splitbrain.configuration.deployment.container import Command, Deployment, P
 from splitbrain.configuration.diagnostics import Place, unknown
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.shell import packages, processes
-from splitbrain.configuration.shell.excuses import with_guesses
+from splitbrain.configuration.shell.excuses import with_conditional_files, with_guesses
 from splitbrain.configuration.shell.filesystem import STDIN, File, FileSystem
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.state import Launch, State
@@ -72,6 +72,8 @@ def load(
         state.options = frozenset({"xpg_echo"})
     packages.install(_preinstalled(source.text, programs), state, programs, source.place())
     end, notes = with_guesses(partial(_run, source, state), state, programs)
+    end, guesses = with_conditional_files(end, programs)
+    notes += guesses
     end.launches = tuple(_on_first_run(launch, source) for launch in end.launches)
     workload = Workload(source.place(), WRAPPING, scope=source.file, notes=notes)
     deployment = started(source, end, workload)

@@ -42,6 +42,8 @@ _SETUP = re.compile(
 )
 #: Debian's former name for the client, or a variable that is named after it.
 _DOCKER = re.compile(r"(?i)(?:.*/)?docker\.io|\$\{(?:docker|podman)(?:_?(?:bin|cmd|cli|path))?\}")
+#: An option of the client that selects a daemon, and its value if that is attached.
+_DAEMON = re.compile(r"(?:-H|--host|--context|--config)(.*)|--tls(?:verify)?")
 _PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 _SYSTEM_LIBRARIES = re.compile(
     r".*/(?:init-functions|init\.d/functions|os-release|lsb-release)|/etc/(?:profile|(?:bash\.)?bashrc)"
@@ -79,8 +81,10 @@ class Dispatcher:
             state.status = int("!" not in words)
             return [state]
         state.status = 0
-        if _DOCKER.fullmatch(render(name)):
-            return self._program(Call(["docker", *words[1:]], state))
+        if _DOCKER.fullmatch(render(name)) or (
+            name == "docker" and _DAEMON.match("".join(words[1:2]))
+        ):
+            return self._program(Call(["docker", *_without_daemon(words[1:])], state))
         if located := re.fullmatch(rf"\$\{{{PATH_OF}([\w.-]+)\}}", render(name)):
             return self.command([located[1], *words[1:]], state, functions=False)
         if call.name == "xargs" and (commands := lists.xargs(call)):
@@ -413,6 +417,12 @@ def _has_shebang(call: Call) -> bool:
     """Whether a command is a script that the deployment provides, whatever its name and folder."""
     files = map(call.state.files.get, _located(call.words[0], call.state))
     return any(file and flatten(file.lines[:1]).startswith("#!") for file in files)
+
+
+def _without_daemon(words: Sequence[str]) -> Sequence[str]:
+    while words and (option := _DAEMON.fullmatch(words[0])):
+        words = words[2 if option[1] == "" else 1 :]
+    return words
 
 
 def _identity(kind: Kind, call: Call) -> Sequence[str]:

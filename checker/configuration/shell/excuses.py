@@ -1,4 +1,4 @@
-"""A second run of a script, in which unread commands that name no system change nothing."""
+"""Guesses about unread commands and undecided conditions, for the systems that are spared."""
 
 from collections.abc import Callable
 from pathlib import Path
@@ -9,6 +9,8 @@ from splitbrain.configuration.deployment.container import Programs
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.shell.dispatch import UNAVAILABLE
+from splitbrain.configuration.shell.filesystem import File
+from splitbrain.configuration.shell.merging import CONDITIONAL
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import flatten
 
@@ -34,6 +36,18 @@ def with_guesses(run: Callable[[Programs], Result], start: State, programs: Prog
     if not (places and _harmful(end, programs) <= earlier):
         return strict
     return end, (*notes, *(Guess(f"the command at {place} changes no setting") for place in places))
+
+
+def with_conditional_files(state: State, programs: Programs) -> Result:
+    """Guess that a script writes a spared system's files, if only a condition leaves that open."""
+    changes, guesses = dict(state.files.changes), dict[str, None]()
+    for path, file in state.files.changes.items():
+        if not (file and file.lines and file.problem and file.problem.message == CONDITIONAL):
+            continue
+        if programs.spares(f"{path} {flatten(file.lines)}"):
+            changes[path], place = File(file.lines), file.problem.location
+            guesses[Guess(f"the files under the condition at {place} are written")] = None
+    return evolve(state, files=evolve(state.files, changes=changes)), (*guesses,)
 
 
 def _harmful(state: State, programs: Programs) -> set[Diagnostic]:

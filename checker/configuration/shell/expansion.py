@@ -201,10 +201,23 @@ class Expander:
                     try:
                         pieces += self._parameter(part, kind)
                     except UndecidableError:
-                        pieces.append((derived(self.state.value(part.name), part.name), kind))
+                        pieces.append((self._undecided(part), kind))
             size += sum(len(text) for text, _ in pieces[start:])
             limit(size)
         return pieces
+
+    def _undecided(self, part: Parameter) -> str:
+        """Return an unknown value. Those of different elements of an array are distinct."""
+        match part.index:
+            case (Literal(text=index),) if index.isdecimal():
+                pass
+            case (Literal(text=name),) | (Parameter(name=name, operator="", prefix=""),):
+                index = self.state.value(name)
+            case _:
+                index = ""
+        if index.isdecimal():
+            return placeholder(f"{part.name}_{index}")
+        return derived(self.state.value(part.name), part.name)
 
     def _substitute(self, part: Substitution) -> str:
         state = self.state
@@ -261,7 +274,7 @@ class Expander:
             value = state.lookup(name)
             if name.isdecimal() and value is None:
                 known("".join(state.arguments or ()))
-            elif value is None and index and state.host:
+            elif index and (state.host if value is None else UNKNOWN.fullmatch(value)):
                 raise UndecidableError
             return [] if value is None else [value]
         items = state.variables[name].items

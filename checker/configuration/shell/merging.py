@@ -16,6 +16,7 @@ from splitbrain.configuration.shell.text import UNKNOWN, Line, Text, derived, pl
 
 #: The most paths that are followed separately.
 MAX_PATHS = 8
+CONDITIONAL = "a file is written under this condition, which is only decided at run time"
 #: The equivalent commands between which scripts choose by what is installed.
 _COMPOSE = re.compile(r"(?:sudo )?docker[ -]compose")
 
@@ -128,8 +129,7 @@ class _Join:
             return present[0]  # A package is installed unless it already is.
         if first and second and not (self.widen or first.link or second.link):
             return File(self._texts(first.lines, second.lines))
-        message = "a file is written under this condition, which is only decided at run time"
-        return File(present[-1].lines, unknown(self.place, message, PROVIDE))
+        return File(present[-1].lines, unknown(self.place, CONDITIONAL, PROVIDE))
 
     def _texts(self, first: Text, second: Text) -> Text:
         left, right = (

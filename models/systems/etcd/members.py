@@ -158,6 +158,8 @@ def read_server(node: Node) -> Server:
             raise InputError(setting.place, f"{message}: etcd does not start")
         if re.search(_BLANK, url) and any(url in urls for urls in peers.values()):
             url = url.replace("://", f"://{len(peers)}.", 1)  # It stands for another host.
+        if url in peers.get(name, ()):
+            require_variables([setting])  # Two unknown entries may be two members.
         peers[name] = peers.get(name, frozenset()) | {url}
     if len(peers) > MAX_MEMBERS:
         raise InputError(setting.place, f"initial-cluster has more than {MAX_MEMBERS} members")

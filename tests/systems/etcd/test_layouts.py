@@ -9,7 +9,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.models.systems.etcd import network
 from splitbrain.models.systems.etcd.spec import SYSTEM
 from tests.support.systems import audited, inventory, write
-from tests.systems.etcd.deployments import IMAGE, command, compose, unusual
+from tests.systems.etcd.deployments import ENVIRONMENT, IMAGE, command, compose, unusual
 
 
 @pytest.mark.parametrize(
@@ -181,3 +181,24 @@ def test_the_guess_about_unread_code_reaches_a_written_compose_file(tmp_path):
     script = f"cat > /srv/compose.yaml <<E\n{compose()['compose.yaml']}\nE\n./tune.py\n"
     (prepared,) = audited(write(tmp_path, {"a.sh": script}))
     assert prepared.target.cluster.guesses
+
+
+@pytest.mark.parametrize("option", ["-H unix:///a.sock", "--host=tcp://a:1 --tlsverify"])
+def test_a_container_on_another_daemon(tmp_path, option):
+    (prepared,) = audited(write(tmp_path, {"a.sh": f"docker {option} run {IMAGE} {command(1)}\n"}))
+    assert unusual(prepared) == {}
+
+
+def test_a_file_for_each_of_an_unknown_number_of_hosts_is_a_guess(tmp_path):
+    script = f"echo > a\nfor ip in $IPS; do\ncat > etcd-$ip.conf <<E\n{ENVIRONMENT}E\ndone\n"
+    (prepared,) = audited(write(tmp_path, {"a.sh": script}))
+    assert unusual(prepared) == {}
+    assert prepared.target.cluster.guesses
+
+
+@pytest.mark.parametrize(("indices", "read"), [("012", True), ("000", False)])
+def test_members_from_arrays_that_are_filled_at_run_time(tmp_path, indices, read):
+    listed = ",".join(f"${{N[{n}]}}=http://${{A[{n}]}}:2380" for n in indices)
+    script = f"read -a N\nread -a A\necho ETCD_INITIAL_CLUSTER={listed} > etcd.conf\n"
+    (prepared,) = audited(write(tmp_path, {"a.sh": script}))
+    assert unusual(prepared) == {} if read else prepared.problems

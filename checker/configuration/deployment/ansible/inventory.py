@@ -30,7 +30,7 @@ _SAMPLE = re.compile(
     r"(?:\.ini|\.ya?ml)?"
 )
 _EXCLUDED = re.compile(
-    r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|ORIG)|(?!(?:hosts|inventory)\.json).*\.json"
+    r"(?:group|host)_vars|roles|\.(?!hosts$).*|.*\.j2\..*|.*\.(?:j2|tm?pl|tftpl|md|py|sh|tf|bak|orig|retry|png|ORIG)|(?!(?:hosts|inventory)\.json).*\.json"
     r"|(?:ec2|gce|azure_rm|digital_ocean)\.ini"  # These configure inventory scripts.
 )
 _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|children|vars):)")
