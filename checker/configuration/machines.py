@@ -21,6 +21,7 @@ from splitbrain.configuration.images import tag_version
 from splitbrain.configuration.relevance import concerns, is_deployment
 from splitbrain.configuration.resolution import is_loaded
 from splitbrain.configuration.settings import Guess
+from splitbrain.configuration.shell.filesystem import File
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.shell.state import State
@@ -64,6 +65,7 @@ def search(hosts: Sequence[Machine], problems: Problems, discovery: Discovery) -
         reasons = [p for p, text in problems.items() if text is None or system.mentioned(text)]
         if any(kind.startswith(puppet.CLASS) and kind in called for kind in system.kinds):
             reasons = [reason for reason in reasons if reason.message != puppet.UNAPPLIED]
+            guesses.append((system, puppet.GUESS))
         own = [evolve(n, unknown=(*reasons, *n.unknown)) for s, n in nodes if s is system]
         notes = dict.fromkeys(guess for s, guess in guesses if s is system)
         found.nodes += ((system, node.assuming(*notes)) for node in own)
@@ -136,8 +138,18 @@ def without_partial(variants: Sequence[Sequence[Node]]) -> Iterator[Node]:
 def written(state: State) -> Iterator[Source]:
     """Yield the files that provisioning has written."""
     for path, file in state.files.changes.items():
-        if file and (file.lines or file.problem) and not (file.directory or ROLE.search(path)):
+        if (
+            file
+            and (file.lines or file.problem)
+            and not (file.directory or _is_role_file(path, file))
+        ):
             yield to_source(file.lines, path, state.place)
+
+
+def _is_role_file(path: str, file: File | None) -> bool:
+    """Whether it is an unedited copy of a file of a role."""
+    origins = {line.place.file for line in file.lines} if file and ROLE.search(path) else {""}
+    return all(map(ROLE.search, origins))
 
 
 def _started(host: Machine) -> Deployment:
@@ -156,7 +168,7 @@ def _started(host: Machine) -> Deployment:
     }
     state = evolve(state, launches=tuple(launches.values()), unparsed=None)
     deployment = scripts.started(Source(workload.place.file, ""), state, workload)
-    changes = {path: file for path, file in state.files.changes.items() if not ROLE.search(path)}
+    changes = {p: file for p, file in state.files.changes.items() if not _is_role_file(p, file)}
     units = systemd.installed(evolve(state.files, changes=changes), workload, host.programs)
     deployment.containers += units.containers
     deployment.processes += units.processes

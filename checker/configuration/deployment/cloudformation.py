@@ -20,27 +20,42 @@ from splitbrain.configuration.formats.expressions import (
     to_text,
 )
 from splitbrain.configuration.formats.tree import Tree, load
-from splitbrain.configuration.settings import Setting, Workload
+from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.configuration.shell.text import Argument, limit, origin, placeholder, to_setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.traces.characters import printable
 
 _NAMES = "Ref Sub Join Select Split Base64 FindInMap If Equals Not And Or Condition GetAtt GetAZs"
 _TAGS = [f"!{name}" for name in (*_NAMES.split(), "ImportValue", "Cidr")]
 _GROUP = "AWS::AutoScaling::AutoScalingGroup"
 _TEMPLATES = ("AWS::AutoScaling::LaunchConfiguration", "AWS::EC2::LaunchTemplate")
+#: Code that a resource runs.
+_CODE = re.compile(r"UserData|ContainerDefinitions|CloudFormation::Init")
+#: The names of files that may create a stack, and the ways in which they pass parameters.
+_CALLER = re.compile(r".*\.(?:json|ya?ml|template|toml|sh|tf|py)|Makefile")
+_VALUES = re.compile(
+    r"ParameterKey|parameter[-_]overrides|TemplateURL|template_parameters|aws_cloudformation_stack"
+    r'|\A\s*\{\s*"Parameters"|(?m:^parameters:)'
+)
 _MAX_STEPS = 100_000
 
 
 def machines(source: Source, workspace: Workspace, programs: Programs) -> list[Machine]:
     """Return the machines of a stack with default parameters. Raises InputError and LimitError."""
     (root,) = load(source, tags=_TAGS)
-    if macro := root.get("Transform"):
+    if macro := root.get("Transform") or root.get("Resources", "Fn::Transform"):
         raise UnknownValueError(macro.place, "transforms are not applied")
-    stack, found = _Stack(root), []
-    for name, resource in root.get("Resources").entries.items():
+    stack, found, guesses = _Stack(root), [], [*_overrides(source, root, workspace)]
+    resources = root.get("Resources").entries
+    templates = [name for name, own in resources.items() if own.get("Type").text in _TEMPLATES]
+    for name, resource in resources.items():
         properties = resource.get("Properties")
         data = properties.get("UserData") or properties.get("LaunchTemplateData", "UserData")
+        if sum(_launches(resource, template) for template in templates) > 1:
+            raise UnknownValueError(resource.place, "this resource has several launch templates")
+        if not data and _CODE.search(code := str(resource.unlocated())) and programs.mentions(code):
+            guesses.append(Guess(f"the resource at {resource.place} runs no server"))
         for workload in stack.workloads(name, resource) if data else ():
             machine = Machine.create(evolve(workload, scope=source.file), programs, workspace)
             text = stack.value(data)
@@ -48,10 +63,23 @@ def machines(source: Source, workspace: Workspace, programs: Programs) -> list[M
             boot(machine, [("", to_text(text))], data.place)
             found.append(machine)
             limit(len(found), 10 * MAX_REPLICAS)
-    for resource in root.get("Resources").entries.values():
+    for resource in resources.values():
         for machine in found if resource.get("Type").text == "AWS::SSM::Association" else ():
             machine.distrust(resource.place, "this resource may change the machines")
+    for machine in found:
+        machine.workload = evolve(machine.workload, notes=(*machine.workload.notes, *guesses))
     return found
+
+
+def _overrides(source: Source, root: Tree, workspace: Workspace) -> Iterator[Guess]:
+    """Doubt the defaults if another file gives some stack a parameter of the same name."""
+    names = {name for name, own in root.get("Parameters").entries.items() if own.get("Default")}
+    for path in workspace.walked if names else ():
+        if _CALLER.fullmatch(path.name) and str(path) != source.file:
+            text = workspace.text(path)
+            if _VALUES.search(text) and not names.isdisjoint(re.findall(r"\w+", text)):
+                yield Guess(f"{printable(str(path))} changes no deciding parameter of the stack")
+                return
 
 
 @define
@@ -156,6 +184,8 @@ class _Stack:
 
 
 def _launches(user: Tree, template: str) -> bool:
+    if user.get("Properties", "UserData"):  # An instance's own replaces that of its template.
+        return False
     properties = user.get("Properties").entries.items()
     parts = (tree for key, tree in properties if key.startswith(("Launch", "MixedInstances")))
     return any(x.text.partition(".")[0] == template for tree in parts for x in tree.scalars())
@@ -163,12 +193,14 @@ def _launches(user: Tree, template: str) -> bool:
 
 def _install_helpers(machine: Machine, stack: _Stack, script: str, resource: Tree) -> None:
     """Write a `cfn-init` that applies the metadata which the user data asks for, if that is clear."""
-    calls = re.findall(r"cfn-init +(-.*)", script.replace("\\\n", " "))
+    calls = re.findall(r"cfn-init +(-[^;|&>\n]*)", script.replace("\\\n", " "))
     helpers = dict.fromkeys(("cfn-signal", "cfn-hup"), "")
     with suppress(*FAILURES):
         (call,) = calls
         (owner,) = re.findall(r"(?:-r|--resource)[ =]+[\"']?(\w+)", call)
-        sets = re.findall(r"(?:-c|--configsets)[ =]+(\S+)", call) or ["default"]
+        if re.search(r'(?<!\S)[^\s-]\S* +"?\$', call):  # A variable may hold further options.
+            raise KeyError(call)
+        sets = re.findall(r"(?<!\S)(?:-c|--configs\w*)[ =]*(\S+)", call) or ["default"]
         tree = stack.root.get("Resources", owner, "Metadata", "AWS::CloudFormation::Init")
         metadata = stack.value(tree)
         names = _configs(sets[0].strip("\"'").split(","), metadata.get("configSets"))

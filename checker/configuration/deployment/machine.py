@@ -44,8 +44,8 @@ _INERT = re.compile(
     r"(?:sudo +)?(?:echo|printf|sleep|true|date|uname|hostname|whoami|id|nproc|sysctl|which|pwd|ls"
     r"|cat|grep|cut|head|tail|tr|wc|chmod|mkdir|ssh-(?:keygen|keyscan|add)|vagrant plugin"
     r"|VBoxManage list|ip (?:-\w+ )?route|netstat|getconf|wmic|terraform output|kubectl (?:get|wait)"
-    r"|aws (?:\S+ +)*?(?:update-kubeconfig|wait|describe-\S+)|kubectl config|helm repo|touch"
-    r"|openssl|(?:az aks|gcloud container clusters) get-credentials"
+    r"|aws (?:--\S+ +[^\s-]\S* +)*[\w-]+ +(?:update-kubeconfig|wait|describe-\S+)|kubectl config"
+    r"|helm repo|touch|openssl|(?:az aks|gcloud container clusters) get-credentials"
     r")(?:\s.*)?|rm(?: -\w+| \S+\.(?:pem|pub))+|"
 )
 _QUOTED = re.compile(r"""\\.|'[^']*'|"(?:[^"\\]|\\.)*\"""", re.DOTALL)
@@ -63,10 +63,10 @@ def _unquoted(command: str) -> str:
 
 def writes_input(command: str, workspace: Workspace) -> bool:
     """Whether a command's output may go to a settings file, or replace a file of the tree."""
-    for target in re.findall(r">+\s*([^\s&;|]+)", _unquoted(command)):
+    for target in re.findall(r"(?:>+| -out )\s*([^\s&;|]+)", _unquoted(command)):
         name = posixpath.basename(target.strip("'\""))
         settings = re.search(r"\.(?:hcl|json|ya?ml|conf|cfg|properties)$", name)
-        key = name.endswith((".pem", ".pub"))
+        key = name.endswith((".pem", ".pub", ".key", ".crt", ".csr"))
         if settings or name in workspace.by_name or not (key or is_known(name)):
             return True
     return False

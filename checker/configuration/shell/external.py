@@ -25,7 +25,7 @@ QUERIES = re.compile(
     r"|id|getent|stat|df|du|ps|pgrep|pidof|kill|pkill|killall|which|type|hash|command|nproc|free"
     r"|diff|cmp|jq|base64|md5sum|sha\d+sum|uuidgen|tput|bc|more|less|file|systemctl|service"
     r"|(?:\w+\.)?kubectl|microk8s|k3s|oc|helm|docker|docker-compose|podman|nerdctl|cub|[\w-]+(?:-cli|Cli\.sh|-stop\.sh)"
-    r"|journalctl|cloud-init|kind|kubeadm|minikube|docker-machine|update-alternatives|mvn|gradle|wait-?for[\w.-]*"
+    r"|journalctl|kind|kubeadm|minikube|docker-machine|update-alternatives|mvn|gradle|wait-?for[\w.-]*"
 )
 #: Programs that are likely to write settings or start servers without naming them.
 _LAUNCHERS = re.compile(
@@ -37,7 +37,7 @@ TOOLS = re.compile(
     r"cfssl(?:json|-certinfo)?(?:_[\d._]*linux[\w-]*)?|openssl|keytool|pip[\d.]*|(?:patroni|calico|cri|istio)ctl|cilium|ctr|psql|initdb"
     r"|pg_(?:ctl|ctlcluster|isready|basebackup|dropcluster|createcluster)|create(?:db|user)"
     r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
-    r"|\w+[_-]exporter|prometheus|telegraf|vault|nomad|envoy|aws|gcloud|gsutil|az"
+    r"|\w+[_-]exporter|prometheus|telegraf|vault|nomad|envoy|aws|gsutil"
 )
 _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
 #: An option of `su` that takes a value, and the value if it is attached.
@@ -139,7 +139,10 @@ def is_script(words: Sequence[str], image: str = "") -> bool:
     """Whether a command looks like the user's own code, which could do anything."""
     path, name = words[0], basename(words[0])
     pip = re.match(r"(?:-m pip|(?:\S*/)?get-pip\.py)(?: |$)", " ".join(words[1:3]))
-    if TOOLS.fullmatch(name) or (name.startswith("python") and pip):
+    if (name, *words[1:2]) == ("vault", "agent"):
+        return True  # It renders templates to any path.
+    waits = (name, *words[1:2]) == ("cloud-init", "status")
+    if TOOLS.fullmatch(name) or waits or (name.startswith("python") and pip):
         return False
     if not image and re.fullmatch(r"(?:start|restart|stop) [a-z][\w-]*", " ".join(words)):
         return False  # Upstart

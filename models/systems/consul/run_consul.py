@@ -46,7 +46,7 @@ def nodes(process: Process) -> list[Node]:
         raise UnknownValueError(place, message, "Check the directory that it loads.")
     document = merged(place.file, (setting for name in sorted(files) for setting in files[name]))
     node = Node(process.workload, document, files=process.files, process=process).assuming(_GUESS)
-    if not is_server(document) and "--server" in words:
+    if not is_server(document) and ("--server" in words or any(w.missing for w in process.argv)):
         raise UnknownValueError(place, f"no file gives the role of this {PROGRAM}")
     return [node] if is_server(document) else []
 

@@ -50,12 +50,24 @@ READ = {
         "2",
     ),
     "mapping and condition": (stack(JOINED, "!If [Large, 3, 1]"), 3, "2"),
+    "abbreviated option": (
+        stack(
+            INIT.replace("-v", "--configset b"),
+            metadata=json.dumps({"configSets": {"default": [], "b": ["c"]}, "c": CONFIG}),
+        ),
+        4,
+        "4",
+    ),
     "metadata": (stack(INIT, metadata=json.dumps({"config": CONFIG})), 4, "4"),
 }
 REFUSED = {
     "required parameter": stack(script("${Required}")),
     "unknown size": stack(script(1), "!Ref Required"),
     "transform": stack(script(4), more="Transform: Macro"),
+    "included resources": stack(script(4), more="  Fn::Transform: {Name: AWS::Include}"),
+    "options in a variable": stack(
+        INIT.replace("Launch", "Launch $MORE"), metadata=json.dumps({"config": CONFIG})
+    ),
     "association": stack(script(4), more="  Run: {Type: AWS::SSM::Association}"),
     "downloaded file": stack(
         INIT,
@@ -82,3 +94,37 @@ def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
     clusters = audited(write(tmp_path, files))
     assert all(cluster.problems for cluster in clusters)
     assert clusters or inventory(tmp_path).found.problems
+
+
+TASK = "  Task: {Properties: {ContainerDefinitions: [{Image: %s}]}}"
+
+
+@pytest.mark.parametrize(
+    ("more", "files", "guessed"),
+    [
+        ("", {"prod.json": '[{"ParameterKey": "Size", "ParameterValue": "2"}]'}, True),
+        ("", {"up.sh": "aws cloudformation deploy --parameter-overrides Size=2"}, True),
+        ("", {"up.sh": "aws cloudformation deploy --parameter-overrides Required=2"}, False),
+        (TASK % "consul", {}, True),
+        (TASK % "nginx", {}, False),
+    ],
+)
+def test_other_values_and_other_code_are_guesses(tmp_path, more, files, guessed):
+    (cluster,) = audited(write(tmp_path, stack(script("${Size}"), more=more) | files))
+    assert bool(cluster.target.cluster.guesses) == guessed
+
+
+def test_a_group_with_two_templates_is_not_counted_twice(tmp_path):
+    kind = "AWS::AutoScaling::LaunchConfiguration"
+    spot = f"  Spot: {{Type: {kind}, Properties: {{UserData: {script(3)}}}}}"
+    text = stack(script(3), "2", spot)["stack.yaml"]
+    text = text.replace("!Ref Launch", "!If [Large, !Ref Launch, !Ref Spot]")
+    found = inventory(write(tmp_path, {"stack.yaml": text})).found
+    assert "several launch templates" in str(found.problems) and not found.nodes
+
+
+def test_the_user_data_of_an_instance_replaces_that_of_its_template(tmp_path):
+    properties = "{LaunchTemplate: {LaunchTemplateId: !Ref Launch}, UserData: date}"
+    more = f"  Bastion: {{Type: AWS::EC2::Instance, Properties: {properties}}}"
+    (cluster,) = audited(write(tmp_path, stack(script(4), more=more)))
+    assert cluster.target.cluster.size == 4

@@ -396,6 +396,14 @@ REFUSED = {
     | {"start.sh": "echo FLAGS=-bootstrap >/etc/environment\n" + FLAGGED},
     "flags from the image": vagrant(SHELL + "2")
     | {"start.sh": ". /etc/profile\n" + START["start.sh"][:-1] + " $FLAGS"},
+    "remote command that waits": terraform(
+        user_data(2)
+        + '\nprovisioner "local-exec" {\ncommand = "aws ssm send-command \'a; wait ; b\'"\n}'
+    ),
+    **{
+        line: vagrant(CONFIGURE + "\n" + SHELL + "2") | {"start.sh": f"{line}\n{AGENT} {FOLDER}"}
+        for line in ("cloud-init single -n write_files", "vault agent", f"gcloud ssh a -- {AGENT}")
+    },
     "hash or keywords": vagrant(SHELL + "n({b: 3})", "def n(a = {}, b: 1)\n b\nend"),
     "return in a block": vagrant(
         SHELL + "n", "def each_one\n yield\nend\ndef n\n each_one { return 1 }\n 3\nend"
@@ -463,3 +471,8 @@ def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path, command):
     (cluster,) = audited(write(tmp_path, files))
     assert not cluster.problems
     assert "main.tf:4 changes no server" in cluster.target.cluster.doubt
+
+
+def test_a_local_command_may_decrypt_a_settings_file(tmp_path):
+    files = vagrant(SHELL + "3", 'system("openssl enc -d -in a.enc -out a.hcl")')
+    assert all(c.problems or c.target.cluster.guesses for c in audited(write(tmp_path, files)))

@@ -247,3 +247,10 @@ def test_a_task_that_is_skipped_without_a_server_is_a_guess(tmp_path, test, gues
 def test_an_image_is_no_resource_of_the_provider(tmp_path):
     text = 'resource "openstack_compute_volume" "a" {\n  image = "consul_server"\n}\n'
     assert inventory(write(tmp_path, {"main.tf": text})).found.problems
+
+
+def test_run_consul_with_an_unknown_role_is_no_client(tmp_path):
+    script = "echo '{}' > /opt/consul/config/a.json\n/opt/consul/bin/run-consul --$(cat /etc/role)"
+    text = 'resource "aws_instance" "a" {\n  user_data = file("a.sh")\n}\n'
+    (cluster,) = audited(write(tmp_path, {"main.tf": text, "a.sh": f"#!/bin/sh\n{script}"}))
+    assert "no file gives the role" in str(cluster.problems)

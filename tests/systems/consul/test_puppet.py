@@ -96,3 +96,11 @@ def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
     clusters = audited(write(tmp_path, files))
     assert all(cluster.problems for cluster in clusters)
     assert clusters or inventory(tmp_path).found.problems
+
+
+def test_the_guess_reaches_the_servers_of_other_provisioners(tmp_path):
+    start = 'c.vm.provision :shell, inline: "consul agent -server -data-dir /d -bootstrap"\n'
+    files = project("include consul")
+    files["Vagrantfile"] = VAGRANTFILE.replace("c.vm.provision", f"{start}c.vm.provision")
+    (cluster,) = audited(write(tmp_path, files))
+    assert "other resources" in cluster.target.cluster.doubt

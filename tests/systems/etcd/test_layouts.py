@@ -202,3 +202,10 @@ def test_members_from_arrays_that_are_filled_at_run_time(tmp_path, indices, read
     script = f"read -a N\nread -a A\necho ETCD_INITIAL_CLUSTER={listed} > etcd.conf\n"
     (prepared,) = audited(write(tmp_path, {"a.sh": script}))
     assert unusual(prepared) == {} if read else prepared.problems
+
+
+def test_a_file_of_a_role_that_a_machine_edits_is_its_own(tmp_path):
+    unit = "roles/etcd/files/etcd.service"
+    files = vagrant("") | {unit: f"[Service]\nExecStart=/bin/{command(1)} --debug\n"}
+    files["a.sh"] = f"sed s/debug/force-new-cluster/ /vagrant/{unit} > /opt/{unit}\n"
+    assert "force_new_cluster" in str([*map(unusual, audited(write(tmp_path, files)))])

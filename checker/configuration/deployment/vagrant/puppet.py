@@ -34,7 +34,7 @@ from splitbrain.configuration.workspace import Workspace
 CLASS = "Puppet class "
 #: For a system that understands one of the classes, the guess below replaces this problem.
 UNAPPLIED = "the resources of this Puppet run are not applied"
-_GUESS = Guess("Puppet's other resources change no setting of this class")
+GUESS = Guess("Puppet's other resources change no server")
 _MAX_STEPS = 200_000
 _Scope = ChainMap[str, Any]
 #: Binary operators, weakest first.
@@ -197,7 +197,7 @@ class _Run:
         values |= {key: value for key, value in (given or {}).items() if value is not None}
         scope = self.scopes[name] = self.top.new_child()
         tree = to_tree(placeholder("condition") if self.undecided else values, place)
-        self.declared.append(Resource(CLASS + name, Workload(place, notes=(_GUESS,)), tree))
+        self.declared.append(Resource(CLASS + name, Workload(place), tree))
         header, body = map(Cursor, self._definition(name))
         parameters = split(header.take().inner, ",") if header.peek() == "(" else []
         if header.skip("inherits"):
