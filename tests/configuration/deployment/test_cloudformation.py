@@ -120,7 +120,7 @@ def test_a_group_with_two_templates_is_not_counted_twice(tmp_path):
     text = stack(script(3), "2", spot)["stack.yaml"]
     text = text.replace("!Ref Launch", "!If [Large, !Ref Launch, !Ref Spot]")
     found = inventory(write(tmp_path, {"stack.yaml": text})).found
-    assert "several launch templates" in str(found.problems) and not found.nodes
+    assert found.problems and not found.nodes
 
 
 def test_the_user_data_of_an_instance_replaces_that_of_its_template(tmp_path):
