@@ -247,7 +247,8 @@ class SystemSpec:
             rf"(?!(?:{self.tools or '(?!)'})[\s\"])(?:{self.programs})[\s\"]",
             code,
         )
-        return bool(program) or self.files[0] in code or any(map(self.image, words))
+        named = re.search(rf"(?<![a-z]){re.escape(self.files[0])}", code)
+        return bool(program or named) or any(map(self.image, words))
 
 
 @cache

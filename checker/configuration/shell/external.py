@@ -39,6 +39,8 @@ TOOLS = re.compile(
     r"|postgresql[\d.-]*-setup|apt\.postgresql\.org\.sh|get[-_]helm[\w.-]*"
     r"|\w+[_-]exporter|prometheus|telegraf|vault|nomad|envoy|aws|gsutil"
 )
+#: Mounts a disk, which is empty at a new machine's first start.
+_DISK = re.compile(r"mount (?!.*(?:bind|:|nfs|cifs|tmpfs|efs|gluster|vboxsf|loop|-B)).*")
 _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
 #: An option of `su` that takes a value, and the value if it is attached.
 _SU_OPTION = re.compile(
@@ -189,6 +191,8 @@ def may_write(call: Call) -> bool:
 def spoil_named(call: Call, extra: str = "") -> None:
     """Make every file and folder that a command names, in its arguments or in `extra`, unknown."""
     state = call.state
+    if state.files.provided.guest and _DISK.fullmatch(" ".join((call.name, *call.arguments))):
+        return
     problem = unknown(
         call.place, "this command may change the file, and is not interpreted", PROVIDE
     )

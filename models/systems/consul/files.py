@@ -9,7 +9,7 @@ from pathlib import Path
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
 from splitbrain.configuration.formats.hcl import read_hcl
 from splitbrain.configuration.formats.tree import Tree
@@ -130,6 +130,10 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
     if not isinstance(files, Siblings) and os.path.dirname(source.name).endswith(".d"):
         loaded = directory(files, os.path.dirname(source.name)).values()  # on a provisioned host
         own = merged(source.file, (setting for file in loaded for setting in read(file)))
+        for file in (file for file in loaded if "client" in file.basename and is_server(own)):
+            if (one := merged(file.file, read(file))).settings.get("server") and not is_server(one):
+                message = "this host has a client's and a server's file, and may load only one"
+                raise UnknownValueError(file.place(), message, "Install only the file of its role.")
     documents = {source.basename: own}
     on_disk = source.basename.endswith(EXTENSIONS) and not (source.name or source.places)
     if on_disk and (is_server(own) or _is_drop_in(source)):

@@ -159,3 +159,27 @@ def test_vagrant_boots_a_machine_with_cloud_init(tmp_path):
         "a.yml": f"#cloud-config\nruncmd:\n- {SERVER} -bootstrap-expect 3\n",
     }
     assert only(tmp_path, files).checks[0].values["nodes"] == 1
+
+
+def test_a_client_is_no_server_because_it_also_has_that_file(tmp_path):
+    script = """#!/bin/sh
+echo 'server = false' > /etc/consul.d/client.hcl
+printf 'server = true\\nbootstrap_expect = 1' > /etc/consul.d/server.hcl
+consul agent -config-file /etc/consul.d/client.hcl"""
+    resource = 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("a.sh")\n}'
+    write(tmp_path, {"main.tf": resource, "a.sh": script})
+    assert not any(cluster.checks for cluster in audited(tmp_path))
+    assert "may load only one" in str(inventory(tmp_path).found.problems)
+
+
+def test_the_file_of_envconsul_starts_no_server(tmp_path):
+    job = 'job "a" {\n  template {\n    destination = "local/envconsul.hcl"\n  }\n}\n'
+    assert not inventory(write(tmp_path, {"a.nomad": job})).found.problems
+
+
+@pytest.mark.parametrize(("device", "known"), [("/dev/sdb", True), ("nas:/consul", False)])
+def test_a_new_disk_is_empty(tmp_path, device, known):
+    script = f"mount {device} /c\necho 'bootstrap_expect = 3' > /c/a.hcl\n{SERVER} -config-dir /c"
+    resource = 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("a.sh")\n}'
+    (cluster,) = audited(write(tmp_path, {"main.tf": resource, "a.sh": f"#!/bin/sh\n{script}"}))
+    assert bool(cluster.problems) != known
