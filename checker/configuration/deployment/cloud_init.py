@@ -37,7 +37,7 @@ def boot(machine: Machine, parts: Sequence[tuple[str, str]], place: Place) -> No
     their names, after all files are written.
     """
     config, scripts = _Config(machine), []
-    for name, text in parts:
+    for name, text in (inner for part in parts for inner in _unpacked(*part, place)):
         lines = split_lines(text, origin(text, place))
         if re.match(r"\s*#cloud-config(?![\w-])", text):
             config.read(lines, place)
@@ -49,6 +49,25 @@ def boot(machine: Machine, parts: Sequence[tuple[str, str]], place: Place) -> No
     config.write()
     for _, lines in sorted([*scripts, ("runcmd", config.commands("runcmd"))], key=lambda x: x[0]):
         machine.run(lines)
+
+
+def _unpacked(name: str, text: str, place: Place) -> list[tuple[str, str]]:
+    """Split a MIME archive. One with a part that is no plain script or cloud-config stays whole."""
+    header = re.match(
+        r'(?i)(?:MIME.*\n)?Content-Type: multipart/mixed; *boundary="?([^"\s]+)', text
+    )
+    if not header:
+        return [(name, text)]
+    parts, places = [], origin(text, place)
+    mark = re.escape(f"--{header[1]}")
+    for part in re.finditer(rf"(?m)^{mark}\n((?:.+\n)*)\n((?s:.*?))(?=^{mark}|\Z)", text):
+        kind = re.search(r"text/(?:cloud-config|x-shellscript)(?![\w-])", part[1])
+        if not kind or re.search("(?i)base64|quoted|merge", part[1]):
+            return [(name, text)]
+        own = re.search(r'filename="?([^"\s]+)', part[1])
+        rest = places[text.count("\n", 0, part.start(2)) :] or places
+        parts.append((own[1] if own else f"part-{len(parts) + 1:03}", Argument(part[2], rest)))
+    return parts or [(name, text)]
 
 
 def _is_true(tree: Tree) -> bool:
@@ -73,7 +92,10 @@ class _Config:
             return
         for key, tree in self._entries(root).items():
             self.keys[key.replace("-", "_")] = tree
-            if not _KEYS.fullmatch(key):
+            reruns = key == "cloud_final_modules" and re.search(
+                "scripts.user", str(tree.unlocated())
+            )
+            if not (_KEYS.fullmatch(key) or reruns):
                 self.machine.distrust(tree.place, f"the cloud-config key {key} is not applied")
 
     def _entries(self, tree: Tree) -> dict[str, Tree]:

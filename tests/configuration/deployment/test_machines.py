@@ -100,6 +100,18 @@ READ = {
         3,
         "2",
     ),
+    "growing list": (vagrant(SHELL + "a[i]", "a = []\na[1] = 1\na.concat([0, 0])"), 3, "1,0,0"),
+    "MIME archive": (
+        terraform(user_data(2))
+        | {
+            "boot.tpl": 'Content-Type: multipart/mixed; boundary="//"\n\n--//\n'
+            "Content-Type: text/cloud-config\n\n#cloud-config\n"
+            "cloud_final_modules: [scripts-user]\n--//\n"
+            f"Content-Type: text/x-shellscript\n\n#!/bin/sh\n{AGENT} -bootstrap-expect 2\n--//--\n"
+        },
+        3,
+        "2",
+    ),
     "too few machines": (vagrant(SHELL + "3", loop="[5].each do |i|"), 1, "3"),
     "loaded function": (
         vagrant(SHELL + "size", 'require_relative "lib"') | {"lib.rb": "def size(n = 2)\n n\nend"},

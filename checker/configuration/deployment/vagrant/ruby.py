@@ -346,6 +346,12 @@ class Ruby:
             and isinstance(hashed([*subject.items(), *arguments[0].items()], place), dict)
         ):
             subject.update(*arguments)
+        elif name == "[]=" and [*map(type, (subject, *arguments[:-1]))] == [list, int]:
+            subject += [None for _ in numbers(len(subject), arguments[0] + 1)]
+            subject[arguments[0]] = arguments[1]
+        elif name == "concat" and {*map(type, (subject, *arguments))} == {list}:
+            subject += [item for more in arguments for item in more]
+            limit(len(subject), MAX_STEPS)
         elif name in ("<<", "push", "append") and type(subject) is list:
             subject += arguments
             limit(len(subject), MAX_STEPS)
