@@ -22,6 +22,7 @@ from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, fro
 
 MAX_MEMBERS = 99
 _ADVERTISE, _LISTEN = "initial-advertise-peer-urls", "listen-peer-urls"
+_STATE = "initial-cluster-state"
 Peers = Mapping[str, frozenset[str]]
 _PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
 #: What a person is meant to replace, each time with another value.
@@ -242,13 +243,14 @@ def _validate_urls(server: Server) -> None:
     if bound <= {"localhost", "127.0.0.1", "::1"} and not is_local(host_of(own)):
         message = f"{server.name} listens for peers only on loopback, so they may not reach it"
         raise UnknownValueError(server.place(_LISTEN), message, f"Set {_LISTEN}.")
+    advertised = {url.strip() for url in server.text(_ADVERTISE).split(",")}
+    for name, urls in server.peers.items() if server.find(_ADVERTISE) else ():
+        if advertised & urls and not advertised & own and server.text(_STATE) != "new":
+            message = f"this member is named {server.name}, but advertises the peer URL of {name}"
+            raise InputError(server.place("name"), message, "Give each its own name and peer URL.")
     # If it listens on 0.0.0.0, etcd advertises the host's default address.
     detected = not server.find(_ADVERTISE) and "0.0.0.0" in bound
-    if (
-        server.resolved(_ADVERTISE)
-        and server.text("initial-cluster-state") == "new"
-        and not detected
-    ):
+    if server.resolved(_ADVERTISE) and server.text(_STATE) == "new" and not detected:
         for url in server.text(_ADVERTISE).split(","):
             if not any(_may_match(url.strip(), other) for other in own):
                 message = (

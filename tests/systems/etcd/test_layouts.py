@@ -209,3 +209,9 @@ def test_a_file_of_a_role_that_a_machine_edits_is_its_own(tmp_path):
     files = vagrant("") | {unit: f"[Service]\nExecStart=/bin/{command(1)} --debug\n"}
     files["a.sh"] = f"sed s/debug/force-new-cluster/ /vagrant/{unit} > /opt/{unit}\n"
     assert "force_new_cluster" in str([*map(unusual, audited(write(tmp_path, files)))])
+
+
+def test_a_joining_member_with_the_peer_url_of_another(tmp_path):
+    line = command(1).replace("name e1", "name e3")
+    (prepared,) = audited(write(tmp_path, {"a.sh": f"{line} --initial-cluster-state existing\n"}))
+    assert "advertises the peer URL of e1" in prepared.problems[0].message
