@@ -254,3 +254,15 @@ def test_run_consul_with_an_unknown_role_is_no_client(tmp_path):
     text = 'resource "aws_instance" "a" {\n  user_data = file("a.sh")\n}\n'
     (cluster,) = audited(write(tmp_path, {"main.tf": text, "a.sh": f"#!/bin/sh\n{script}"}))
     assert "no file gives the role" in str(cluster.problems)
+
+
+def test_a_copy_of_a_script_that_a_playbook_runs_keeps_its_row(tmp_path):
+    script = f"#!/bin/sh\n{AGENT} -bootstrap-expect 3 -retry-join a"
+    files = {
+        "aws/main.tf": 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("a.sh")\n}',
+        "aws/a.sh": script,
+        "own/a.sh": script,
+        "own/site.yml": "- hosts: all\n  tasks: [{script: a.sh}]",
+        "own/hosts": "[all]\na\nb",
+    }
+    assert sorted(c.target.cluster.size for c in audited(write(tmp_path, files))) == [2, 3]
