@@ -309,7 +309,9 @@ def _chart_summary(folder: Path) -> Source:
         text = _sample(path)
         if path.name in ("Chart.yaml", "requirements.yaml"):
             lines += [f"image: {name}" for name in re.findall(r"\bname: *(\S+)", text)]
-        lines += re.findall(r"(?m)^kind:.*|\b(?:image|repository): *[\"']?\w.*", text)
+        lines += re.findall(r"(?m)^kind:.*", text)
+        images = re.findall(r"(?i)(?:image(?:_?name)?|repository): *([\"']?\w.*)", text)
+        lines += (f"image: {image}" for image in images)
     return Source("Chart.yaml", "\n".join(lines))
 
 

@@ -112,7 +112,8 @@ def recognise(source: Source) -> bool:
     try:
         return _mostly_known(read(source))
     except InputError:
-        server = _SERVER.search(text) or EXPECT in text
+        # dnsmasq has a `server` too, whose value is an address.
+        server = (_SERVER.search(text) or EXPECT in text) and "dnsmasq" not in source.basename
         return bool(server) and not _FOREIGN.search(text)
 
 

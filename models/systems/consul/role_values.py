@@ -36,12 +36,17 @@ def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, .
         found = [(path, line) for path, line in lines if assignment.search(line)]
         if use[3] and not found and re.fullmatch(_CONSTANT, f": {use[3]}"):
             notes.append(Guess(f"no inventory or command line sets {use[2]}"))
-            return use[1] + use[3]
+            return use[1] + _printed(use[3], use)
         constants = (re.fullmatch(rf"\s*{use[2]}{_CONSTANT}", line) for _, line in found)
         value, *others = {constant[1] if constant else "" for constant in constants} or {""}
         if others or not value or own.isdisjoint(path for path, _ in found):
             return use[0]
         notes.append(Guess(f"no inventory or command line overrides the role's {use[2]}"))
-        return use[1] + value
+        return use[1] + _printed(value, use)
 
     return evolve(source, text=_SETTING.sub(filled, source.text)), tuple(dict.fromkeys(notes))
+
+
+def _printed(value: str, use: re.Match[str]) -> str:
+    is_text = not re.fullmatch(r"\d+|true|false", value)
+    return f'"{value}"' if is_text and "to_json" in use[0] else value

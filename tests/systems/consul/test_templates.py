@@ -102,3 +102,22 @@ def test_a_tag_that_prints_the_role_stands_for_a_server(tmp_path, expect):
     (cluster,) = audited(write(tmp_path, {"consul.hcl.j2": text}))
     assert cluster.checks[0].values["nodes"] == expect
     assert ("only one server" in cluster.target.cluster.doubt) == (expect == 1)
+
+
+def test_to_json_quotes_a_constant_of_the_role(tmp_path):
+    text = '{"server": true, "bootstrap_expect": 3, "datacenter": {{ dc | to_json }}}'
+    files = {"r/templates/consul.json.j2": text, "r/defaults/main.yml": "dc: dc7"}
+    (cluster,) = audited(write(tmp_path, files))
+    assert cluster.target.cluster.name == "dc7"
+
+
+def test_a_template_of_dnsmasq_is_not_an_agents(tmp_path):
+    text = "server=/consul/127.0.0.1#8600\nserver={{ upstream }}\nno-resolv\n"
+    assert not inventory(write(tmp_path, {"dnsmasq.conf.j2": text})).found.problems
+
+
+@pytest.mark.parametrize("key", ["Image", "storeImageName"])
+def test_a_chart_names_its_image_under_any_such_key(tmp_path, key):
+    write(tmp_path, {"c/Chart.yaml": "name: edge", "c/values.yaml": f'{key}: "consul"'})
+    (problem,) = inventory(tmp_path).found.problems
+    assert problem.rule == "input/chart"
