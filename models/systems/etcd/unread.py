@@ -14,6 +14,10 @@ from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, reco
 #: The format of an Ansible variables file, which matters only if no template or task was found.
 VARIABLES = "variables"
 _MEMBER = re.compile(r"(?im)^[^#\n]*(?:initial[-_]advertise[-_]peer[-_]urls|etcdadm (?:init|join))")
+#: The section of a cloud-config file that gives a member its peers.
+_COREOS = re.compile(
+    r"(?m)^( +)etcd2?: *\n(?:\1 (?! *proxy:).*\n){0,30}?\1 +(?:discovery(?:.srv)?|initial.cluster):"
+)
 #: This client command takes a member's flags, which may continue on further lines.
 _RESTORE = re.compile(
     r"(?m)snapshot restore\b.*(?:(?<=\\)\n.*|\n[ \t]*(?:--\w.*|\{%.*|OPTIONS:)?$)*"
@@ -37,7 +41,8 @@ def members(source: Source) -> list[Node] | None:
         )
         kind = ENVIRONMENT_FILE if "ETCD_" in source.text else "yaml"
         return [Node(Workload(source.place()), Document(source.file, {}, kind), unknown=(problem,))]
-    if not (match := _MEMBER.search(_RESTORE.sub(_blank, source.text))):
+    section = _COREOS.search(source.text) if "coreos:" in source.text else None
+    if not (match := _MEMBER.search(_RESTORE.sub(_blank, source.text)) or section):
         return None
     if node := container_linux.member(source):
         return [node]

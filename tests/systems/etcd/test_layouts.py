@@ -215,3 +215,9 @@ def test_a_joining_member_with_the_peer_url_of_another(tmp_path):
     line = command(1).replace("name e1", "name e3")
     (prepared,) = audited(write(tmp_path, {"a.sh": f"{line} --initial-cluster-state existing\n"}))
     assert "advertises the peer URL of e1" in prepared.problems[0].message
+
+
+@pytest.mark.parametrize(("line", "member"), [("name: a", True), ("proxy: on", False)])
+def test_a_cloud_config_whose_member_has_only_a_discovery_domain(tmp_path, line, member):
+    text = f"coreos:\n  etcd2:\n    {line}\n    discovery-srv: a.example\n"
+    assert bool(inventory(write(tmp_path, {"machine.yml": text})).found) == member
