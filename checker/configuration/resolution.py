@@ -85,11 +85,18 @@ class Resolver:
         """Read a text as command output, a settings file or Helm values of one of these systems."""
         systems = list(systems)
         files, environ = files or Siblings(self.workspace, source.place()), self.workspace.environ
-        try:
-            for system in systems:
+        refused = Found()
+        for system in systems:
+            try:
                 nodes = system.special(source, environ, files) if system.special else None
-                if nodes is not None:
-                    return Found([(system, node) for node in nodes])
+            except ConfigurationError as error:  # The text may hold a further system.
+                refused.problems.append(diagnose(error, source.place()))
+                continue
+            if nodes is not None:
+                return evolve(refused, nodes=[(system, node) for node in nodes])
+        if refused:
+            return refused
+        try:
             for system in () if source.basename.endswith(".txt") else systems:
                 if system.recognise(source):
                     return Found([(system, self._plain(source, system, workload, files))])

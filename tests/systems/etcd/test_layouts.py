@@ -221,3 +221,9 @@ def test_a_joining_member_with_the_peer_url_of_another(tmp_path):
 def test_a_cloud_config_whose_member_has_only_a_discovery_domain(tmp_path, line, member):
     text = f"coreos:\n  etcd2:\n    {line}\n    discovery-srv: a.example\n"
     assert bool(inventory(write(tmp_path, {"machine.yml": text})).found) == member
+
+
+def test_an_unread_file_with_two_systems_is_reported_for_both(tmp_path):
+    text = f'a: "consul agent -server -bootstrap-expect 3"\nb: "{command(1)}"\n'
+    problems = inventory(write(tmp_path, {"machine.yml": text})).found.problems
+    assert any("etcd member" in problem.message for problem in problems)
