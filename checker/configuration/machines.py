@@ -2,6 +2,7 @@
 
 import os
 import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import product
@@ -9,7 +10,7 @@ from itertools import product
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.deployment import compose, scripts, systemd, upstart
+from splitbrain.configuration.deployment import compose, docker_run, scripts, systemd, upstart
 from splitbrain.configuration.deployment.container import Deployment
 from splitbrain.configuration.deployment.declarations import path_of
 from splitbrain.configuration.deployment.machine import DEFINITIONS, Machine
@@ -111,7 +112,15 @@ def _once(nodes: Sequence[tuple[SystemSpec, Node]]) -> list[tuple[SystemSpec, No
         lines = tuple((s.name, s.text, s.place) for s in node.document.settings.values())
         own = node.fragment or node.volume or (node.process and node.process.image) or not lines
         first.setdefault(node if own else (system, lines, node.unknown), (system, node))
-    return list(first.values())
+    contained = (n for _, n in first.values() if n.workload.wrapping == docker_run.WRAPPING)
+    names = Counter(node.workload.name for node in contained if node.count)
+    message = "another container of this host has the same name, so only one of them runs"
+    return [
+        (system, evolve(node, unknown=(*node.unknown, unknown(node.place, message))))
+        if node.workload.name and names[node.workload.name] > 1
+        else (system, node)
+        for system, node in first.values()
+    ]
 
 
 def rendered(state: State, systems: Sequence[SystemSpec]) -> Iterator[str]:

@@ -304,6 +304,8 @@ def _assumptions(
         yield "the servers that are not in the files have the same settings"
     if by_command or unmatched_joins(servers) or not all(node.count for node in voters):
         yield "the servers join each other"
+    if not all(map(joins, servers)) and any(len(joins(node)) > 1 for node in servers):
+        yield "a server without retry_join starts first: the others stop at their first success"
     if not any(node.workload.version for node in voters):
         yield "Consul 1.20 or later; for an older version, use --set pre_vote=false"
     if any(node.workload.version and node.workload.release < (0, 7) for node in voters):

@@ -123,3 +123,20 @@ def test_later_releases_reject_the_old_auto_join(tmp_path, tag, starts):
     files["compose.yaml"] = files["compose.yaml"].replace("image: consul", service)
     (cluster,) = audited(write(tmp_path, files))
     assert ("removed retry_join_ec2" in str(cluster.problems)) != starts
+
+
+@pytest.mark.parametrize(("more", "assumed"), [("", False), (" -retry-join c2", True)])
+def test_a_server_without_joins_may_have_to_start_first(tmp_path, more, assumed):
+    join = f"-retry-join c1{more}"
+    (cluster,) = audited(write(tmp_path, compose("", join, join)))
+    assert ("starts first" in str(cluster.checks[0].spec.assumptions)) == assumed
+
+
+def test_two_containers_of_one_name_are_not_two_servers(tmp_path):
+    files = {
+        "main.tf": 'resource "aws_instance" "a" {\n  user_data = file("a.sh")\n}',
+        "a.sh": "#!/bin/sh\n"
+        + "".join(f"docker run --name c consul {AGENT} -node {n}\n" for n in "ab"),
+    }
+    (cluster,) = audited(write(tmp_path, files))
+    assert "same name" in cluster.problems[0].message
