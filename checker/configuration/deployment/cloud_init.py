@@ -58,7 +58,7 @@ def _unpacked(name: str, text: str, place: Place) -> list[tuple[str, str]]:
     )
     if not header:
         return [(name, text)]
-    parts, places = [], origin(text, place)
+    parts, places = list[tuple[str, str]](), origin(text, place)
     mark = re.escape(f"--{header[1]}")
     for part in re.finditer(rf"(?m)^{mark}\n((?:.+\n)*)\n((?s:.*?))(?=^{mark}|\Z)", text):
         kind = re.search(r"text/(?:cloud-config|x-shellscript)(?![\w-])", part[1])

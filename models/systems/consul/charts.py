@@ -128,10 +128,11 @@ def _servers(replicas: Setting, tag: Tree, settings: Iterable[Setting], note: st
     document = merged(place.file, settings)
     # Several releases may share one template of values.
     datacenter = document.settings.get("datacenter")
+    known = datacenter and re.fullmatch(r"[\w-]+", datacenter.text)
     workload = Workload(
         place,
         "Helm values",
-        f"{datacenter.text if datacenter and not datacenter.missing else 'consul'}-server",
+        f"{known[0] if known else 'consul'}-server",
         Setting("image", version, tag.place) if version else None,
         Setting("replicas", "1", place),
         scope=str(place),

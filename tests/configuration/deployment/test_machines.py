@@ -488,3 +488,9 @@ def test_a_local_command_that_reaches_no_machine_is_a_guess(tmp_path, command):
 def test_a_local_command_may_decrypt_a_settings_file(tmp_path):
     files = vagrant(SHELL + "3", 'system("openssl enc -d -in a.enc -out a.hcl")')
     assert all(c.problems or c.target.cluster.guesses for c in audited(write(tmp_path, files)))
+
+
+def test_fetching_credentials_is_no_guess(tmp_path):
+    step = '\nprovisioner "local-exec" {\ncommand = "aws eks --region a update-kubeconfig"\n}'
+    (cluster,) = audited(write(tmp_path, terraform(user_data(3) + step)))
+    assert not (cluster.problems or cluster.target.cluster.doubt)
