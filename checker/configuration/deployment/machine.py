@@ -44,7 +44,7 @@ _INERT = re.compile(
     r"(?:sudo +)?(?:echo|printf|sleep|true|date|uname|hostname|whoami|id|nproc|sysctl|which|pwd|ls"
     r"|cat|grep|cut|head|tail|tr|wc|chmod|mkdir|ssh-(?:keygen|keyscan|add)|vagrant plugin"
     r"|VBoxManage list|ip (?:-\w+ )?route|netstat|getconf|wmic|terraform output|kubectl (?:get|wait)"
-    r"|aws (?:--\S+ +[^\s-]\S* +)*[\w-]+ +(?:--(?:region|profile) +\S+ +)*"
+    r"|aws (?:--\S+ +[^\s-]\S* +)*[\w-]+ +(?:--(?:region|profile) +(?:[^\s-]\S* +)?)*"
     r"(?:update-kubeconfig|wait|describe-\S+)|kubectl config"
     r"|helm repo|touch|openssl|(?:az aks|gcloud container clusters) get-credentials"
     r")(?:\s.*)?|rm(?: -\w+| \S+\.(?:pem|pub))+|"
