@@ -40,7 +40,9 @@ TOOLS = re.compile(
     r"|\w+[_-]exporter|prometheus|telegraf|vault|nomad|envoy|aws|gsutil"
 )
 #: Mounts a disk, which is empty at a new machine's first start.
-_DISK = re.compile(r"mount (?!.*(?:bind|:|nfs|cifs|tmpfs|efs|gluster|vboxsf|loop|-B)).*")
+_DISK = re.compile(
+    r"mount (?!.*(?:bind|:|//|loop|-B|-t (?!ext\d|xfs|btrfs)|/dev/(?:sr|cdrom)|(?i:label))).*"
+)
 _INTERPRETERS = re.compile(r"python[\d.]*|perl|ruby|node|php")
 #: An option of `su` that takes a value, and the value if it is attached.
 _SU_OPTION = re.compile(
@@ -192,7 +194,9 @@ def spoil_named(call: Call, extra: str = "") -> None:
     """Make every file and folder that a command names, in its arguments or in `extra`, unknown."""
     state = call.state
     if state.files.provided.guest and _DISK.fullmatch(" ".join((call.name, *call.arguments))):
-        return
+        hidden = f"{state.files.resolve(call.arguments[-1])}/"
+        if not any(path.startswith(hidden) for path in state.files.changes):
+            return
     problem = unknown(
         call.place, "this command may change the file, and is not interpreted", PROVIDE
     )

@@ -177,9 +177,18 @@ def test_the_file_of_envconsul_starts_no_server(tmp_path):
     assert not inventory(write(tmp_path, {"a.nomad": job})).found.problems
 
 
-@pytest.mark.parametrize(("device", "known"), [("/dev/sdb", True), ("nas:/consul", False)])
-def test_a_new_disk_is_empty(tmp_path, device, known):
-    script = f"mount {device} /c\necho 'bootstrap_expect = 3' > /c/a.hcl\n{SERVER} -config-dir /c"
+@pytest.mark.parametrize(
+    ("first", "known"),
+    [
+        ("mount /dev/sdb", True),
+        ("mount nas:/consul", False),
+        ("mount -t 9p shared", False),
+        ("mount /dev/sr0", False),
+        ("echo 'ui = true' > /c/b.hcl; mount /dev/sdb", False),
+    ],
+)
+def test_a_new_disk_is_empty(tmp_path, first, known):
+    script = f"{first} /c\necho 'bootstrap_expect = 3' > /c/a.hcl\n{SERVER} -config-dir /c"
     resource = 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("a.sh")\n}'
     (cluster,) = audited(write(tmp_path, {"main.tf": resource, "a.sh": f"#!/bin/sh\n{script}"}))
     assert bool(cluster.problems) != known
