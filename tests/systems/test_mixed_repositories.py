@@ -667,3 +667,14 @@ def test_a_shared_topic_does_not_mix_the_pools_of_two_clusters(tmp_path):
 def test_a_further_pool_in_another_folder_is_a_guess(tmp_path):
     (row,) = rows_in(tmp_path, pooled("a", "p", 2) | pooled("b", "q", 1, kafka=False))
     assert "b/pool.json:1 is applied too" in row.target.cluster.doubt
+
+
+@pytest.mark.parametrize("folders", [("a", "b", "topics"), ("dev", "prod")])
+def test_variants_of_a_topic_do_not_join_two_clusters(tmp_path, folders):
+    topics = {
+        f"{folder}/topic.json": strimzi("KafkaTopic", "orders", {"replicas": 1 + number % 2})
+        for number, folder in enumerate(folders)
+    }
+    found = rows_in(tmp_path, pooled("a", "p", 2) | pooled("b", "q", 3) | topics)
+    assert {*map(size, found)} == {"2", "3"}
+    assert len(found) == (2 if "a" in folders else 4)

@@ -34,9 +34,11 @@ class ManifestSet:
 def manifest_sets(objects: Sequence[Object], index: Index) -> Iterator[ManifestSet]:
     """Group the objects of a tree."""
     folders: dict[str, dict[str, list[Object]]] = defaultdict(lambda: defaultdict(list))
+    defined = {(_folder(item), item.identity) for item in objects}
     for item in objects:
         for folder in {*map(_folder, owners(item, index) or [item])}:
-            folders[folder][item.source.file].append(item)
+            if folder == _folder(item) or (folder, item.identity) not in defined:
+                folders[folder][item.source.file].append(item)
     for names in _components(objects, index):
         files: dict[str, list[Object]] = defaultdict(list)
         for file, items in (entry for name in names for entry in folders[name].items()):
@@ -154,8 +156,10 @@ def _variants(name: str, files: dict[str, list[Object]]) -> Iterator[ManifestSet
         choices = {_compatible(file, contested): file for file in reversed(contested)}
         for chosen, file in reversed(choices.items()):
             note = f"several files define the same workload; this variant uses {', '.join(chosen)}"
+            # A file in another folder may be a variant of several sets.
+            own = file if _folder(files[file][0]) == name else f"{name} {file}"
             yield ManifestSet(
-                file, [*(item for other in chosen for item in files[other]), *common], (note,)
+                own, [*(item for other in chosen for item in files[other]), *common], (note,)
             )
 
 
