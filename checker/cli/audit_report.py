@@ -1,6 +1,7 @@
 """The output of `audit`: a line for each cluster and then its details, or another format."""
 
-from collections.abc import Callable, Sequence
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
 from importlib.metadata import version
 from json import dumps
 
@@ -32,7 +33,8 @@ REPORTS: dict[str, tuple[str, Callable[[int, Audit], str]]] = {
 def print_audit(audit: Audit, printer: TablePrinter) -> None:
     """Print the verdicts, worst first, then the details. A sound single node has none."""
     verdicts = [f"{j.verdict}, accepted" if j.accepted else j.verdict for j in audit.clusters]
-    printer.grid([(v, *_row(j)) for v, j in zip(verdicts, audit.clusters, strict=True)], indent=0)
+    rows = _distinct_rows(audit.clusters)
+    printer.grid([(verdict, *row) for verdict, row in zip(verdicts, rows, strict=True)], indent=0)
     if not audit.clusters:
         printer.line(f"no cluster was found in {counted(audit.files, 'file')}", indent=0)
     for judgement in audit.clusters:
@@ -79,6 +81,15 @@ def _row(judgement: Judgement) -> tuple[str, ...]:
         f"{nodes} node{'' if nodes == '1' else 's'}" if nodes else "",
         f"{judgement.place}  {remark}".rstrip(),
     )
+
+
+def _distinct_rows(judgements: Sequence[Judgement]) -> Iterator[tuple[str, ...]]:
+    """If clusters share the line of a finding, add the file that defines each."""
+    counts = Counter(map(_row, judgements))
+    for judgement in judgements:
+        row, own = _row(judgement), judgement.files[0]
+        shared = counts[row] > 1 and own != judgement.place.file
+        yield (*row[:-1], f"{row[-1]}  (defined in {own})") if shared else row
 
 
 def _print_unread(audit: Audit, printer: TablePrinter) -> None:

@@ -45,6 +45,16 @@ def test_a_line_for_each_cluster_and_the_worst_on_top(command: Command, folder: 
     assert rest[-1] == "3 files, 2 clusters: 1 violated, 1 holds"
 
 
+def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder: Path) -> None:
+    mount = "../b/large.yml:/usr/share/elasticsearch/config/elasticsearch.yml"
+    service = {"image": "elasticsearch:6.8.23", "volumes": [mount]}
+    text = yaml.dump({"services": {"es-1": service, "es-2": dict(service)}})
+    write(folder, {"x/compose.yml": text, "y/compose.yml": text})
+    assert command("audit", "x", "y") == 12
+    rows = [line.partition("b/large.yml:4")[2].strip() for line in command.out.splitlines()[:2]]
+    assert rows == ["(defined in x/compose.yml)", "(defined in y/compose.yml)"]
+
+
 def test_all_formats_and_a_picture_are_written_and_not_audited_themselves(
     command: Command, folder: Path
 ) -> None:
