@@ -8,6 +8,9 @@ from splitbrain.configuration.process import Files, Process, Storage
 from splitbrain.configuration.settings import Document, Guess, Setting, Workload, integer
 from splitbrain.errors import ConfigurationError
 
+#: The directories that Linux keeps in memory.
+MEMORY = ("/dev/shm/", "/run/", "/var/run/")
+
 
 @frozen(eq=False)
 class Node:
@@ -48,9 +51,15 @@ class Node:
 
     def storage(self, directory: str) -> Storage:
         """Return the storage behind its data directory. Raises InputError if it is unknown."""
-        if self.volume is None and self.files is not None:
-            return self.files.storage(directory)
-        return self.volume or Storage("assumed", "the host's disk", self.place)
+        if self.volume:
+            return self.volume
+        default = Storage("assumed", "the host's disk", self.place)
+        storage = default if self.files is None else self.files.storage(directory)
+        # In a container, /run is an ordinary directory.
+        memory = MEMORY[:1] if self.process and self.process.image else MEMORY
+        if storage.kind == "assumed" and f"{directory}/".startswith(memory):
+            return evolve(storage, kind="ephemeral", description="a tmpfs")
+        return storage
 
 
 @frozen

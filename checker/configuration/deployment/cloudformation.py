@@ -93,12 +93,14 @@ class _Stack:
         if resource.get("Type").text in _TEMPLATES:
             resources = self.root.get("Resources").entries.items()
             users = {key: user for key, user in resources if _launches(user, name)}
-        notes = ("the stack's parameters have their defaults",)
+        notes: tuple[str, ...] = ("the stack's parameters have their defaults",)
         for key, user in (users or {name: Tree(resource.place)}).items():
             size, place = self._size(user), resource.place
             count = Setting("count", "1", place)
             if size is None:
                 count = to_setting("count", placeholder("the number of machines"), place)
+            if size is None and user.get("Condition"):
+                notes += (Guess(f"the condition at {user.get('Condition').place} holds"),)
             for number in range(1 if size is None else size):
                 own = f"{key}[{number}]" if size and size > 1 else key
                 yield Workload(place, CLOUDFORMATION, own, replicas=count, notes=notes)

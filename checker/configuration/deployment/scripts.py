@@ -4,13 +4,14 @@ import os
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from pathlib import Path
 
 from attrs import evolve
 
 from splitbrain.configuration.deployment import docker_run
-from splitbrain.configuration.deployment.container import Command, Deployment, Programs
+from splitbrain.configuration.deployment.container import Command, Container, Deployment, Programs
 from splitbrain.configuration.diagnostics import Place, unknown
-from splitbrain.configuration.settings import Setting, Workload
+from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.configuration.shell import packages, processes
 from splitbrain.configuration.shell.excuses import with_conditional_files, with_guesses
 from splitbrain.configuration.shell.filesystem import STDIN, File, FileSystem
@@ -44,6 +45,11 @@ _SHEBANG = re.compile(r"#![^\n]*\b(?:ba|a|da|k|z)?sh\b")
 _COMMAND = re.compile(
     r"(?m)^(?:sudo )?(?:(?:docker|podman) (?:run|service create) |(?:cat|tee) [^\n]*<<)"
 )
+#: Selects a Docker daemon, and creates a network that spans no hosts.
+_DAEMONS = re.compile(
+    r"DOCKER_HOST=|\bdocker (?:-H|--host|--context|context use)|docker-machine env"
+)
+_BRIDGE = re.compile(r"(?m)\bnetwork create (?!.*(?:overlay|weave|macvlan|calico|\\$))")
 
 
 def is_script(source: Source) -> bool:
@@ -88,9 +94,14 @@ def load(
         if text.name == source.file or (text.name == text.file and _updates_image(file, source)):
             continue
         copied = text.file not in (source.file, text.name) and is_script(text)
-        if copied and all(place.file == text.file for place in text.places):
+        original = workspace.text(Path(text.file)).split() if copied else []
+        if copied and text.text.split() == original:
             continue  # It copies another script, which is checked on its own.
-        if problem := file.defect:
+        if copied:
+            message = f"{source.file} edits a copy of this script, and the copy was not read"
+            fix = "Check the edited script."
+            deployment.problems.append((text, unknown(text.place(), message, fix)))
+        elif problem := file.defect:
             deployment.problems.append((text, problem))
         else:
             workspace.used.update({place.file for place in text.places} - {source.file})
@@ -233,7 +244,9 @@ def started(source: Source, end: State, workload: Workload) -> Deployment:
         if launch.kind == "container":
             try:
                 deployment.containers += (
-                    evolve(c, workload=evolve(c.workload, notes=workload.notes))
+                    evolve(
+                        c, workload=evolve(c.workload, notes=workload.notes + _bridged(c, source))
+                    )
                     for c in docker_run.containers(launch, workload.scope)
                 )
             except LimitError:
@@ -250,6 +263,13 @@ def started(source: Source, end: State, workload: Workload) -> Deployment:
     if end.unparsed:
         deployment.problems.append((source, end.unparsed))
     return deployment
+
+
+def _bridged(container: Container, script: Source) -> tuple[Guess, ...]:
+    """Bridge networks of one name on different Docker hosts are not connected."""
+    own = container.workload.private_network and not container.workload.default_bridge
+    doubted = own and _DAEMONS.search(script.text) and _BRIDGE.search(script.text)
+    return (Guess("the containers of a bridge network run on one Docker host"),) if doubted else ()
 
 
 def _command(launch: Launch) -> Iterator[Command]:

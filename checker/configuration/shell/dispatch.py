@@ -10,7 +10,7 @@ from splitbrain.configuration.diagnostics import InputError, unknown
 from splitbrain.configuration.shell import archives, external, lists, packages, supervisor
 from splitbrain.configuration.shell.builtin_commands import BUILTINS
 from splitbrain.configuration.shell.call import Call
-from splitbrain.configuration.shell.file_commands import FILE_COMMANDS
+from splitbrain.configuration.shell.file_commands import FILE_COMMANDS, mount_memory
 from splitbrain.configuration.shell.filesystem import IMAGE_DIRECTORY, STDIN, File, FileSystem
 from splitbrain.configuration.shell.filters import FILTERS, PATH_OF
 from splitbrain.configuration.shell.libraries import library_function
@@ -259,6 +259,11 @@ class Dispatcher:
             if (file := state.files.get(call.words[0])) and "/" in words[0]:
                 state.give_up(file.problem or UNAVAILABLE)
             self._launch("server", call)
+        elif call.name == "mount" and re.search(
+            r"(?:-t|--types)[ =]?(?:tmp|ram)fs", " ".join(words)
+        ):
+            for path in (word for word in call.arguments if "/" in word or not is_known(word)):
+                mount_memory(state, path, call.place)
         elif packages.installs(words):
             packages.install(words, state, self.programs, call.place)
         elif not (external.SILENT.fullmatch(call.name) or archives.interpret(call, self.programs)):

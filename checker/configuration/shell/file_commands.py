@@ -6,10 +6,13 @@ from collections.abc import Callable, Iterator
 
 from attrs import evolve
 
+from splitbrain.configuration.deployment.container import Mount
 from splitbrain.configuration.diagnostics import InputError, Place, unknown
+from splitbrain.configuration.process import Storage
 from splitbrain.configuration.shell.call import Call
 from splitbrain.configuration.shell.filesystem import File, FileSystem
 from splitbrain.configuration.shell.sed import sed
+from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import UndecidableError, is_known, placeholder
 
 
@@ -142,6 +145,13 @@ def _tee(call: Call) -> None:
         else:
             state.files = state.files.put(path, File(lines), call.place)
     state.write(lines)
+
+
+def mount_memory(state: State, path: str, place: Place) -> None:
+    """Mount a tmpfs, whose content is lost in a restart."""
+    mount = Mount(place, state.files.resolve(path), storage=Storage("ephemeral", "a tmpfs", place))
+    provided = evolve(state.files.provided, mounts=(*state.files.provided.mounts, mount))
+    state.files = evolve(state.files, provided=provided)
 
 
 FILE_COMMANDS: dict[str, Callable[[Call], None]] = {

@@ -109,7 +109,7 @@ class _Join:
     def _files(self, first: FileSystem, second: FileSystem) -> FileSystem:
         paths = {**first.changes, **second.changes}
         return FileSystem(
-            first.provided,
+            max(first.provided, second.provided, key=lambda provided: len(provided.mounts)),
             first.directory if first.directory == second.directory else placeholder("directory"),
             {path: self._file(first.at(path), second.at(path)) for path in paths},
             {**second.strays, **first.strays},

@@ -122,7 +122,8 @@ def storage(node: Node) -> Storage:
     if enabled(node, "-dev"):
         return Storage("ephemeral", "memory (-dev)", SCHEMA.value(node, "-dev").place or node.place)
     if not (node.process and node.process.image):
-        return node.storage("/")
+        given = SCHEMA.find(node, "data_dir")
+        return node.storage(given.text if given and given.text.startswith("/") else "/")
     if not (directory := SCHEMA.value(node, "data_dir").value):
         raise InputError(node.place, "Consul refuses to start: data_dir cannot be empty")
     disk = node.storage(f"{directory.rstrip('/')}/raft")

@@ -5,7 +5,7 @@ from os.path import basename
 
 from attrs import evolve
 
-from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.cluster import MEMORY, Node
 from splitbrain.configuration.deployment.container import Resource
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
@@ -29,7 +29,6 @@ _BUNDLED = {
     (1, 23, 14): "3.5.1",
 }
 _CERTIFICATE_KEYS = {"apiVersion", "kind", "etcd", "apiServer"}
-_MEMORY = ("/dev/shm/", "/run/", "/var/run/")
 _FIX = "Check the static pods in /etc/kubernetes/manifests."
 
 
@@ -76,6 +75,6 @@ def _storage(directory: Tree, document: Document) -> Storage:
         if not f"{path.text}/".startswith(mounted):
             message = f"{path.name} is outside dataDir, so its storage is unknown"
             raise UnknownValueError(path.place, message, _FIX)
-    if mounted.startswith(_MEMORY):
+    if mounted.startswith(MEMORY):
         return Storage("ephemeral", "the host's tmpfs", directory.place)
     return Storage("assumed", "the host's disk", directory.place)

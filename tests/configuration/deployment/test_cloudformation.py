@@ -128,3 +128,10 @@ def test_the_user_data_of_an_instance_replaces_that_of_its_template(tmp_path):
     more = f"  Bastion: {{Type: AWS::EC2::Instance, Properties: {properties}}}"
     (cluster,) = audited(write(tmp_path, stack(script(4), more=more)))
     assert cluster.target.cluster.size == 4
+
+
+def test_a_group_under_an_undecided_condition_is_a_guess(tmp_path):
+    text = stack(script("3"))["stack.yaml"].replace("[!Ref Size, 1]", "[!Ref Required, 1]")
+    text = text.replace("  Group:\n", "  Group:\n    Condition: Large\n")
+    (row,) = audited(write(tmp_path, {"stack.yaml": text}))
+    assert "the condition at" in row.target.cluster.doubt

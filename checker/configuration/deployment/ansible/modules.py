@@ -15,12 +15,12 @@ from splitbrain.configuration.deployment.ansible.jinja import Template
 from splitbrain.configuration.deployment.ansible.scope import Scope
 from splitbrain.configuration.deployment.ansible.task import FREE
 from splitbrain.configuration.deployment.ansible.values import FAILURES, as_list, is_opaque, to_text
-from splitbrain.configuration.deployment.container import Mount, Programs, Resource
+from splitbrain.configuration.deployment.container import Programs, Resource
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
 from splitbrain.configuration.formats.expressions import to_tree
-from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.configuration.shell import packages
+from splitbrain.configuration.shell.file_commands import mount_memory
 from splitbrain.configuration.shell.filesystem import PROVIDE, File
 from splitbrain.configuration.shell.interpreter import Interpreter
 from splitbrain.configuration.shell.state import State
@@ -335,10 +335,7 @@ def _compose(call: Call) -> None:
 
 def _mount(call: Call) -> None:
     if call.text("fstype") in ("tmpfs", "ramfs"):
-        mount = Mount(call.place, call.path, storage=Storage("ephemeral", "a tmpfs", call.place))
-        provided = call.state.files.provided
-        provided = evolve(provided, mounts=(*provided.mounts, mount))
-        call.state.files = evolve(call.state.files, provided=provided)
+        mount_memory(call.state, call.path, call.place)
 
 
 _EDITS = {"lineinfile": _line_in_file, "blockinfile": _block_in_file, "replace": _replace}
