@@ -150,8 +150,8 @@ class Discovery(Resolver):
         return [
             (system, node)
             for system in self.systems
-            if system.references and system.mentioned(source.text)
             if "*.md" in system.reference_files or not source.file.endswith(PROSE)
+            if system.references and system.mentioned(source.text)
             for node in system.references(source)
         ]
 

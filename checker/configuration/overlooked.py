@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import cache, partial
+from functools import cache, lru_cache, partial
 from pathlib import Path
 
 from splitbrain.configuration.cluster import Cluster, Node
@@ -114,23 +114,26 @@ def _naming_line(system: SystemSpec, text: str, found: Found) -> int:
 
 
 def _deploying_line(system: SystemSpec, path: str, text: str) -> int:
-    if not ((_DATA.search(path) or _PROGRAM.search(path)) and system.mentioned(text)):
-        return 0
     if _DATA.search(path):
-        signs = [m for m in _COMPONENT.finditer(text) if system.is_name(m[m.lastindex or 0])]
+        matches = _COMPONENT.finditer(text) if system.mentioned(text) else ()
+        signs = [m for m in matches if system.is_name(m[m.lastindex or 0])]
     else:
-        signs = [call for call in _CALL.finditer(text) if _starts(system, call[1])]
+        calls = _quoted_calls(text) if _PROGRAM.search(path) else ()
+        signs = [call for call in calls if _starts(system, call[1])]
     return _first_line(signs, text) if signs and system.may_be_cluster(text) else 0
 
 
+@lru_cache(maxsize=1)
+def _quoted_calls(text: str) -> list[re.Match[str]]:
+    """Return the calls that may start a process, and whose arguments begin with a string."""
+    return [c for c in _CALL.finditer(text) if re.match(r"\s*(?:ctx, *)?\[?\s*f?[\"'`]", c[1])]
+
+
 def _starts(system: SystemSpec, arguments: str) -> bool:
-    """Whether a call's arguments begin with a string that names the system's server."""
+    """Whether a call's arguments begin with the name of the system's server."""
     command = re.sub(r"[\s\"'`,\[\]]+", " ", arguments).strip()
-    quoted = re.match(r"\s*(?:ctx, *)?\[?\s*f?[\"'`]", arguments)
     pattern = rf"(?i)(?:(?:ctx|f|nohup|sudo) )*(?:\S*/)?(?:{system.programs})(?: |$)"
-    return bool(quoted and system.programs and re.match(pattern, command)) and system.mentioned(
-        command
-    )
+    return bool(system.programs and re.match(pattern, command)) and system.mentioned(command)
 
 
 def _first_line(matches: Iterable[re.Match[str]], text: str) -> int:

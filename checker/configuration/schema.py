@@ -66,6 +66,7 @@ class Schema:
         self.specs = tuple(specs)
         self.normalise = normalise
         self._names: dict[str, SettingSpec] = {}
+        self._found: dict[str, SettingSpec | None] = {}
         for spec in self.specs:
             for name in (spec.name, *spec.aliases):
                 self._names.setdefault(normalise(name), spec)
@@ -77,9 +78,11 @@ class Schema:
 
     def spec(self, name: str) -> SettingSpec | None:
         """Return the declaration of a name: an exact one, else the first pattern that matches."""
-        name = self.normalise(name)
-        matching = (spec for pattern, spec in self._patterns if pattern.fullmatch(name))
-        return self._names.get(name) or next(matching, None)
+        if name not in self._found:
+            key = self.normalise(name)
+            matching = (spec for pattern, spec in self._patterns if pattern.fullmatch(key))
+            self._found[name] = self._names.get(key) or next(matching, None)
+        return self._found[name]
 
     def all(self, node: Node, name: str) -> list[Setting]:
         """Return every occurrence of a declared name or pattern, lowest precedence first."""

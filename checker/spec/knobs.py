@@ -4,7 +4,7 @@ import ast
 import inspect
 import re
 from enum import Enum
-from functools import cache
+from functools import cache, lru_cache
 from types import MemberDescriptorType, NoneType, UnionType
 from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_type_hints
 
@@ -68,6 +68,7 @@ class Knob:
         return kinds if self.least is None else f"{kinds} from {self.least}"
 
 
+@lru_cache(maxsize=64)
 def knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
     """The knobs of a model, in the order of definition."""
     try:

@@ -6,6 +6,7 @@ concatenation, quoting and word splitting, and no literal in a pattern matches i
 
 import re
 from collections.abc import Iterable, Sequence
+from functools import lru_cache
 from typing import NamedTuple, Self
 
 from splitbrain.configuration.diagnostics import Place
@@ -154,6 +155,7 @@ def flatten(lines: Text) -> str:
     )
 
 
+@lru_cache(maxsize=32)
 def from_source(source: Source) -> Text:
     """Split a source into lines."""
     lines = []
