@@ -76,15 +76,14 @@ def _overlooked(
         if not wanted or name in failed or _NO_DEPLOYMENT.search(path.relative_to(root).as_posix()):
             continue
         text = lower_text(path)
+        is_code = bool(_INFRASTRUCTURE.search(text))
         for system in [*wanted]:
             line = 0 if name in read[system] else _signed_line(system, text)
-            if not line and name not in read[system] and _INFRASTRUCTURE.search(text):
+            if not line and name not in read[system] and is_code:
                 line = _naming_line(system, text, found) if _PROGRAM.search(name) else 0
             if not (line or read[system]):
                 line = _deploying_line(system, path.relative_to(root).as_posix(), text)
-            if line and (
-                (is_code := bool(_INFRASTRUCTURE.search(text))) or not is_reported(system)
-            ):
+            if line and (is_code or not is_reported(system)):
                 wanted.remove(system)
                 message = f"this file configures a cluster of {system.title}, and was not read"
                 yield system, unknown(Place(name, line), message, UNREAD_FIX), is_code

@@ -72,8 +72,8 @@ class Resolver:
             self.workspace.by_name.setdefault(source.basename, []).append(Path(source.file))
 
     def _mentioned(self, source: Source) -> Iterator[SystemSpec]:
-        text = f"{source.file} {source.name} {source.text}"
-        return (system for system in self.systems if system.mentioned(text))
+        texts = f"{source.file} {source.name}", source.text
+        return (system for system in self.systems if any(map(system.mentioned, texts)))
 
     def settings(
         self,

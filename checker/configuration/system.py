@@ -5,7 +5,7 @@ A package registers a `SystemSpec` in the entry-point group `splitbrain.systems`
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any
 
 from attrs import field, frozen
@@ -225,7 +225,7 @@ class SystemSpec:
 
     def mentioned(self, text: str) -> bool:
         """Whether a text contains one of the system's keywords."""
-        return bool(_in_lower_case(self.keywords).search(text.lower()))
+        return (_cached_contains if len(text) > _LONG_TEXT else _contains)(self.keywords, text)
 
     def is_name(self, name: str) -> bool:
         """Whether a name is that of the server, as in cp-kafka, and not of a tool, as in kafka-ui."""
@@ -255,3 +255,12 @@ class SystemSpec:
 def _in_lower_case(pattern: str) -> re.Pattern[str]:
     # Lowering both sides is several times faster than re.IGNORECASE.
     return re.compile(re.sub(r"(?<!\\)[A-Z]", lambda letter: letter[0].lower(), pattern))
+
+
+def _contains(pattern: str, text: str) -> bool:
+    return bool(_in_lower_case(pattern).search(text.lower()))
+
+
+#: A long file, such as a list of custom resource definitions, is searched in several passes.
+_LONG_TEXT = 10_000
+_cached_contains = lru_cache(maxsize=2048)(_contains)

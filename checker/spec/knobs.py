@@ -68,9 +68,14 @@ class Knob:
         return kinds if self.least is None else f"{kinds} from {self.least}"
 
 
-@lru_cache(maxsize=64)
 def knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
     """The knobs of a model, in the order of definition."""
+    key: type = protocol  # mypy does not accept a class with `__hash__` as hashable.
+    return _knobs_of(key)
+
+
+@lru_cache(maxsize=64)
+def _knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
     try:
         hints = get_type_hints(protocol, include_extras=True)
     except NameError as error:

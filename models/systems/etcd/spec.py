@@ -27,8 +27,10 @@ SYSTEM = SystemSpec(
     findings=network.findings,
     # A kubeadm file that names an external cluster deploys no member.
     cluster_hint=r"\A(?!(?s:.*)\betcd:\s+external:)|initial.cluster|etcd-v|etcd\.service",
-    member_sign=r"(?:--initial-|\betcd_initial_)cluster[\"'=:, ]{1,6}(?:[${%]|[^\s,]+,[\w${])"
-    r"|\.initialcluster = strings\.join|\" --?initial-cluster[ =]\"|([\"'])--?initial-cluster\1,\s*\w",
+    member_sign=r"initial(?:(?:(?<=--initial)-|(?<=\betcd_initial)_)cluster[\"'=:, ]{1,6}"
+    r"(?:[${%]|[^\s,]+,[\w${])|(?<=\.initial)cluster = strings\.join"
+    r"|(?:(?<=\" -initial)|(?<=\" --initial))-cluster[ =]\""
+    r"|(?:(?<=[\"']-initial)|(?<=[\"']--initial))-cluster[\"'],\s*\w)",
     membership=membership,
     grouping=grouping,
     storage=lambda node: read_server(node).storage(),

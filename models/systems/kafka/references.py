@@ -29,13 +29,14 @@ _DOWNLOAD = re.compile(r"(?m)^[^#\n]{0,300}?\bkafka_2\.\d+-(\d+\.\d+\.\d+)")
 
 def references(source: Source) -> Iterator[Node]:
     """Yield a fragment for each such line."""
-    for match in _CONNECT.finditer(source.text):
+    for match in _CONNECT.finditer(source.text) if "factor" in source.text.lower() else ():
         place, name = source.place_at(match.start(1)), match[1].lower().replace("_", ".")
         yield fragment(CONNECT, Workload(place), [Setting(name, match[2], place)])
     if source.basename.startswith("application") and (acks := _ACKS.search(source.text)):
         place = source.place_at(acks.start(1))
         yield fragment(APPLICATION, Workload(place), [Setting(APPLICATION, acks[1], place)])
-    for release, at in {m[1]: m.start(1) for m in _DOWNLOAD.finditer(source.text)}.items():
+    downloads = _DOWNLOAD.finditer(source.text) if "kafka_2." in source.text else ()
+    for release, at in {m[1]: m.start(1) for m in downloads}.items():
         place = source.place_at(at)
         yield fragment(DOWNLOAD, Workload(place), [Setting(DOWNLOAD, release, place)])
 

@@ -133,7 +133,7 @@ SYSTEM = SystemSpec(
     variables=r"KAFKA_(?:CFG_)?(?:PROCESS_ROLES|ADVERTISED_(?:LISTENERS|HOST_NAME)"
     r"|OFFSETS_TOPIC_REPLICATION_FACTOR|CONTROLLER_QUORUM_VOTERS)",
     member_sign=r"kafka_(?:cfg_)?broker_id|controller[._]quorum[._]voters"
-    r"""|\bbroker\.id(?: ?= ?|["'] ?[:=] *)[\d${<%]""",
+    r"""|broker(?<!\wbroker)\.id(?: ?= ?|["'] ?[:=] *)[\d${<%]""",
     images=images.IMAGES,
     programs=images.PROGRAMS,
     command_line=images.command_line,
