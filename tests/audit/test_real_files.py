@@ -14,7 +14,7 @@ DEPLOYMENTS = {
     "03-swarm-sentinel": [("Redis", 6, False)],
     "04-k8s-mongodb": [("MongoDB", 3, True)],
     "05-compose-mongodb": [("MongoDB", 3, True)],
-    "06-pods-etcd": [("etcd", 3, False), ("etcd", 3, True)],
+    "06-pods-etcd": [("etcd", 3, True), ("etcd", 3, True)],
     "08-vagrant-es6": [("Elasticsearch", None, True)],
     "09-compose-es8": [("Elasticsearch", 2, True)],
 }
@@ -44,3 +44,9 @@ def test_the_page_shows_the_diagram_that_the_command_draws(command, tmp_path, mo
     (line,) = re.findall(r"^splitbrain (audit .* --out .*)", page, re.MULTILINE)
     assert command(*line.split()) == 12
     assert (tmp_path / "found/search.svg").read_text() == (ROOT / "docs/audit.svg").read_text()
+
+
+@needs_corpus
+def test_an_unknown_etcd_image_is_a_guess():
+    compose, _ = audited(SHARED / "deployments/06-pods-etcd")
+    assert "elcolio/etcd passes its settings" in compose.target.cluster.doubt
