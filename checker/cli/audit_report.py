@@ -85,9 +85,10 @@ def _row(judgement: Judgement) -> tuple[str, ...]:
 
 def _distinct_rows(judgements: Sequence[Judgement]) -> Iterator[tuple[str, ...]]:
     """If clusters share the line of a finding, add the file that defines each."""
-    counts = Counter(map(_row, judgements))
-    for judgement in judgements:
-        row, own = _row(judgement), judgement.files[0]
+    rows = [*map(_row, judgements)]
+    counts = Counter(rows)
+    for judgement, row in zip(judgements, rows, strict=True):
+        own = judgement.files[0]
         shared = counts[row] > 1 and own != judgement.place.file
         yield (*row[:-1], f"{row[-1]}  (defined in {own})") if shared else row
 

@@ -18,11 +18,12 @@ from splitbrain.configuration.shell.text import flatten
 
 def spare_settings(before: State, after: State, is_relevant: Callable[[str], bool]) -> bool:
     """Restore the systems' files after a command that was not read. Return whether there were any."""
+    problems = _new(before, after)
     spared = {
         path: old
         for path, old in before.files.changes.items()
         if old and not old.problem and is_relevant(f"{path} {flatten(old.lines)}")
-        if any(after.files.changes.get(path) == evolve(old, problem=p) for p in _new(before, after))
+        if any(after.files.changes.get(path) == evolve(old, problem=p) for p in problems)
     }
     if spared:
         after.files = evolve(after.files, changes={**after.files.changes, **spared})
