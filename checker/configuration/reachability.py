@@ -70,6 +70,21 @@ def unknown_pod(host: str, place: Place, nodes: Sequence[Node]) -> Iterator[Diag
             f"{domain[0]} is not the serviceName of the StatefulSet, so its peers do not resolve"
         )
         yield unreachable(place, message, "List POD.SERVICENAME.")
+    elif domain[2:3] == ["svc"] and re.fullmatch(r"[a-z\d-]+", domain[1]):
+        # Without a namespace of its own, a manifest may be applied to any.
+        known = {
+            a.split(".")[2]
+            for w in owners
+            for a in w.aliases
+            if a.startswith(f"{pod}.{domain[0]}.")
+        }
+        if known.isdisjoint((domain[1], "default")) and not any(
+            "$" in n or "{" in n for n in known
+        ):
+            message = (
+                f"the pods are not in the namespace {domain[1]}, so their peers do not resolve"
+            )
+            yield unreachable(place, message, "List the namespace of the StatefulSet.")
 
 
 def temporary_directory(node: Node, setting: Setting | None) -> Iterator[Diagnostic]:

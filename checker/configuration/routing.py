@@ -7,6 +7,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment.machine import VAGRANT
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.reachability import is_remote_ip, unreachable
+from splitbrain.configuration.settings import Guess
 
 VIRTUAL_IP = "network/virtual-ip"
 
@@ -50,6 +51,31 @@ def unknown_container(
     if not (named or through_host or host == "localhost"):
         message = f"{host} is listed, but no container has that name"
         yield unreachable(place, message, "List the service names.")
+
+
+def foreign_address(node: Node, host: str, place: Place) -> Iterator[Diagnostic]:
+    """Report a listener's address that differs from the fixed addresses of its container."""
+    fixed = sorted(filter(is_remote_ip, node.workload.aliases))
+    if is_bridged(node) and fixed and is_remote_ip(host) and host not in fixed:
+        message = (
+            f"the server listens on {host}, but its container has {fixed[0]}: it does not start"
+        )
+        yield unreachable(place, message, "Listen on the container's address, or on 0.0.0.0.")
+
+
+def shared_port(nodes: Sequence[Node], peers: Iterable[str]) -> Iterator[Guess]:
+    """Doubt Compose services that publish one port, unless their peers are other machines."""
+    if any(is_machine(host, nodes) for host in peers):
+        return
+    owners: dict[object, Place] = {}
+    for workload in (node.workload for node in nodes if "compose" in node.workload.wrapping):
+        for port, _ in () if workload.virtual_ip else sorted(workload.published or ()):
+            key = workload.scope, workload.host, port
+            if owners.setdefault(key, workload.place) != workload.place:
+                yield Guess(
+                    f"the services that publish port {port} use different hosts or addresses"
+                )
+                return
 
 
 def default_network(

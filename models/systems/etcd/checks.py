@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from attrs import evolve
 
+from splitbrain.configuration import routing
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
@@ -17,7 +18,7 @@ from splitbrain.models.etcd.layout import selected, selection
 from splitbrain.models.systems.etcd import advice, releases, roster
 from splitbrain.models.systems.etcd.grouping import lacks_environment_file
 from splitbrain.models.systems.etcd.kubeadm import STACKED
-from splitbrain.models.systems.etcd.members import Server, read_server, validate
+from splitbrain.models.systems.etcd.members import Server, host_of, read_server, validate
 from splitbrain.models.systems.etcd.operators import REPLACED
 from splitbrain.models.systems.etcd.output import ENDPOINT_STATUS
 from splitbrain.models.systems.etcd.roster import Seat
@@ -194,6 +195,8 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
         yield "all members have these settings and form one cluster"
     elif others := [seat.name for seat in seats if seat.listed and not seat.present]:
         yield f"the members that are not in the files ({', '.join(others)}) have the same settings"
+    if exact:
+        yield from _placement(seats)
     if variable := _shared_address(seats):
         yield Guess(f"{variable} has another value for each member")
     for server in (seat.server for seat in seats):
@@ -216,6 +219,23 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
             yield Guess("the hosts have the names in initial-cluster, not those in the inventory")
         if server.text(_STATE) == "existing":
             yield f"members with {_STATE}=existing have already joined the cluster"
+
+
+def _placement(seats: Sequence[Seat]) -> Iterator[Guess]:
+    """Yield what must be true of a Compose project for its members to run and meet."""
+    nodes = [seat.server.node for seat in seats if seat.present]
+    hosts = [host_of(urls) for urls in seats[0].server.peers.values()]
+    yield from routing.shared_port(nodes, hosts)
+    absent = [seat.name for seat in seats if not seat.present and "." not in seat.host]
+    enclosed = all(
+        routing.is_bridged(node)
+        and "compose" in node.workload.wrapping
+        and not (node.workload.virtual_ip or node.workload.host)
+        and "2380" not in (inner for _, inner in node.workload.published or ())
+        for node in nodes
+    )
+    if absent and enclosed:
+        yield Guess(f"another project runs {', '.join(absent)} on the same Docker network")
 
 
 def _shared_address(seats: Sequence[Seat]) -> str:

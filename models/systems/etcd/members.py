@@ -245,7 +245,7 @@ def _validate_urls(server: Server) -> None:
         raise UnknownValueError(server.place(_LISTEN), message, f"Set {_LISTEN}.")
     advertised = {url.strip() for url in server.text(_ADVERTISE).split(",")}
     for name, urls in server.peers.items() if server.find(_ADVERTISE) else ():
-        if advertised & urls and not advertised & own and server.text(_STATE) != "new":
+        if advertised & urls and not advertised & own:
             message = f"this member is named {server.name}, but advertises the peer URL of {name}"
             raise InputError(server.place("name"), message, "Give each its own name and peer URL.")
     # If it listens on 0.0.0.0, etcd advertises the host's default address.

@@ -6,7 +6,7 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.quorum import is_local, parse_address
 from splitbrain.configuration.reachability import are_apart, temporary_directory, unreachable
-from splitbrain.models.systems.etcd import pitfalls
+from splitbrain.models.systems.etcd import pitfalls, refusals
 from splitbrain.models.systems.etcd.members import Server, host_of, read_server
 
 _LISTEN = "listen-peer-urls"
@@ -18,6 +18,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     servers = [*map(read_server, cluster.servers)]
     yield from pitfalls.findings(servers)
     for server in servers:
+        yield from refusals.findings(server)
         yield from temporary_directory(server.node, server.find("data-dir"))
         if (
             apart

@@ -18,11 +18,12 @@ from splitbrain.configuration.pitfalls import (
     short_timeout,
 )
 from splitbrain.configuration.quorum import parse_address
-from splitbrain.configuration.reachability import readiness_deadlock, unreachable
+from splitbrain.configuration.reachability import readiness_deadlock, unknown_pod, unreachable
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.models.systems.etcd.members import Server, host_of
 from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
 
+_ADVERTISE = "initial-advertise-peer-urls"
 _PITFALLS = (
     short_timeout("election-timeout", 500, "or a slow fsync starts an election"),
     Pitfall(
@@ -90,8 +91,11 @@ def _route(server: Server, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     ports = [parse_address(bound[0])[1]]
     yield from routing.unpublished(server.node, nodes, (host for host, _ in peers), ports, place)
     yield from routing.default_network((host for host, _ in peers), place, nodes)
-    for host, port in peers if len(nodes) >= len(peers) else ():
+    if (own := server.find(_ADVERTISE)) and server.resolved(_ADVERTISE):
+        peers += [parse_address(url) for url in own.text.split(",")]
+    for host, port in peers if len(nodes) >= len(server.peers) else ():
         yield from routing.unknown_container(host, port, place, nodes)
+        yield from unknown_pod(host, place, nodes)
         yield from routing.shared_service(host, place, nodes, "messages reach the wrong member")
 
 

@@ -206,7 +206,7 @@ def test_the_call_of_a_terraform_module_that_was_read(tmp_path, folder, problems
 
 
 def test_a_build_in_a_makefile_that_exceeds_the_limits(tmp_path):
-    service = f"    image: mine:1\n    command: {command(1)}\n"
+    service = f"    image: mine:1\n    command: {command(1, '1')}\n"
     files = {
         "Makefile": "NAME = mine\nimage:\n\tdocker build -t $(NAME):1 -f Dockerfile.mine .\n"
         "again:\n\t./again.sh\n",
