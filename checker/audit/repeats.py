@@ -177,13 +177,17 @@ def _does_not_run(owner: Entry, part: Entry) -> bool:
     """
     if not (owner.row and owner.kind is Kind.DEPLOYMENT and owner.contains(part)):
         return False
+    launchers = (part, *(other for other in part.parts if other.kind is not Kind.SETTINGS))
+    contained = all(n.process and n.process.image for n in owner.row.target.cluster.servers)
+    return contained and all(owner.contains(e) and _deploys_nothing(e) for e in launchers)
+
+
+def _deploys_nothing(part: Entry) -> bool:
     servers = part.row.target.cluster.servers if part.row else ()
     return (
         (bool(servers) or part.place.file.endswith(".sh"))
-        and all(node.process and node.process.image for node in owner.row.target.cluster.servers)
         and all(node.workload.wrapping == scripts.WRAPPING and not node.count for node in servers)
         and all(problem.rule == UNKNOWN for problem in part.problems)
-        and all(other.kind is Kind.SETTINGS for other in part.parts)
         and len(part.peers) < 2
         and not _DEPLOYS.search(lower_text(Path(part.place.file)))
     )

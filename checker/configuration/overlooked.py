@@ -102,7 +102,10 @@ def _is_reported(system: SystemSpec, found: Found) -> bool:
 
 
 def _signed_line(system: SystemSpec, text: str) -> int:
-    return _first_line(re.finditer(system.member_sign, text), text)
+    signs = [*re.finditer(system.member_sign, text)]
+    foreign = [*re.finditer(system.foreign_sign, text)] if signs and system.foreign_sign else []
+    own = (s for s in signs if not any(f.start() <= s.start() < f.end() for f in foreign))
+    return _first_line(own, text)
 
 
 def _naming_line(system: SystemSpec, text: str, found: Found) -> int:

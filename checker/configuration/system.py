@@ -151,6 +151,8 @@ class SystemSpec:
     cluster_hint: str = ""
     #: Found in a text of any format, in lower case, only if it configures a member of a cluster.
     member_sign: str = ""
+    #: The parts of such a text in which the sign belongs to another program.
+    foreign_sign: str = ""
     #: The guesses on which the reading of a server's process rests.
     guesses: Callable[[Process], Iterable[Guess]] = lambda process: ()
     #: The number of servers of a cluster without a verdict; None if the files do not show it.

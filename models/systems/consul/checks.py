@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from attrs import evolve
 
+from splitbrain.configuration import routing
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.deployment import docker_run, dockerfile
@@ -23,9 +24,10 @@ from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.consul.bootstrap import format_expectations
 from splitbrain.models.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON
+from splitbrain.models.systems.consul.empty_mounts import ON_HOST
 from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.inputs import JOIN, PEERS
-from splitbrain.models.systems.consul.joining import are_joined
+from splitbrain.models.systems.consul.joining import are_joined, finds_own_replicas
 from splitbrain.models.systems.consul.servers import (
     enabled,
     expectation,
@@ -76,6 +78,8 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     if size.value == 1 and (live or given.get(EXPECT, parameters[EXPECT].value) in ("1", "all")):
         return [evolve(spec, single="a single server: it has no failover and no replica")]
     _require_modelled_leaves(cluster, spec)
+    if not live:
+        _require_stated_bootstrap(cluster, voters, size.value)
     counted = len(voters) == size.value > 1 and all(node.count for node in voters)
     by_command = any(node.fragment == JOIN for node in cluster.nodes)
     apart = not (live or by_command or are_joined(servers, size.value))
@@ -134,6 +138,15 @@ def _require_one_datacenter(servers: Sequence[Node]) -> None:
         )
 
 
+def _require_stated_bootstrap(cluster: Cluster, voters: Sequence[Node], size: int) -> None:
+    """A folder that is only guessed to be empty may have the missing servers or their bootstrap."""
+    if not any(0 < expectation(node).value <= size for node in voters):
+        for node in cluster.nodes:
+            if guess := next((n for n in node.workload.notes if n.startswith(ON_HOST)), None):
+                message = f"the servers cannot bootstrap if {guess}"
+                raise UnknownValueError(node.place, message, "Add it to the checked folder.")
+
+
 def _require_modelled_leaves(cluster: Cluster, spec: CheckSpec) -> None:
     """Before 0.8, followers apply a change of members at commit. Only a leave makes one in a fault."""
     leaves, version = spec.parameters.get("leave_on_terminate"), cluster.version
@@ -186,6 +199,8 @@ def _is_complete(voters: Sequence[Node]) -> bool:
     outside = {host for host in unmatched_joins(voters) if not is_local(host)}
     if len(voters) > 1:
         return len(outside) <= len(voters) or len({node.place for node in voters}) == 1
+    if expectation(voters[0]).value == 1:
+        outside = {host for host in outside if not finds_own_replicas(host, voters[0])}
     # The first server of several hosts needs no join, so bootstrap_expect gives the size.
     first = not (joins(voters[0]) or expectation(voters[0]).value == 1 or _is_enclosed(voters[0]))
     return not (outside or first)
@@ -304,6 +319,7 @@ def _assumptions(
         yield "the servers that are not in the files have the same settings"
     if by_command or unmatched_joins(servers) or not all(node.count for node in voters):
         yield "the servers join each other"
+    yield from routing.shared_port(servers, (host for node in servers for host in joins(node)))
     if not all(map(joins, servers)) and any(len(joins(node)) > 1 for node in servers):
         yield "a server without retry_join starts first: the others stop at their first success"
     if not any(node.workload.version for node in voters):

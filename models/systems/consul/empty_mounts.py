@@ -11,11 +11,15 @@ from splitbrain.configuration.deployment.container import Mount
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.process import Process
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.shell.filesystem import FileSystem
+from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.walking import PROSE, is_git_ignored
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
 
+#: Starts the guess about a folder that is not among the files.
+ON_HOST = "the host's folder that is mounted at"
 _STOCK = r"(?:.*/)?(?:library|hashicorp|bitnami\w*)/consul|consul"
 _SETTINGS = (".hcl", ".json", ".conf")
 #: Lines that name a folder without putting a file into it.
@@ -27,25 +31,27 @@ _MAX_CHARACTERS = 500_000
 
 
 def emptied(process: Process, directories: Sequence[str], workspace: Workspace) -> Process:
-    """Return a process whose new mounts at these directories are empty, with that assumption."""
+    """Return a process whose absent mounts at these directories are empty, with that assumption."""
     files = process.files
     if not isinstance(files, FileSystem):
         return process
     mounts = {id(m): m for m in map(files.provided.mount, directories) if m}
     # Docker fills a new volume with the image's files.
     stock = process.image and re.fullmatch(_STOCK, split_reference(process.image.text)[0])
-    new = {k: m for k, m in mounts.items() if (m.path or stock) and _is_empty(m, workspace)}
+    new: dict[int, str] = {}
+    for key, mount in mounts.items():
+        target = printable(mount.target)
+        if (mount.path or stock) and _is_empty(mount, workspace):
+            new[key] = f"no settings are added by hand to what Docker creates for {target}"
+        elif _is_only_on_host(mount, process, files.provided):
+            new[key] = Guess(f"{ON_HOST} {target} has no deciding setting")
     if not new:
         return process
     kept = (evolve(m, path=None, absent="") if id(m) in new else m for m in files.provided.mounts)
-    notes = (
-        printable(f"no settings are added by hand to what Docker creates for {mount.target}")
-        for mount in new.values()
-    )
     return evolve(
         process,
         files=evolve(files, provided=evolve(files.provided, mounts=tuple(kept))),
-        workload=evolve(process.workload, notes=(*process.workload.notes, *notes)),
+        workload=evolve(process.workload, notes=(*process.workload.notes, *new.values())),
     )
 
 
@@ -62,14 +68,41 @@ def _is_empty(mount: Mount, workspace: Workspace) -> bool:
             return False
     except InputError:
         return False
+    return not _is_named(mount, path, workspace, anywhere=True)
+
+
+def _is_only_on_host(mount: Mount, process: Process, provided: Provided) -> bool:
+    """Whether a folder is outside the tree or ignored by Git, and no file near it names it."""
+    path, workspace = Path(mount.host_path), provided.workspace
+    shared = mount.path and not mount.created and "compose" in process.workload.wrapping
+    if not mount.host_path or shared or path.suffix not in ("", ".d") or workspace.root is None:
+        return False
+    try:
+        provided.entry(mount.target)
+    except InputError:
+        generated = Path(mount.place.file).parent in workspace.generated
+        named = generated or _is_named(mount, path, workspace, anywhere=False)
+        return not (named or _belongs_in_tree(mount, workspace))
+    return False
+
+
+def _belongs_in_tree(mount: Mount, workspace: Workspace) -> bool:
+    if not (mount.path and workspace.root):
+        return False
+    inside = mount.path.resolve().is_relative_to(workspace.root.resolve())
+    return inside and not is_git_ignored(mount.path, workspace.root)
+
+
+def _is_named(mount: Mount, path: Path, workspace: Workspace, anywhere: bool) -> bool:
     name = re.escape(path.name.rstrip("0123456789"))  # A loop may add the number.
     prose = rf"/{name}(?![a-z])|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}"
-    return not _may_be_filled(
-        mount, prose, rf"{prose}|(?<![\w.-])(?<!compose ){name}\d*(?![\w-])", workspace
-    )
+    code = rf"{prose}|(?<![\w.-])(?<!compose ){name}\d*(?![\w-])"
+    return _may_be_filled(mount, prose, code, workspace, anywhere)
 
 
-def _may_be_filled(mount: Mount, prose: str, code: str, workspace: Workspace) -> bool:
+def _may_be_filled(
+    mount: Mount, prose: str, code: str, workspace: Workspace, anywhere: bool = True
+) -> bool:
     """Whether a file names a mount's source. One that lies elsewhere must name its folder too."""
     own = Path(mount.place.file)
     folder = (mount.path or own).parent
@@ -80,7 +113,7 @@ def _may_be_filled(mount: Mount, prose: str, code: str, workspace: Workspace) ->
         text = "" if path.suffix in _SETTINGS else workspace.text(path)
         near = path.is_relative_to(folder) or path.parent in own.parents
         pattern = re.compile(prose if path.suffix in PROSE else code, re.IGNORECASE)
-        if len(text) <= _MAX_CHARACTERS and (near or name in text.lower()):
+        if len(text) <= _MAX_CHARACTERS and (near or (anywhere and name in text.lower())):
             lines = filter(pattern.search, text.splitlines())
             if not all(map(_HARMLESS.fullmatch, lines)):
                 return True

@@ -133,7 +133,7 @@ def _is_unmounted(node: Node, projects: set[Path], undecided: set[Path]) -> bool
         node.document.settings.get("data_dir"),
         {_folder([node]), _folder([node]).parent},
     )
-    official = directory and directory.text == "/consul/data"
+    official = directory.text == "/consul/data" if directory else not joins(node)
     return bool(near & undecided or (official and near & projects))
 
 
@@ -182,7 +182,7 @@ def _with_remote_members(groups: list[list[Node]]) -> list[list[Node]]:
 
 
 def _by_size(group: list[Node]) -> list[list[Node]]:
-    """Separate files that name no host and expect different sizes: they are alternatives."""
+    """Separate files that name no host and expect different sizes, or none: they are alternatives."""
     sizes = (
         []
         if any(n.process or n.count or membership(n).name for n in group)
@@ -193,7 +193,8 @@ def _by_size(group: list[Node]) -> list[list[Node]]:
         "bootstrap" in n.document.settings and size == 1
         for n, size in zip(group, sizes, strict=False)
     )
-    if len(sizes) == len({*sizes} - {0}) == len(group) and not first:
+    lone = sizes == [1] * len(group) and not any(map(joins, group))
+    if lone or (len(sizes) == len({*sizes} - {0}) == len(group) and not first):
         guess = Guess("the files that expect different numbers of servers are not used together")
         joined = len(group) > 1 and any(map(joins, group))
         return [[node.assuming(guess) if joined else node] for node in group]

@@ -24,6 +24,15 @@ def are_joined(servers: Sequence[Node], size: int) -> bool:
     return sum(_reach(host, servers) for node in servers for host in joins(node)) >= len(pools) - 1
 
 
+def finds_own_replicas(host: str, node: Node) -> bool:
+    """Whether a join leads only to a server's own service, or to the pods of its workload."""
+    workload = node.workload
+    if "Kubernetes" not in workload.wrapping:
+        return _names(host, node)
+    first = re.sub(r"^([\w-]+-)\d+(?=\.|$)", r"\g<1>0", host)
+    return host.startswith("provider=k8s") or _names(first, node)
+
+
 def _names(host: str, node: Node) -> bool:
     """Whether a host is a server's name, possibly with the prefix or domain of its deployment."""
     workload = node.workload

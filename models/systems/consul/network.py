@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 
+from splitbrain.configuration import routing
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.quorum import parse_address
@@ -40,12 +41,30 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
         for name in (name for name in ADDRESSES if apart and is_loopback(literal(node, name))):
             message = f"{name} is a loopback address, at which no other server reaches this one"
             yield unreachable(settings[name].place, message, "Use the host's private address.")
+        yield from _invalid_addresses(node)
     yield from shared_directory({n: path for n in servers if (path := _data_directory(n))})
     yield from _join_ports(servers)
     yield from _identities(servers)
+    yield from _host_names(servers)
     yield from _shared_address(servers)
     yield from _gossip_keys(servers)
     yield from pitfalls.findings(servers)
+
+
+def _invalid_addresses(node: Node) -> Iterator[Diagnostic]:
+    """Any other word than the server's own name may be a template's placeholder."""
+    for name in (*ADDRESSES, "client_addr"):
+        setting = node.document.settings.get(name)
+        if not setting or setting.missing:
+            continue
+        host = setting.text
+        named = host in {"localhost", *node.workload.names} and re.fullmatch(r"[a-z][\w.-]*", host)
+        if named or (name, host) == ("advertise_addr", "0.0.0.0"):
+            message = f"{name} is {host}, with which Consul does not start"
+            fix = 'Use an IP address of the server, or {{ GetInterfaceIP "eth0" }}.'
+            yield unreachable(setting.place, message, fix)
+        elif name != "advertise_addr":
+            yield from routing.foreign_address(node, host, setting.place)
 
 
 def _endpoint(node: Node) -> tuple[str, ...]:
@@ -92,6 +111,18 @@ def _identities(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             if value and values.count(value) > 1:
                 message = f"several servers have the same {name}, so they refuse to join each other"
                 yield unreachable(node.document.settings[name].place, message, "Give each its own.")
+
+
+def _host_names(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A server without a node name takes its host name."""
+    unnamed = [n for n in servers if routing.is_bridged(n) and not SCHEMA.find(n, "node_name")]
+    names = [node.workload.hostname for node in unnamed]
+    for node, name in zip(unnamed, names, strict=True):
+        if re.fullmatch(r"[\w.-]+", name) and names.count(name) > 1:
+            message = (
+                f"several servers have the host name {name}, so they refuse to join each other"
+            )
+            yield unreachable(node.place, message, "Give each its own hostname or node_name.")
 
 
 def _gossip_keys(servers: Sequence[Node]) -> Iterator[Diagnostic]:

@@ -31,6 +31,7 @@ SYSTEM = SystemSpec(
     keywords=rf'consul|bootstrap_?expect|(?:retry|start)_join|State +Voter|"Voter"|{charts.KEYWORDS}'
     r'|bootstrap(?:" *: *| += +)true',
     member_sign=r"bootstrap[-_]expect(?:\W{1,6}[2-9${<%]|.?(?:\] *=| *=>) *[a-z@])",
+    foreign_sign=r'(?m)^[ \t]*"?server"?[ \t]*[:=]?[ \t]*\{(?![{%])[^{}]*',  # Nomad's block
     schema=SCHEMA,
     models=(
         ModelSpec(

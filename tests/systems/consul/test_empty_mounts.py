@@ -29,10 +29,10 @@ def test_a_new_directory_is_empty(tmp_path, source):
 @pytest.mark.parametrize(
     "files",
     [
-        project("/srv/conf"),
+        project("/srv/conf", command="agent -server -retry-join=c1"),
+        project("/srv/conf", command="agent -server -bootstrap-expect=5 -retry-join=c1"),
+        project("/srv/conf") | {"up.sh": "render-consul -o /srv/conf1"},
         project("./conf", command="agent -server"),
-        project("./nodes/conf") | {".gitignore": "nodes/\n"},
-        project("./conf") | {".gitignore": "*.hcl\n"},
         project("./conf") | {"README.md": "Put Consul's settings into `conf1/`."},
         project("./conf") | {"up.sh": "for n in 1 2 3; do render-consul -o conf$n; done"},
         project("./nodes/conf", more="  init: {image: alpine, volumes: ['./nodes:/out']}\n"),
@@ -56,6 +56,22 @@ def test_a_new_directory_is_empty(tmp_path, source):
 def test_a_directory_that_something_may_fill_is_unknown(tmp_path, files):
     (cluster,) = audited(write(tmp_path, files))
     assert cluster.problems and not cluster.checks
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        project("/srv/conf"),
+        project("~/conf"),
+        project("./nodes/conf") | {".gitignore": "nodes/\n"},
+        project("./conf") | {".gitignore": "*.hcl\n"},
+        {"up.sh": f"docker run --net host -v /srv/conf:/consul/config consul {COMMAND}"},
+    ],
+)
+def test_a_directory_that_only_the_host_has_is_a_guess(tmp_path, files):
+    (cluster,) = audited(write(tmp_path, files))
+    assert cluster.checks[0].values.items() >= {"nodes": 3, "bootstrap_expect": "3"}.items()
+    assert "/consul/config has no deciding setting" in cluster.target.cluster.doubt
 
 
 @pytest.mark.parametrize("created", [True, False])

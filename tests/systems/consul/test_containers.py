@@ -1,0 +1,87 @@
+"""Servers in containers: when they are alone, and when they cannot start or meet."""
+
+import json
+
+import pytest
+
+from tests.support.systems import audited, inventory, write
+
+COMMAND = "agent -server -bootstrap-expect=3 -retry-join=c1"
+ALONE = "agent -server -bootstrap"
+FIXED = {"n": {"ipv4_address": "10.0.0.#"}}
+
+
+def project(command=COMMAND, servers="123", **keys):
+    service = json.dumps({"image": "consul:1.15", "command": command, **keys})
+    services = "".join(f"  c{n}: {service.replace('#', n)}\n" for n in servers)
+    return {"compose.yaml": f"services:\n{services}"}
+
+
+def pod(join):
+    container = {"name": "c", "image": "consul", "args": [*ALONE.split(), f"-retry-join={join}"]}
+    spec = {"replicas": 1, "serviceName": "c", "template": {"spec": {"containers": [container]}}}
+    header = "apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {name: c}"
+    return {"c.yaml": f"{header}\nspec: {json.dumps(spec)}\n"}
+
+
+@pytest.mark.parametrize(
+    ("files", "expected"),
+    [
+        (project(f"{COMMAND} -bind=c#"), "bind_addr is c1"),
+        (project(f"{COMMAND} -advertise=0.0.0.0"), "advertise_addr is 0.0.0.0"),
+        (project(f"{COMMAND} -client=localhost"), "client_addr is localhost"),
+        (project(f"{COMMAND} -bind=10.0.1.#", networks=FIXED), "its container has 10.0.0.1"),
+        (project(hostname="consul"), "the host name consul"),
+        (project(ports=["8500:8500"]), "publish port 8500"),
+        (project(f"{COMMAND} -bind=10.0.0.# -client=0.0.0.0", networks=FIXED), ""),
+        (project(f"{COMMAND} -node=c#", hostname="consul", ports=["850#:8500"]), ""),
+    ],
+)
+def test_obstacles(tmp_path, files, expected):
+    (prepared,) = audited(write(tmp_path, files))
+    errors = (d.message for d in prepared.checks[0].spec.diagnostics if d.severity == "error")
+    found = " ".join((*errors, *prepared.target.cluster.guesses))
+    assert expected in found and bool(found) == bool(expected)
+
+
+@pytest.mark.parametrize(
+    ("files", "single"),
+    [
+        (project(f"{ALONE} -retry-join=stack_c1", "1"), True),
+        (project(f"{ALONE} -retry-join=other", "1"), False),
+        (pod("provider=k8s label_selector=app=c"), True),
+        (pod("c-2.c.default.svc"), True),
+        (pod("other-0.other.default.svc"), False),
+        (pod("provider=aws tag_key=consul"), False),
+    ],
+)
+def test_a_server_that_joins_only_its_own_replicas_is_alone(tmp_path, files, single):
+    (prepared,) = audited(write(tmp_path, files))
+    assert any(check.spec.single for check in prepared.checks) == single
+
+
+@pytest.mark.parametrize(("join", "rows"), [("", 2), ('retry_join = ["a", "b"]', 1)])
+def test_nameless_files_in_bootstrap_mode_are_alternatives_unless_they_join(tmp_path, join, rows):
+    text = f"server = true\nbootstrap_expect = 1\n{join}\n"
+    files = {"a.hcl": text, "b.hcl": f"{text}ui = true\n"}
+    assert len(audited(write(tmp_path, files))) == rows
+
+
+@pytest.mark.parametrize(("more", "rows"), [("", 1), (', "retry_join": ["10.0.0.1"]', 2)])
+def test_an_unmounted_file_that_only_states_the_role_has_no_row(tmp_path, more, rows):
+    files = project("agent -dev", "1") | {"config/a.json": f'{{"server": true{more}}}'}
+    assert len(audited(write(tmp_path, files))) == rows
+
+
+@pytest.mark.parametrize(("more", "count"), [("", 0), ("consul_bootstrap_expect = 3\n", 1)])
+def test_a_nomad_server_is_not_an_overlooked_consul_server(tmp_path, more, count):
+    text = f"server {{\n  enabled = true\n  bootstrap_expect = 3\n}}\n{more}"
+    assert len(inventory(write(tmp_path, {"server.hcl": text})).found.problems) == count
+
+
+@pytest.mark.parametrize(("first", "rows"), [("", 1), ("wget https://example.com/consul", 2)])
+def test_unused_wrappers_are_reported_with_the_containers(tmp_path, first, rows):
+    wrapper = 'exec consul agent -config-dir=/consul/config "$@"\n'
+    scripts = {"consul/client.sh": wrapper, "consul/server.sh": f"{first}\n{wrapper}"}
+    found = audited(write(tmp_path, project() | scripts))
+    assert len(found) == rows and (rows > 1 or found[0].target.cluster.guesses)
