@@ -20,7 +20,7 @@ _USER_INFO = re.compile(r"://([^\s/:@,]{0,200}):((?:(?!://)\S){1,500})@")
 #: A plain word in a sentence, as in "enter the password again", names no secret.
 _PROSE = re.compile(r"(?<![\w.-])[A-Za-z](?!asterauth|rimaryauth)[a-z]+[ \t]+(?![ \t:=])")
 _COMMENT = re.compile(r"(?m)(?:^|[ \t])#.*")
-_NOT_SECRET = re.compile(r"(?i)true|false|yes|no|null|none|\$\{?\w+\}?|.{1,3}")
+_NOT_SECRET = re.compile(r"(?i)true|false|yes|no|null|none|\$\{?\w+\}?|.{0,3}")
 #: Weak passwords that are also words of the reports. Masking them in a sentence would reveal them.
 _VOCABULARY = re.compile(
     r"(?i)(?:redis|valkey|sentinel|kafka|zookeeper|eureka|consul|etcd|mongo(?:db)?|elasticsearch"

@@ -42,3 +42,9 @@ def test_the_name_of_a_time_field_leaves_sentences_readable():
     secrets = Secrets()
     secrets.scan("time_key time")
     assert secrets.redact("known at run time.") == "known at run time."
+
+
+def test_a_password_that_ends_in_an_at_sign_masks_no_empty_text():
+    secrets = Secrets()
+    secrets.scan("http://admin:hunter22@@db:9200")
+    assert secrets.redact("") == "" and secrets.redact("a, b: hunter22") == "a, b: ***"
