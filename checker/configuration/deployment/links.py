@@ -340,6 +340,16 @@ def _has_content(path: Path, mount: Mount) -> bool:
     return path != Path(mount.host_path) and (not path.is_dir() or any(path.glob("[!.]*")))
 
 
+def _copied_file(mount: Mount, workspace: Workspace) -> Path | None:
+    """Return the file that a script beside the deployment copies to a mount's source."""
+    folder = Path(mount.place.file).parent
+    command = re.compile(rf"\bcp (?:-\w+ )*([\w./-]+) {re.escape(mount.host_path)}(?!\S)")
+    sources = {name for s in folder.glob("*.sh") for name in command.findall(workspace.text(s))}
+    with suppress(InputError):
+        return workspace.find(folder / sources.pop(), mount.place) if len(sources) == 1 else None
+    return None
+
+
 def _counterpart(mount: Mount, workspace: Workspace) -> Path | None:
     # A variable may stand for the checkout, but must not choose among its files.
     if not re.fullmatch(r"(?:~|[A-Za-z]:|\$\{\w+\})?[/\\][^$]+", mount.host_path):
@@ -350,7 +360,7 @@ def _counterpart(mount: Mount, workspace: Workspace) -> Path | None:
             return None
     if re.fullmatch(r"/var/(?:lib|log)/[\w-]+/?", mount.host_path):
         return None  # A server's own data, whatever in the tree has its name.
-    path = workspace.counterpart(mount.host_path, mount.place)
+    path = workspace.counterpart(mount.host_path, mount.place) or _copied_file(mount, workspace)
     # A data directory is often named after the program, as the project's own folder is.
     data = mount.target.rstrip("/").endswith("/data")
     return None if data and path in Path(mount.place.file).parents else path

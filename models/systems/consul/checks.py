@@ -20,6 +20,7 @@ from splitbrain.configuration.quorum import (
     voter_warnings,
 )
 from splitbrain.configuration.schema import Value, assumed, derived
+from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.consul.bootstrap import format_expectations
@@ -87,7 +88,10 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
         evolve(
             spec,
             unspecified=(_JOINED,) if apart else (),
-            assumptions=tuple(_assumptions(servers, voters, size.value, by_command)),
+            assumptions=(
+                *_assumptions(servers, voters, size.value, by_command),
+                *filter(lambda text: isinstance(text, Guess), [size.origin.text]),
+            ),
             diagnostics=(
                 *voter_warnings(members, "servers"),
                 *_storage_warning(spec, given),
@@ -252,6 +256,10 @@ def _inferred_size(voters: Sequence[Node]) -> Value:
             problem += ", or which one bootstraps"
         fix = "Add the output of consul operator raft list-peers, or use check consul --nodes N."
         raise UnknownValueError(expect.place or voters[0].place, problem, fix)
+    nameless = not any(node.count or membership(node).name for node in voters)
+    if nameless and size == listed and size % 2 == 0 and expect.value == 1:
+        guess = Guess(f"a join list names only the other servers, so {size + 1} run")
+        return evolve(assumed(size + 1, guess), place=voters[0].place)
     if size > max(len(voters), listed):
         return evolve(assumed(size, f"{size} servers run, as {EXPECT} says"), place=expect.place)
     return derived(size, "servers in the files and their join lists", voters[0].place)

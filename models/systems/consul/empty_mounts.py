@@ -19,7 +19,7 @@ from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
 
 #: Starts the guess about a folder that is not among the files.
-ON_HOST = "the host's folder that is mounted at"
+ON_HOST = "the host's folder at"
 _STOCK = r"(?:.*/)?(?:library|hashicorp|bitnami\w*)/consul|consul"
 _SETTINGS = (".hcl", ".json", ".conf")
 #: Lines that name a folder without putting a file into it.

@@ -17,8 +17,9 @@ from splitbrain.configuration.diagnostics import InputError, unknown
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
+from splitbrain.models.systems.consul.empty_mounts import ON_HOST
 from splitbrain.models.systems.consul.files import is_server
-from splitbrain.models.systems.consul.launch import ABSENT, CLIENT
+from splitbrain.models.systems.consul.launch import ABSENT, CLIENT, absent_folder
 from splitbrain.models.systems.consul.run_consul import with_sizes
 from splitbrain.models.systems.consul.servers import (
     addresses,
@@ -39,7 +40,7 @@ _MAX_FOUNDERS = 50
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Servers that join each other are one cluster, even if their names or datacenters conflict."""
     groups: list[list[Node]] = []
-    for group in shared(_without_parts(with_sizes(nodes))):
+    for group in shared(_without_parts(_with_empty_folders(with_sizes(nodes)))):
         # Only recent groups are tried, which keeps large trees linear.
         for other in groups[-8:]:
             if _are_neighbours(group, other) and (_joins(group, other) or _joins(other, group)):
@@ -52,6 +53,23 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     groups = _with_founders([part for group in groups for part in _by_size(group)])
     groups = _with_remote_members(groups)
     return [_unless_only_guessed(group) for group in _doubting_founders(groups)]
+
+
+def _with_empty_folders(nodes: Sequence[Node]) -> Sequence[Node]:
+    """Guess that the absent folders of units and scripts decide nothing, if their flags bootstrap.
+
+    A file that nothing loads may be from such a folder.
+    """
+    folders = {node: folder for node in nodes if not node.count and (folder := absent_folder(node))}
+    unused = any(not (node.process or node.fragment) for node in nodes)
+    if unused or not any(_expectations([*folders])):
+        return nodes
+    guesses = [Guess(f"{ON_HOST} {f} has no deciding setting") for f in sorted({*folders.values()})]
+    return [
+        evolve(node, unknown=()).assuming(*guesses) if node in folders else node
+        for node in nodes
+        if node not in folders or is_server(node.document)
+    ]
 
 
 def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:

@@ -106,7 +106,8 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         if _states_role(flags):
             process = emptied(process, [f.text for f in flags if f.name == "config_dir"], workspace)
         if absent := [*_absent(process, flags, built_in)]:
-            flags, problems = [f for f in flags if f.name not in _PATHS], (*absent[:1], *problems)
+            flags = [flag for flag in flags if flag not in absent]
+            problems = (_reads(process, max(absent, key=_may_be_file)), *problems)
         settings = _settings(process, flags, built_in)
         empty = [*_left_empty(process, flags)]
     document = merged(process.workload.place.file, (*settings, *_leaving(process)))
@@ -232,9 +233,9 @@ def _settings(process: Process, flags: Sequence[Setting], written: _BuiltIn) -> 
         yield from read(inline(fragment, "flags.hcl"))
 
 
-def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> Iterator[Diagnostic]:
-    """Report the named files and directories that the deployment does not provide."""
-    files, name = process.files, process.workload.name or "the agent"
+def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> Iterator[Setting]:
+    """Yield the flags that name a file or directory which the deployment does not provide."""
+    files = process.files
     # All that is written to a new machine or container is known, so an empty directory stays so.
     # A playbook's host has no workspace, because it starts without files.
     given = files.provided if isinstance(files, FileSystem) else None
@@ -248,7 +249,19 @@ def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> I
             or (_may_be_file(path) and files.read(path.text))
             or files.list(path.text)
         ):
-            yield unknown(path.place, f"{name} reads {path.text}, which is not here", ABSENT)
+            yield path
+
+
+def _reads(process: Process, path: Setting) -> Diagnostic:
+    name, kind = process.workload.name or "the agent", "" if _may_be_file(path) else "the folder "
+    return unknown(path.place, f"{name} reads {kind}{path.text}, which is not here", ABSENT)
+
+
+def absent_folder(node: Node) -> str:
+    """Return the folder of settings that a node lacks, if nothing else about it is unknown."""
+    messages = " ".join(problem.message for problem in node.unknown)
+    match = re.fullmatch(r".* reads the folder (\S+), which is not here", messages)
+    return match[1] if match and len(node.unknown) == 1 else ""
 
 
 def _left_empty(process: Process, flags: Sequence[Setting]) -> Iterator[Guess]:

@@ -85,3 +85,11 @@ def test_unused_wrappers_are_reported_with_the_containers(tmp_path, first, rows)
     scripts = {"consul/client.sh": wrapper, "consul/server.sh": f"{first}\n{wrapper}"}
     found = audited(write(tmp_path, project() | scripts))
     assert len(found) == rows and (rows > 1 or found[0].target.cluster.guesses)
+
+
+def test_a_mounted_file_is_the_one_that_a_script_copies_there(tmp_path):
+    files = project("agent -server -retry-join=c1", volumes=["/etc/x.hcl:/consul/config/a.hcl"])
+    files |= {"up.sh": "cp -f in/a.hcl /etc/x.hcl", "in/a.hcl": "bootstrap_expect = 3"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.checks[0].values["bootstrap_expect"] == "3"
+    assert "is a copy of" in prepared.target.cluster.doubt

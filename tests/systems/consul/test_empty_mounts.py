@@ -120,3 +120,19 @@ def test_agents_that_share_a_volume_write_nothing_into_it(tmp_path, variables):
 def test_an_empty_file_is_skipped(tmp_path):
     (cluster,) = audited(write(tmp_path, project("./conf") | {"conf1/a.json": ""}))
     assert cluster.checks[0].values["nodes"] == 3
+
+
+@pytest.mark.parametrize(
+    ("flags", "more", "checked"),
+    [
+        (f"{COMMAND} -config-dir=/etc/consul.d", {}, True),
+        (f"{COMMAND} -config-dir=/etc/consul.d -config-file=/etc/a.hcl", {}, False),
+        ("agent -server -retry-join=c1 -config-dir=/etc/consul.d", {}, False),
+        (f"{COMMAND} -config-dir=/etc/consul.d", {"consul/a.hcl": "server = true"}, False),
+    ],
+)
+def test_an_absent_directory_of_a_unit_that_bootstraps_is_a_guess(tmp_path, flags, more, checked):
+    files = {"consul.service": f"[Service]\nExecStart=/bin/consul {flags}\n"} | more
+    first, *_ = audited(write(tmp_path, files))
+    assert bool(first.checks) == checked
+    assert not checked or "/etc/consul.d has no deciding setting" in first.target.cluster.doubt

@@ -192,3 +192,12 @@ def test_a_new_disk_is_empty(tmp_path, first, known):
     resource = 'resource "aws_instance" "a" {\n  count = 3\n  user_data = file("a.sh")\n}'
     (cluster,) = audited(write(tmp_path, {"main.tf": resource, "a.sh": f"#!/bin/sh\n{script}"}))
     assert bool(cluster.problems) != known
+
+
+def test_a_shared_file_that_joins_two_servers_of_a_founder_is_for_a_third(tmp_path):
+    files = {
+        "bootstrap/config.json": '{"server": true, "bootstrap": true}',
+        "server/config.json": '{"server": true, "start_join": ["b.example", "c.example"]}',
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.checks[0].values["nodes"] == 3 and "so 3 run" in prepared.target.cluster.doubt
