@@ -41,6 +41,10 @@ EXTENSIONS = {
     *(".properties", ".j2", ".erb", ".tpl", ".tmpl", ".sls", ".example", ".sample", ".dist"),
     *(".template", ".in", ".cnf", ".config", ".ini", ".bat", ".cmd"),
 }
+#: A unit or settings file with its host's number or address after the extension. A date is a backup.
+_OF_HOST = re.compile(
+    r"\.(?:service|conf)[._-](?!ba?k|old|orig|save|swp)(?:[A-Za-z_-]*\d{1,3}|(?:\d{1,3}\.){3}\d+)$"
+)
 #: Extensions of documentation, which is read only for its commands.
 PROSE = (".md", ".adoc", ".rst")
 MAX_FILES = 100_000
@@ -127,7 +131,8 @@ def _is_derived(parent: str, name: str, markers: Sequence[str]) -> bool:
 
 
 def _is_candidate(name: str) -> bool:
-    return os.path.splitext(name)[1].lower() in EXTENSIONS or "dockerfile" in name.lower()
+    known = os.path.splitext(name)[1].lower() in EXTENSIONS or "dockerfile" in name.lower()
+    return known or bool(_OF_HOST.search(name))
 
 
 def _globs(patterns: Iterable[str]) -> re.Pattern[str]:

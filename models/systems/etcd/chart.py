@@ -1,12 +1,14 @@
 """The values of Bitnami's etcd chart, on its own or as the subchart `etcd`."""
 
+import re
 from collections.abc import Iterator
+from pathlib import PurePath
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, unknown
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.process import Storage
-from splitbrain.configuration.settings import Document, Setting, Workload, boolean
+from splitbrain.configuration.settings import Document, Guess, Setting, Workload, boolean
 from splitbrain.models.systems.etcd.launch import BITNAMI
 from splitbrain.models.systems.etcd.managed import environment, replicate, version_of
 
@@ -36,14 +38,16 @@ _RENDER = "Render the chart: helm template CHART -f FILE | splitbrain audit -"
 def chart(root: Tree) -> Iterator[Node]:
     """Yield one node for each replica."""
     values = root.get("etcd") if _replicas(root.get("etcd")) else root
-    if not _is_chart(values, values is not root) or values.get("enabled").text == "false":
+    certain = _is_chart(values, values is not root)
+    if not (certain or _is_named(values)) or values.get("enabled").text == "false":
         return
     replicas = _replicas(values)
     place = replicas.place if replicas else values.place
     persistent = values.get("persistence", "enabled")
     note = "values that the file does not set have the defaults of Bitnami's etcd chart"
     version = version_of(values.get("image", "tag"))
-    workload = Workload(place, "Helm values", "etcd", version, notes=(note,))
+    notes = (note,) if certain else (note, Guess("these are values of Bitnami's chart"))
+    workload = Workload(place, "Helm values", "etcd", version, notes=notes)
     volume = Storage("persistent", "the chart's volume claim", place)
     if persistent and not boolean(persistent.setting("persistence.enabled")):
         volume = Storage("ephemeral", "an emptyDir (persistence.enabled=false)", persistent.place)
@@ -64,6 +68,14 @@ def _is_chart(values: Tree, named: bool) -> bool:
         or any(map(values.get, _MARKS))
         or bool(_replicas(values) and values.get("auth", "rbac"))
     )
+
+
+def _is_named(values: Tree) -> bool:
+    """Whether values without an image are named after etcd, as in etcd/values.yaml."""
+    path = PurePath(values.place.file)
+    name = re.sub(r"[._-]?values[._-]?", "", path.stem) or path.parent.name
+    image = values.get("image", "repository") or values.get("image").text
+    return bool("values" in path.stem and name == "etcd" and _replicas(values)) and not image
 
 
 def _settings(values: Tree) -> dict[str, Setting]:

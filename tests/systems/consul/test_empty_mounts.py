@@ -128,7 +128,11 @@ def test_an_empty_file_is_skipped(tmp_path):
         (f"{COMMAND} -config-dir=/etc/consul.d", {}, True),
         (f"{COMMAND} -config-dir=/etc/consul.d -config-file=/etc/a.hcl", {}, False),
         ("agent -server -retry-join=c1 -config-dir=/etc/consul.d", {}, False),
-        (f"{COMMAND} -config-dir=/etc/consul.d", {"consul/a.hcl": "server = true"}, False),
+        (
+            f"{COMMAND} -config-dir=/etc/consul.d",
+            {"b/c/server.hcl": "server = true\nbootstrap_expect = 5"},
+            False,
+        ),
     ],
 )
 def test_an_absent_directory_of_a_unit_that_bootstraps_is_a_guess(tmp_path, flags, more, checked):

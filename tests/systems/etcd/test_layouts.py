@@ -227,3 +227,31 @@ def test_an_unread_file_with_two_systems_is_reported_for_both(tmp_path):
     text = f'a: "consul agent -server -bootstrap-expect 3"\nb: "{command(1)}"\n'
     problems = inventory(write(tmp_path, {"machine.yml": text})).found.problems
     assert any("etcd member" in problem.message for problem in problems)
+
+
+@pytest.mark.parametrize(
+    ("suffix", "read"), [("_master_#", True), (".10.0.0.#", True), ("_2024010#", False)]
+)
+def test_units_with_their_host_after_the_extension(tmp_path, suffix, read):
+    files = {
+        f"etcd.service{suffix.replace('#', n)}": f"[Service]\nExecStart=/bin/{command(n)}\n"
+        for n in "123"
+    }
+    sizes = [len(prepared.target.cluster.servers) for prepared in audited(write(tmp_path, files))]
+    assert sizes == [3] * read
+
+
+@pytest.mark.parametrize(
+    ("name", "more", "read"),
+    [
+        ("etcd/values.yaml", "", True),
+        ("etcd-values.yaml", "", True),
+        ("etcd/values.yaml", "image: {repository: mine/etcd}", False),
+        ("etcd/keeper-values.yaml", "", False),
+    ],
+)
+def test_values_that_are_only_named_after_etcd_are_a_guess(tmp_path, name, more, read):
+    found = audited(write(tmp_path, {name: f"replicaCount: 3\n{more}\n"}))
+    assert [prepared.target.cluster.guesses for prepared in found] == [
+        ("these are values of Bitnami's chart",)
+    ] * read
