@@ -10,7 +10,7 @@ from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.quorum import shared_hosts
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.configuration.settings import Guess, require_variables
+from splitbrain.configuration.settings import Guess, Workload, require_variables
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import EVER
 from splitbrain.errors import UsageError
@@ -222,20 +222,23 @@ def _assumptions(seats: Sequence[Seat], exact: bool) -> Iterator[str]:
 
 
 def _placement(seats: Sequence[Seat]) -> Iterator[Guess]:
-    """Yield what must be true of a Compose project for its members to run and meet."""
+    """Yield what must be true for the members in containers to run and meet."""
     nodes = [seat.server.node for seat in seats if seat.present]
     hosts = [host_of(urls) for urls in seats[0].server.peers.values()]
     yield from routing.shared_port(nodes, hosts)
-    absent = [seat.name for seat in seats if not seat.present and "." not in seat.host]
-    enclosed = all(
-        routing.is_bridged(node)
-        and "compose" in node.workload.wrapping
-        and not (node.workload.virtual_ip or node.workload.host)
-        and "2380" not in (inner for _, inner in node.workload.published or ())
-        for node in nodes
-    )
-    if absent and enclosed:
-        yield Guess(f"another project runs {', '.join(absent)} on the same Docker network")
+    internal = (seat for seat in seats if "." not in seat.host or ".svc" in seat.host)
+    absent = [seat.name for seat in internal if seat.listed and not seat.present]
+    if absent and all(_is_enclosed(node.workload) for node in nodes):
+        yield Guess(f"other files run {', '.join(absent)} on the same network")
+
+
+def _is_enclosed(workload: Workload) -> bool:
+    """Whether it is a pod, or a Compose service that no other machine reaches."""
+    if "compose" not in workload.wrapping:
+        return "Kubernetes" in workload.wrapping and workload.private_network
+    if workload.published is None or workload.virtual_ip or workload.host:
+        return False
+    return all(inner != "2380" for _, inner in workload.published)
 
 
 def _shared_address(seats: Sequence[Seat]) -> str:

@@ -18,7 +18,13 @@ from splitbrain.configuration.pitfalls import (
     short_timeout,
 )
 from splitbrain.configuration.quorum import parse_address
-from splitbrain.configuration.reachability import readiness_deadlock, unknown_pod, unreachable
+from splitbrain.configuration.reachability import (
+    is_loopback,
+    is_remote_ip,
+    readiness_deadlock,
+    unknown_pod,
+    unreachable,
+)
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.models.systems.etcd.members import Server, host_of
 from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
@@ -46,6 +52,7 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     yield from harmful(nodes, _PITFALLS)
     yield from disagreements(nodes, _AGREEMENTS)
     yield from _shared_directory(servers)
+    yield from _shared_machine(servers)
     for server in (server for server in servers if len(server.peers) > 1):
         yield from _route(server, nodes)
         yield from _certificates(server)
@@ -69,6 +76,34 @@ def _shared_directory(servers: Sequence[Server]) -> Iterator[Diagnostic]:
                 " host, so only one of them starts"
             )
             yield unreachable(server.storage().place, message, "Give each its own volume.")
+
+
+def _shared_machine(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """Processes of one machine need their own data directories and client ports."""
+    first: dict[object, Server] = {}
+    for server in servers:
+        host, settings = _machine(server), server.node.document.settings
+        for name in ("data-dir", "listen-client-urls") if host else ():
+            setting = settings.get(name)
+            values = setting.text.split(",") if setting and not setting.missing else ()
+            literal = (v for v in values if re.fullmatch(r"(?:/|https?://)[a-z\d./:_-]+", v))
+            others = (first.setdefault((host, value.rstrip("/")), server) for value in literal)
+            if other := next((other for other in others if other.name != server.name), None):
+                message = (
+                    f"{server.name} and {other.name} have the same {name} on {host}, so only one"
+                    " of them starts"
+                )
+                yield unreachable(settings[name].place, message, "Give each its own.")
+
+
+def _machine(server: Server) -> str:
+    """Return the address of a member that runs directly on its machine, if the files show it."""
+    urls, process = server.peers.get(server.name), server.node.process
+    if not urls or (process and process.image) or not server.resolved("initial-cluster"):
+        return ""
+    host = host_of(urls)
+    direct = process or parse_address(server.text("listen-peer-urls"))[0] == host
+    return host if direct and (is_remote_ip(host) or is_loopback(host)) else ""
 
 
 def _on_docker_host(server: Server) -> object:

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from tests.support.systems import audited, write
-from tests.systems.etcd.deployments import BITNAMI, IMAGE, listing
+from tests.systems.etcd.deployments import BITNAMI, IMAGE, listing, pod
 
 VARIABLES = {
     "NAME": "e#",
@@ -24,10 +24,10 @@ def project(image=IMAGE, members="123", keys=None, **changes):
     return {"compose.yaml": f"services:\n{services}"}
 
 
-def pods(domain="etcd", pod="$(ETCD_NAME)", metadata="", name_first=True):
+def pods(domain="etcd", host="$(ETCD_NAME)", metadata="", name_first=True):
     changes = {
         "INITIAL_CLUSTER": ",".join(f"etcd-{n}=http://etcd-{n}.{domain}:2380" for n in range(3)),
-        "INITIAL_ADVERTISE_PEER_URLS": f"http://{pod}.{domain}:2380",
+        "INITIAL_ADVERTISE_PEER_URLS": f"http://{host}.{domain}:2380",
     }
     variables = [{"name": f"ETCD_{k}", "value": v} for k, v in (VARIABLES | changes).items()][1:]
     name = {"name": "ETCD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}
@@ -38,12 +38,22 @@ def pods(domain="etcd", pod="$(ETCD_NAME)", metadata="", name_first=True):
     return {"etcd.yaml": f"{header}\nspec: {json.dumps(spec)}\n"}
 
 
+def units(flags):
+    members = ",".join(f"e{n}=http://10.0.0.1:{n}2380" for n in "123")
+    text = (
+        f"[Service]\nExecStart=/bin/etcd --name e# {flags} --initial-cluster {members}"
+        " --listen-peer-urls http://0.0.0.0:#2380\n"
+    )
+    return {f"etcd{n}.service": text.replace("#", n) for n in "123"}
+
+
 def obstacles(folder, files):
     (prepared,) = audited(write(folder, files))
     found = (*prepared.problems, *(d for c in prepared.checks for d in c.spec.diagnostics))
     return [*(d.message for d in found if d.severity == "error"), *prepared.target.cluster.guesses]
 
 
+CLIENTS = "--listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://10.0.0.1:2379"
 FIXED = {"networks": {"n": {"ipv4_address": "10.0.0.#"}}}
 
 
@@ -60,10 +70,14 @@ FIXED = {"networks": {"n": {"ipv4_address": "10.0.0.#"}}}
         (project(BITNAMI), "without ETCD_ROOT_PASSWORD"),
         (project(INITIAL_ADVERTISE_PEER_URLS="http://e1:2380"), "advertises the peer URL of e1"),
         (project(INITIAL_ADVERTISE_PEER_URLS="http://etcd#:2380"), "no container has that name"),
-        (project(members="12"), "another project runs e3"),
+        (project(members="12"), "other files run e3"),
         (project(keys={"ports": ["2379:2379"]}), "publish port 2379"),
+        ({"e1.yaml": pod("1", "123").replace('"hostNetwork": true, ', "")}, "other files run e2"),
+        (units("--data-dir /d"), "the same data-dir on 10.0.0.1"),
+        (units(CLIENTS), "the same listen-client-urls"),
+        (units("stray"), "not a valid flag"),
         (pods(name_first=False), "nothing expands $(ETCD_NAME)"),
-        (pods(pod="${HOSTNAME}"), "nothing expands ${HOSTNAME}"),
+        (pods(host="${HOSTNAME}"), "nothing expands ${HOSTNAME}"),
         (pods("etcd-headless"), "not the serviceName"),
         (pods("etcd.default.svc", metadata="namespace: prod"), "not in the namespace default"),
     ],
@@ -83,6 +97,7 @@ def test_the_obstacle_is_reported(tmp_path, files, expected):
         project(BITNAMI, ROOT_PASSWORD="secret", ADVERTISE_CLIENT_URLS=None),
         project(members="1", keys={"ports": ["2380:2380"]}),
         project(keys={"ports": ["#2379:2379"]}),
+        units("--data-dir /d/# " + CLIENTS.replace("2379", "#2379")),
         pods(),
         pods("etcd.prod.svc", metadata="namespace: prod"),
         pods("etcd.prod.svc.cluster.local"),
