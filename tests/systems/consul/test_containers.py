@@ -93,3 +93,17 @@ def test_a_mounted_file_is_the_one_that_a_script_copies_there(tmp_path):
     (prepared,) = audited(write(tmp_path, files))
     assert prepared.checks[0].values["bootstrap_expect"] == "3"
     assert "is a copy of" in prepared.target.cluster.doubt
+
+
+@pytest.mark.parametrize(
+    ("keys", "ephemeral"),
+    [
+        ({"deploy": {"update_config": {"parallelism": 1}}}, True),
+        ({"deploy": {"endpoint_mode": "dnsrr"}, "volumes": ["/consul/data"]}, True),
+        ({"deploy": {"endpoint_mode": "dnsrr"}, "volumes": ["/srv/#:/consul/data"]}, False),
+        ({"deploy": {"resources": {"limits": {"memory": "1G"}}}}, False),
+    ],
+)
+def test_a_swarm_task_restarts_without_its_file_system(tmp_path, keys, ephemeral):
+    (prepared,) = audited(write(tmp_path, project(**keys)))
+    assert (prepared.checks[0].values.get("ephemeral") == "1,2,3") == ephemeral

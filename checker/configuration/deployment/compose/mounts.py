@@ -16,6 +16,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.process import Storage
 from splitbrain.traces.characters import printable
 
+ANONYMOUS = "an anonymous volume"
 _CERTIFICATE = re.compile(r"(?i)\.(?:crt|key|pem|p12|jks)$|^\$\{\w*cert\w*\}$")
 
 
@@ -88,7 +89,7 @@ def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mo
         return _tmpfs(mount)
     if "bind" in options.get("o").text.split(","):
         return _bind(mount, anchor(options, "device", service.context.folder).get("device"))
-    description = f"the volume {printable(name)}" if name else "an anonymous volume"
+    description = f"the volume {printable(name)}" if name else ANONYMOUS
     prefilled = (
         kind != "volume"
         or options

@@ -8,7 +8,7 @@ from pathlib import Path
 from attrs import evolve
 
 from splitbrain.configuration.deployment.compose import keys
-from splitbrain.configuration.deployment.compose.mounts import in_container, mounts_of
+from splitbrain.configuration.deployment.compose.mounts import ANONYMOUS, in_container, mounts_of
 from splitbrain.configuration.deployment.compose.project import Project, Service
 from splitbrain.configuration.deployment.compose.syntax import environment_of
 from splitbrain.configuration.deployment.container import Build, Container, Mount
@@ -37,6 +37,7 @@ _PIECE = re.compile(
 # Not possessive: with groups inside, that crashes the `re` of Python 3.11.
 _WORD = re.compile(rf"\s*((?:{_PIECE.pattern})+)", re.DOTALL)
 _ESCAPES = {"n": "\n", "t": "\t"}
+_SWARM_ONLY = {"placement", "update_config", "rollback_config", "endpoint_mode"}
 _PINNED = re.compile(r"node\.(?:hostname|id|labels\.(?:\S*zone|az))\s*==\s*(\S+)")
 
 
@@ -90,12 +91,17 @@ def _fill(
             working_directory=in_container(resolved(tree.get("working_dir"))),
         )
     environment, unread = _environment(service, project, workspace)
+    storage = Storage("assumed", "the container's file system", tree.place)
+    if _is_swarm_task(tree, project):
+        description = "the file system of a Swarm task, which is replaced when it stops"
+        storage = Storage("ephemeral", description, tree.place)
+        mounts = [evolve(m, storage=storage) if _is_anonymous(m) else m for m in mounts]
     return evolve(
         container,
         image=mark_placeholders(tree.get("image").setting("image")) if tree.get("image") else None,
         environment=environment,
         mounts=tuple(mounts),
-        storage=Storage("assumed", "the container's file system", tree.place),
+        storage=storage,
         unknown=tuple(dict.fromkeys(unknown)),
         unknown_environment=tuple(unread),
     )
@@ -135,10 +141,23 @@ def _has_private_network(service: Tree) -> bool:
     return mode in ("", "bridge", "default")
 
 
-def _has_virtual_ip(service: Tree, project: Project) -> bool:
+def _is_anonymous(mount: Mount) -> bool:
+    return mount.storage is not None and mount.storage.description == ANONYMOUS
+
+
+def _is_swarm_task(service: Tree, project: Project) -> bool:
+    """Whether a service has settings that only `docker stack deploy` applies."""
+    deploy = service.get("deploy").entries.keys()
+    return bool(deploy & _SWARM_ONLY or (deploy and _has_overlay(service, project)))
+
+
+def _has_overlay(service: Tree, project: Project) -> bool:
     networks = service.get("networks").entries or ("default",)
-    drivers = {project.definitions.get("networks", name, "driver").text for name in networks}
-    swarm = "overlay" in drivers or service.get("deploy", "placement")
+    return any(project.definitions.get("networks", n, "driver").text == "overlay" for n in networks)
+
+
+def _has_virtual_ip(service: Tree, project: Project) -> bool:
+    swarm = _has_overlay(service, project) or service.get("deploy", "placement")
     return bool(swarm) and service.get("deploy", "endpoint_mode").text != "dnsrr"
 
 
