@@ -181,6 +181,9 @@ def _service(texts: Sequence[Source]) -> _Service:
     service: _Service = {}
     for file in texts:
         _require_unconditional(file)
+        if doubled := re.search(r"(?m)^ExecStart=.*[^\\]\\\\$", file.text):
+            message = "a doubled backslash does not continue the command"
+            raise InputError(file.place_at(doubled.start()), message, "Write a single one.")
         section = ""
         for number, line in joined_lines(file.text, "#;"):
             name, equals, value = map(str.strip, line.partition("="))

@@ -197,7 +197,9 @@ def _alternatives(group: list[Node]) -> list[list[Node]]:
     with suppress(ConfigurationError):
         files = [n for n in group if not (n.process or n.fragment or n.count or n.unknown)]
         servers = [server for server in map(read_server, files) if server.peers and not server.name]
-        if len(servers) > max((len(server.peers) for server in servers), default=0):
+        size = max((len(server.peers) for server in servers), default=0)
+        named = {s.name for s in map(read_server, group) if s.name in s.peers}
+        if len(servers) > size or (servers and len(named) >= size):
             first: dict[object, Node] = {}
             for server in servers:
                 first.setdefault((*server.peers, *map(server.text, _SHARED)), server.node)

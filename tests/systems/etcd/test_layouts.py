@@ -255,3 +255,16 @@ def test_values_that_are_only_named_after_etcd_are_a_guess(tmp_path, name, more,
     assert [prepared.target.cluster.guesses for prepared in found] == [
         ("these are values of Bitnami's chart",)
     ] * read
+
+
+def test_a_template_beside_the_files_of_all_members_is_no_further_member(tmp_path):
+    files = {f"e{n}.env": ENVIRONMENT.replace('"e1"', f'"e{n}"') for n in "123"}
+    files["etcd.env.j2"] = ENVIRONMENT.replace('"e1"', '"{{ name }}"')
+    found = audited(write(tmp_path, files))
+    assert found and all(unusual(prepared) == {} for prepared in found)
+
+
+def test_a_doubled_backslash_in_a_unit_is_named(tmp_path):
+    files = {"etcd.service": "[Service]\nExecStart=/bin/etcd \\\\\n  --name e1\n"}
+    (problem,) = inventory(write(tmp_path, files)).found.problems
+    assert "doubled backslash" in problem.message and problem.location.line == 2
