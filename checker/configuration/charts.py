@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 from contextlib import suppress
-from pathlib import Path
+from pathlib import Path, PurePath
 
 from attrs import evolve
 
@@ -24,6 +24,7 @@ PINNED = "\0pinned"
 _PUBLISHERS = re.compile(
     r"(?:bitnami\w*|confluent\w*|hashicorp|dandy\w*|elastic|opensearch[\w-]*)/|stable/consul$"
 )
+_NEIGHBOUR = re.compile(r"prometheus|grafana|jaeger|loki|kong|traefik|nginx|vault|cert-manager")
 _COUNTS = ("replicaCount", "replicas")
 
 
@@ -55,8 +56,14 @@ def _are_values_of(system: SystemSpec, source: Source, root: Tree) -> bool:
     name = re.sub(r"[._-]?values[._-]?", "", path.stem)
     # Values that are named after another image belong to a neighbour, as Vault's do beside Consul's.
     other = name and re.search(rf"(?m)^ *repository: *\"?(?:\S+/)?{re.escape(name)}\b", source.text)
+    other = other or is_of_neighbour(path, system.title.lower())
     named = system.is_name(name) or (system.is_name(path.parent.name) and not other)
     return (named and bool(root.entries)) or bool(_subcharts(system, root))
+
+
+def is_of_neighbour(path: PurePath, title: str) -> bool:
+    """Whether values in a system's folder are named after a product that is installed beside it."""
+    return bool(_NEIGHBOUR.search(path.stem.lower())) and title not in path.stem.lower()
 
 
 def _counts_pods(values: Tree) -> bool:

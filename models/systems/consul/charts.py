@@ -6,7 +6,7 @@ from pathlib import PurePath
 
 from attrs import evolve
 
-from splitbrain.configuration.charts import INSTALLED, PINNED
+from splitbrain.configuration.charts import INSTALLED, PINNED, is_of_neighbour
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
@@ -14,6 +14,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.images import split_reference, tag_version
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import (
+    Guess,
     Setting,
     Workload,
     boolean,
@@ -44,7 +45,7 @@ def chart(root: Tree) -> list[Node]:
     """Return the servers that a chart, or the subchart `consul`, runs with these values."""
     sub = root.get("consul")
     if "consul" in root.entries and root.get(INSTALLED):
-        publishers = {"bitnami": _bitnami, "stable/": _stable, "hashicorp": _official}
+        publishers = {"bitnami": _bitnami, "stable/": _stable, "hashicorp": _installed}
         return next(
             (f(sub) for name, f in publishers.items() if name in root.get(INSTALLED).text), []
         )
@@ -60,7 +61,8 @@ def chart(root: Tree) -> list[Node]:
 
 
 def _in_consul_path(values: Tree) -> bool:
-    return "consul" in "/".join(PurePath(values.place.file).parts[-3:]).lower()
+    path = PurePath(values.place.file)
+    return "consul" in "/".join(path.parts[-3:]).lower() and not is_of_neighbour(path, "consul")
 
 
 def _image(values: Tree) -> Tree:
@@ -161,6 +163,18 @@ def _official(values: Tree) -> list[Node]:
         note += " before 1.0 (3 servers)" if old else " since 1.0 (1 server)"
     count = replicas.setting("server.replicas")
     return _servers(count, _release(values), _official_settings(values, count), note)
+
+
+def _installed(values: Tree) -> list[Node]:
+    """A release that pins no version installs the latest chart."""
+    try:
+        return _official(values)
+    except UnknownValueError:
+        if values.get(PINNED) or values.get("server", "replicas"):
+            raise
+    latest = values.put(Tree(values.place, "1"), "server", "replicas")
+    guess = Guess("the release has chart 1.0 or later, whose default is 1 server")
+    return [node.assuming(guess) for node in _official(latest)]
 
 
 def _release(values: Tree) -> Tree:

@@ -143,7 +143,7 @@ def _require_one_datacenter(servers: Sequence[Node]) -> None:
 
 
 def _require_stated_bootstrap(cluster: Cluster, voters: Sequence[Node], size: int) -> None:
-    """A folder that is only guessed to be empty may have the missing servers or their bootstrap."""
+    """Settings that are only guessed to be empty may add the missing servers or bootstrap."""
     if not any(0 < expectation(node).value <= size for node in voters):
         for node in cluster.nodes:
             if guess := next((n for n in node.workload.notes if n.startswith(ON_HOST)), None):

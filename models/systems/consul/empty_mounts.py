@@ -4,6 +4,7 @@ import re
 from collections.abc import Sequence
 from itertools import chain
 from pathlib import Path
+from posixpath import dirname, normpath
 
 from attrs import evolve
 
@@ -18,8 +19,8 @@ from splitbrain.configuration.walking import PROSE, is_git_ignored
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
 
-#: Starts the guess about a folder that is not among the files.
-ON_HOST = "the host's folder at"
+#: Starts the guess about a file or folder that is not among the files.
+ON_HOST = "the host's content of"
 _STOCK = r"(?:.*/)?(?:library|hashicorp|bitnami\w*)/consul|consul"
 _SETTINGS = (".hcl", ".json", ".conf")
 #: Lines that name a folder without putting a file into it.
@@ -35,7 +36,9 @@ def emptied(process: Process, directories: Sequence[str], workspace: Workspace) 
     files = process.files
     if not isinstance(files, FileSystem):
         return process
-    mounts = {id(m): m for m in map(files.provided.mount, directories) if m}
+    folders = {*map(normpath, directories)}
+    inner = (m for m in files.provided.mounts if dirname(m.target) in folders)
+    mounts = {id(m): m for m in (*map(files.provided.mount, directories), *inner) if m}
     # Docker fills a new volume with the image's files.
     stock = process.image and re.fullmatch(_STOCK, split_reference(process.image.text)[0])
     new: dict[int, str] = {}
@@ -43,7 +46,7 @@ def emptied(process: Process, directories: Sequence[str], workspace: Workspace) 
         target = printable(mount.target)
         if (mount.path or stock) and _is_empty(mount, workspace):
             new[key] = f"no settings are added by hand to what Docker creates for {target}"
-        elif _is_only_on_host(mount, process, files.provided):
+        elif _is_only_on_host(mount, files.provided):
             new[key] = Guess(f"{ON_HOST} {target} has no deciding setting")
     if not new:
         return process
@@ -68,41 +71,27 @@ def _is_empty(mount: Mount, workspace: Workspace) -> bool:
             return False
     except InputError:
         return False
-    return not _is_named(mount, path, workspace, anywhere=True)
+    name = re.escape(path.name.rstrip("0123456789"))  # A loop may add the number.
+    prose = rf"/{name}(?![a-z])|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}"
+    return not _may_be_filled(
+        mount, prose, rf"{prose}|(?<![\w.-])(?<!compose ){name}\d*(?![\w-])", workspace
+    )
 
 
-def _is_only_on_host(mount: Mount, process: Process, provided: Provided) -> bool:
-    """Whether a folder is outside the tree or ignored by Git, and no file near it names it."""
-    path, workspace = Path(mount.host_path), provided.workspace
-    shared = mount.path and not mount.created and "compose" in process.workload.wrapping
-    if not mount.host_path or shared or path.suffix not in ("", ".d") or workspace.root is None:
+def _is_only_on_host(mount: Mount, provided: Provided) -> bool:
+    """Whether a bind mount's source is absent, and lies outside the tree or is ignored by Git."""
+    path, root = mount.path, provided.workspace.root
+    if not (mount.host_path and root):
         return False
     try:
         provided.entry(mount.target)
     except InputError:
-        generated = Path(mount.place.file).parent in workspace.generated
-        named = generated or _is_named(mount, path, workspace, anywhere=False)
-        return not (named or _belongs_in_tree(mount, workspace))
+        inside = path and path.resolve().is_relative_to(root.resolve())
+        return not (path and inside) or is_git_ignored(path, root)
     return False
 
 
-def _belongs_in_tree(mount: Mount, workspace: Workspace) -> bool:
-    if not (mount.path and workspace.root):
-        return False
-    inside = mount.path.resolve().is_relative_to(workspace.root.resolve())
-    return inside and not is_git_ignored(mount.path, workspace.root)
-
-
-def _is_named(mount: Mount, path: Path, workspace: Workspace, anywhere: bool) -> bool:
-    name = re.escape(path.name.rstrip("0123456789"))  # A loop may add the number.
-    prose = rf"/{name}(?![a-z])|\b{name}\d*[/$]|\b(?:cd|cp|mv) .*\b{name}"
-    code = rf"{prose}|(?<![\w.-])(?<!compose ){name}\d*(?![\w-])"
-    return _may_be_filled(mount, prose, code, workspace, anywhere)
-
-
-def _may_be_filled(
-    mount: Mount, prose: str, code: str, workspace: Workspace, anywhere: bool = True
-) -> bool:
+def _may_be_filled(mount: Mount, prose: str, code: str, workspace: Workspace) -> bool:
     """Whether a file names a mount's source. One that lies elsewhere must name its folder too."""
     own = Path(mount.place.file)
     folder = (mount.path or own).parent
@@ -113,7 +102,7 @@ def _may_be_filled(
         text = "" if path.suffix in _SETTINGS else workspace.text(path)
         near = path.is_relative_to(folder) or path.parent in own.parents
         pattern = re.compile(prose if path.suffix in PROSE else code, re.IGNORECASE)
-        if len(text) <= _MAX_CHARACTERS and (near or (anywhere and name in text.lower())):
+        if len(text) <= _MAX_CHARACTERS and (near or name in text.lower()):
             lines = filter(pattern.search, text.splitlines())
             if not all(map(_HARMLESS.fullmatch, lines)):
                 return True

@@ -15,6 +15,7 @@ from splitbrain.configuration.deployment import docker_run, dockerfile
 from splitbrain.configuration.deployment.machine import DEFINITIONS
 from splitbrain.configuration.diagnostics import InputError, unknown
 from splitbrain.configuration.settings import Guess
+from splitbrain.configuration.shell.dispatch import UNAVAILABLE
 from splitbrain.configuration.system import Grouping
 from splitbrain.configuration.walking import variant_of
 from splitbrain.models.systems.consul.empty_mounts import ON_HOST
@@ -40,7 +41,8 @@ _MAX_FOUNDERS = 50
 def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     """Servers that join each other are one cluster, even if their names or datacenters conflict."""
     groups: list[list[Node]] = []
-    for group in shared(_without_parts(_with_empty_folders(with_sizes(nodes)))):
+    nodes = _without_sidecars(_with_empty_folders(with_sizes(nodes)))
+    for group in shared(_without_parts(nodes)):
         # Only recent groups are tried, which keeps large trees linear.
         for other in groups[-8:]:
             if _are_neighbours(group, other) and (_joins(group, other) or _joins(other, group)):
@@ -70,6 +72,24 @@ def _with_empty_folders(nodes: Sequence[Node]) -> Sequence[Node]:
         for node in nodes
         if node not in folders or is_server(node.document)
     ]
+
+
+def _without_sidecars(nodes: Sequence[Node]) -> Sequence[Node]:
+    """Guess that an application's unread command does not make the client beside it a server."""
+    scopes = {node.workload.scope for node in nodes if node.count and is_server(node.document)}
+    guesses, sidecars = defaultdict(list), set()
+    for node in (n for n in nodes if n.unknown and n.count and n.workload.scope in scopes):
+        client = joins(node) and not (is_server(node.document) or "consul" in node.workload.name)
+        if client and all(problem.message == UNAVAILABLE for problem in node.unknown):
+            sidecars.add(node)
+            guesses[node.workload.scope].append(
+                Guess(f"the agent of {node.workload.name} is a client")
+            )
+    return (
+        [n.assuming(*guesses[n.workload.scope]) for n in nodes if n not in sidecars]
+        if sidecars
+        else nodes
+    )
 
 
 def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:

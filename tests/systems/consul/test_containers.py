@@ -107,3 +107,33 @@ def test_a_mounted_file_is_the_one_that_a_script_copies_there(tmp_path):
 def test_a_swarm_task_restarts_without_its_file_system(tmp_path, keys, ephemeral):
     (prepared,) = audited(write(tmp_path, project(**keys)))
     assert (prepared.checks[0].values.get("ephemeral") == "1,2,3") == ephemeral
+
+
+def test_a_file_that_only_the_host_has_is_a_guess(tmp_path):
+    (prepared,) = audited(write(tmp_path, project(volumes=["/etc/x.hcl:/consul/config/a.hcl"])))
+    assert prepared.checks and "a.hcl has no deciding setting" in prepared.target.cluster.doubt
+
+
+@pytest.mark.parametrize(("name", "checked"), [("db", True), ("consul4", False)])
+def test_a_client_beside_an_unread_command_is_a_guess(tmp_path, name, checked):
+    script = "/opt/start.sh & consul agent -retry-join=c1 -data-dir=/d"
+    service = json.dumps({"image": "postgres", "entrypoint": ["sh", "-c", script]})
+    files = {"compose.yaml": project()["compose.yaml"] + f"  {name}: {service}\n"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert bool(prepared.checks) == checked
+    assert not checked or prepared.target.cluster.guesses == ("the agent of db is a client",)
+
+
+def test_a_release_without_a_version_has_the_latest_default_by_a_guess(tmp_path):
+    files = {
+        "up.sh": "helm install consul hashicorp/consul -f a.yaml",
+        "a.yaml": "ui: {enabled: true}",
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.checks[0].spec.single and "chart 1.0" in prepared.target.cluster.doubt
+
+
+@pytest.mark.parametrize(("name", "count"), [("prometheus", 0), ("kong", 0), ("prod", 1)])
+def test_values_of_another_product_in_the_folder(tmp_path, name, count):
+    files = {f"consul/{name}-values.yaml": "server: {resources: {}, storage: 1Gi}"}
+    assert len(inventory(write(tmp_path, files)).found.problems) == count

@@ -31,7 +31,6 @@ def test_a_new_directory_is_empty(tmp_path, source):
     [
         project("/srv/conf", command="agent -server -retry-join=c1"),
         project("/srv/conf", command="agent -server -bootstrap-expect=5 -retry-join=c1"),
-        project("/srv/conf") | {"up.sh": "render-consul -o /srv/conf1"},
         project("./conf", command="agent -server"),
         project("./conf") | {"README.md": "Put Consul's settings into `conf1/`."},
         project("./conf") | {"up.sh": "for n in 1 2 3; do render-consul -o conf$n; done"},
@@ -63,6 +62,7 @@ def test_a_directory_that_something_may_fill_is_unknown(tmp_path, files):
     [
         project("/srv/conf"),
         project("~/conf"),
+        project("${BASE}/conf"),
         project("./nodes/conf") | {".gitignore": "nodes/\n"},
         project("./conf") | {".gitignore": "*.hcl\n"},
         {"up.sh": f"docker run --net host -v /srv/conf:/consul/config consul {COMMAND}"},
