@@ -25,7 +25,7 @@ from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.consul.bootstrap import format_expectations
 from splitbrain.models.systems.consul.advice import EPHEMERAL, LEAVES, LEFT_ON
-from splitbrain.models.systems.consul.empty_mounts import ON_HOST
+from splitbrain.models.systems.consul.empty_mounts import guessed_empty
 from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.inputs import JOIN, PEERS
 from splitbrain.models.systems.consul.joining import are_joined, finds_own_replicas
@@ -146,7 +146,7 @@ def _require_stated_bootstrap(cluster: Cluster, voters: Sequence[Node], size: in
     """Settings that are only guessed to be empty may add the missing servers or bootstrap."""
     if not any(0 < expectation(node).value <= size for node in voters):
         for node in cluster.nodes:
-            if guess := next((n for n in node.workload.notes if n.startswith(ON_HOST)), None):
+            if guess := guessed_empty(node):
                 message = f"the servers cannot bootstrap if {guess}"
                 raise UnknownValueError(node.place, message, "Add it to the checked folder.")
 

@@ -8,6 +8,7 @@ from posixpath import dirname, normpath
 
 from attrs import evolve
 
+from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment.container import Mount
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.images import split_reference
@@ -56,6 +57,11 @@ def emptied(process: Process, directories: Sequence[str], workspace: Workspace) 
         files=evolve(files, provided=evolve(files.provided, mounts=tuple(kept))),
         workload=evolve(process.workload, notes=(*process.workload.notes, *new.values())),
     )
+
+
+def guessed_empty(node: Node) -> str:
+    """Return the guess that some of a node's settings files are empty, if it rests on one."""
+    return next((note for note in node.workload.notes if note.startswith(ON_HOST)), "")
 
 
 def _is_empty(mount: Mount, workspace: Workspace) -> bool:

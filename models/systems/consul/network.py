@@ -17,6 +17,7 @@ from splitbrain.configuration.reachability import (
 )
 from splitbrain.configuration.settings import items
 from splitbrain.models.systems.consul import pitfalls
+from splitbrain.models.systems.consul.empty_mounts import guessed_empty
 from splitbrain.models.systems.consul.servers import (
     is_image_volume,
     joins,
@@ -129,7 +130,8 @@ def _gossip_keys(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     keys = [node.document.settings.get("encrypt") for node in servers]
     known = [key for key in keys if key and _GOSSIP_KEY.fullmatch(key.text)]
     # A plain file may get its key from a flag, and a cluster may be enabling encryption.
-    lacking = any(node.process and not key for node, key in zip(servers, keys, strict=True))
+    keyless = (node for node, key in zip(servers, keys, strict=True) if not key)
+    lacking = any(node.process and not guessed_empty(node) for node in keyless)
     migrating = any("encrypt_verify_incoming" in node.document.settings for node in servers)
     if len({key.text for key in known}) + (lacking and not migrating) > 1:
         message = "the servers do not all have the same gossip key, so they cannot join each other"

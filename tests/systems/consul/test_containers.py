@@ -137,3 +137,25 @@ def test_a_release_without_a_version_has_the_latest_default_by_a_guess(tmp_path)
 def test_values_of_another_product_in_the_folder(tmp_path, name, count):
     files = {f"consul/{name}-values.yaml": "server: {resources: {}, storage: 1Gi}"}
     assert len(inventory(write(tmp_path, files)).found.problems) == count
+
+
+@pytest.mark.parametrize(
+    ("name", "more", "ephemeral"),
+    [
+        ("docker-stack.yml", {}, True),
+        ("a/x.yml", {"up.sh": "docker stack deploy -c a/x.yml consul"}, True),
+        ("x.yml", {"README.md": "`docker stack deploy --compose-file=x.yml consul`"}, True),
+        ("x.yml", {"README.md": "`docker stack deploy -c y.yml consul`"}, False),
+    ],
+)
+def test_a_stack_is_known_by_its_name_or_its_command(tmp_path, name, more, ephemeral):
+    (prepared,) = audited(write(tmp_path, {name: project()["compose.yaml"]} | more))
+    assert ("ephemeral" in prepared.checks[0].values) == ephemeral
+
+
+def test_a_folder_that_is_guessed_to_be_empty_may_have_the_gossip_key(tmp_path):
+    files = project(volumes=["/srv/n#/conf:/consul/config"])
+    files["n1/conf/a.hcl"] = f'encrypt = "{"A" * 43}="'
+    (prepared,) = audited(write(tmp_path, files))
+    assert "is a copy of" in prepared.target.cluster.doubt
+    assert not [d for d in prepared.checks[0].spec.diagnostics if d.severity == "error"]

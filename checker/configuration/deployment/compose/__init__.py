@@ -8,6 +8,7 @@ from attrs import evolve
 from splitbrain.configuration.deployment.compose.invocation import (
     completes,
     invoked,
+    mark_stacks,
     quoted_counts,
     with_later_counts,
 )
@@ -88,6 +89,8 @@ def load(
         for command in quoted_counts(readme)
         if (pair := invoked(command, projects, workspace))
     ]
+    variants = (project for _, _, project in (*started, *quoted))
+    mark_stacks((*projects, *variants), (*readmes, *(command.source for command in commands)))
     for project in projects:
         if any(plain is project and completes(own, plain) for _, plain, own in started):
             continue

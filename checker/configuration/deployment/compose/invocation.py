@@ -18,6 +18,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 
 _QUOTED = re.compile(r"\bdocker[- ]compose +(?:scale |up\b[^\n`]{0,200}?--scale[ =])[^\n`#]*")
+_STACK = re.compile(r"\bdocker stack deploy [^\n`]{0,200}?(?:-c|--compose-file)[= ]([\w./-]+)")
 _OPTIONAL = re.compile(r"(?i)optional|if you|add more")
 
 
@@ -54,6 +55,18 @@ def quoted_counts(readme: Source) -> list[Command]:
     text = "docker compose up" + "".join(f" --scale {n}={c}" for n, c in counts.items())
     place = readme.place_at(matches[0].start())
     return [Command(evolve(readme, text=text, places=(place,)), {})]
+
+
+def mark_stacks(projects: Iterable[Project], texts: Iterable[Source]) -> None:
+    """Mark the projects that these commands and READMEs deploy to a Swarm."""
+    deployed = {
+        Path(os.path.normpath(path_of(text).parent / name))
+        for text in texts
+        for name in _STACK.findall(text.text)
+    }
+    for project in projects:
+        path = path_of(project.sources[0])
+        project.is_stack = path in deployed or path.name.startswith("docker-stack")
 
 
 def invoked(

@@ -60,6 +60,7 @@ class Project:
     definitions: the top-level volumes, configs, secrets and networks.
     files: every Compose file that was read, by name.
     unknown: constructs that may affect every service.
+    is_stack: a command or its name shows that `docker stack deploy` starts it.
     """
 
     sources: Sequence[Source]
@@ -68,6 +69,7 @@ class Project:
     files: dict[str, Source]
     services: dict[str, Service] = field(factory=dict)
     unknown: list[Diagnostic] = field(factory=list)
+    is_stack: bool = False
 
 
 def context_of(folder: Path, workspace: Workspace, outer: Lookup | None = None) -> Context:

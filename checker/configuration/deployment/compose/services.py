@@ -146,9 +146,11 @@ def _is_anonymous(mount: Mount) -> bool:
 
 
 def _is_swarm_task(service: Tree, project: Project) -> bool:
-    """Whether a service has settings that only `docker stack deploy` applies."""
+    """Whether a service is in a stack, or has settings that only Swarm applies."""
     deploy = service.get("deploy").entries.keys()
-    return bool(deploy & _SWARM_ONLY or (deploy and _has_overlay(service, project)))
+    return bool(
+        project.is_stack or deploy & _SWARM_ONLY or (deploy and _has_overlay(service, project))
+    )
 
 
 def _has_overlay(service: Tree, project: Project) -> bool:
