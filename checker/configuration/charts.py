@@ -13,7 +13,7 @@ from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
-from splitbrain.configuration.workspace import Workspace
+from splitbrain.configuration.workspace import Workspace, read_file
 from splitbrain.errors import ConfigurationError
 from splitbrain.traces.characters import printable
 
@@ -122,6 +122,19 @@ def read_release(release: Release, systems: Sequence[SystemSpec], workspace: Wor
         message = f"this release of {name} runs {system.title}, but {reason}"
         found.problems.append(_unrendered(chart.place, message))
     return found
+
+
+def read_documented(release: Release, systems: Sequence[SystemSpec], workspace: Workspace) -> Found:
+    """Read a README's release, if only it shows to which chart an unused values file belongs."""
+    private = evolve(workspace, used=set())
+    found = read_release(release, systems, private)
+    if found.problems or not found.nodes or len(private.used - workspace.used) != 1:
+        return Found()
+    with suppress(ConfigurationError):
+        if not any(read_values(read_file(Path(file)), systems).nodes for file in private.used):
+            workspace.used |= private.used
+            return found
+    return Found()
 
 
 def _is_local(chart: Tree, workspace: Workspace) -> bool:

@@ -173,6 +173,9 @@ class Discovery(Resolver):
                 found.add(charts.read_release(release, self.systems, self.workspace))
             # Values are used; the scripts of machines may still need a check of their own.
             self.workspace.used |= {f for f in workspace.used if re.search(r"\.ya?ml|values", f)}
+        for readme in (source for source in self._commands if source.file.endswith(PROSE)):
+            for release in helm.of_commands(readme):
+                found.add(charts.read_documented(release, self.systems, self.workspace))
         return found
 
 

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePath
 
+from splitbrain.configuration.charts import INSTALLED
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, unknown
 from splitbrain.configuration.formats.tree import Tree
@@ -37,7 +38,8 @@ _RENDER = "Render the chart: helm template CHART -f FILE | splitbrain audit -"
 
 def chart(root: Tree) -> Iterator[Node]:
     """Yield one node for each replica."""
-    values = root.get("etcd") if _replicas(root.get("etcd")) else root
+    installed = re.search(r"bitnami\w*/etcd$", root.get(INSTALLED).text)
+    values = root.get("etcd") if installed or _replicas(root.get("etcd")) else root
     certain = _is_chart(values, values is not root)
     if not (certain or _is_named(values)) or values.get("enabled").text == "false":
         return

@@ -268,3 +268,12 @@ def test_a_doubled_backslash_in_a_unit_is_named(tmp_path):
     files = {"etcd.service": "[Service]\nExecStart=/bin/etcd \\\\\n  --name e1\n"}
     (problem,) = inventory(write(tmp_path, files)).found.problems
     assert "doubled backslash" in problem.message and problem.location.line == 2
+
+
+@pytest.mark.parametrize(
+    ("options", "sizes"), [("-f a.yaml", [1]), ("--set replicaCount=3", []), ("-f b.yaml", [])]
+)
+def test_a_readme_names_the_chart_of_a_values_file(tmp_path, options, sizes):
+    files = {"README.md": f"helm install x bitnami/etcd {options}\n", "a.yaml": "logLevel: info\n"}
+    found = inventory(write(tmp_path, files)).found
+    assert [len(found.nodes)] * bool(found.nodes) == sizes and not found.problems
