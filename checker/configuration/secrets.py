@@ -26,7 +26,7 @@ _VOCABULARY = re.compile(
     r"(?i)(?:redis|valkey|sentinel|kafka|zookeeper|eureka|consul|etcd|mongo(?:db)?|elasticsearch"
     r"|opensearch|rocketmq|docker|master|primary|replica|replication|slave|leader|broker|controller"
     r"|cluster|node|server|client|host|user|default|password|secret|token|file|name|value|data|test"
-    r"|topic|quorum|image|time|local|example|with|from|that|this|which)s?"
+    r"|topic|quorum|image|time|local|example|with|from|that|this|which|read|write)s?"
 )
 
 

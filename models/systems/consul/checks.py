@@ -257,9 +257,9 @@ def _inferred_size(voters: Sequence[Node]) -> Value:
         fix = "Add the output of consul operator raft list-peers, or use check consul --nodes N."
         raise UnknownValueError(expect.place or voters[0].place, problem, fix)
     nameless = not any(node.count or membership(node).name for node in voters)
-    if nameless and size == listed and size % 2 == 0 and expect.value == 1:
-        guess = Guess(f"a join list names only the other servers, so {size + 1} run")
-        return evolve(assumed(size + 1, guess), place=voters[0].place)
+    if nameless and size == listed == 2 and expect.value == 1:
+        guess = Guess("a join list names only the other servers, so 3 run")
+        return evolve(assumed(3, guess), place=voters[0].place)
     if size > max(len(voters), listed):
         return evolve(assumed(size, f"{size} servers run, as {EXPECT} says"), place=expect.place)
     return derived(size, "servers in the files and their join lists", voters[0].place)
