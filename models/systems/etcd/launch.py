@@ -166,8 +166,9 @@ def _takes_value(name: str, word: Setting, rest: Sequence[Setting]) -> bool:
         return True
     if not rest or rest[0].text.startswith("-"):
         return False
-    # After a flag that may be boolean, an unresolved word may be further flags.
-    return not (rest[0].missing and (spec is None or name.startswith("experimental-")))
+    # After a flag that may be boolean, an unresolved word may be further flags, or an address.
+    unresolved = rest[0].missing and not re.fullmatch(r"\S+:\d+", rest[0].text)
+    return not (unresolved and (spec is None or name.startswith("experimental-")))
 
 
 def _file(process: Process, path: Setting) -> dict[str, Setting]:

@@ -9,7 +9,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.models.systems.etcd import network
 from splitbrain.models.systems.etcd.spec import SYSTEM
 from tests.support.systems import audited, inventory, write
-from tests.systems.etcd.deployments import ENVIRONMENT, IMAGE, command, compose, unusual
+from tests.systems.etcd.deployments import ENVIRONMENT, IMAGE, command, compose, pod, unusual
 
 
 @pytest.mark.parametrize(
@@ -277,3 +277,28 @@ def test_a_readme_names_the_chart_of_a_values_file(tmp_path, options, sizes):
     files = {"README.md": f"helm install x bitnami/etcd {options}\n", "a.yaml": "logLevel: info\n"}
     found = inventory(write(tmp_path, files)).found
     assert [len(found.nodes)] * bool(found.nodes) == sizes and not found.problems
+
+
+@pytest.mark.parametrize(
+    ("configuration", "checked"),
+    [
+        ("namespace: [{kind: CustomResourceDefinition, path: a}]\nvarReference: [{path: b}]", True),
+        ("nameReference: [{kind: Service, fieldSpecs: [{kind: Certificate, path: a}]}]", True),
+        ("nameReference: [{kind: Service, fieldSpecs: [{kind: Pod, path: a}]}]", False),
+        ("namePrefix: [{path: spec/containers/command}]", False),
+    ],
+)
+def test_transformer_configurations_of_an_operator(tmp_path, configuration, checked):
+    files = {
+        "kustomization.yaml": "resources: [pod.yaml]\nconfigurations: [c.yaml]\n",
+        "pod.yaml": pod("1", "123"),
+        "c.yaml": configuration,
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert bool(prepared.checks) == checked
+
+
+@pytest.mark.parametrize(("value", "checked"), [("$IP:8001", True), ("$MORE", False)])
+def test_an_unresolved_address_after_an_unknown_flag(tmp_path, value, checked):
+    (prepared,) = audited(write(tmp_path, {"up.sh": f"docker run {IMAGE} etcd -addr {value}"}))
+    assert bool(prepared.checks) == checked

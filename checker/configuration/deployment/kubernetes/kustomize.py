@@ -27,11 +27,13 @@ from splitbrain.configuration.diagnostics import (
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.errors import ConfigurationError
 
 RENDER = "Use audit --render to run kustomize."
 #: Limits on the kustomizations in one build, and on their nesting.
 MAX_KUSTOMIZATIONS = 1_000
 MAX_NESTING = 20
+_DEFINITION = re.compile(r"CustomResourceDefinition|\w+WebhookConfiguration|Certificate")
 _SECRETS = re.compile(r"(?:[\w.-]+/)*(?:[\w-]+[._-])?secrets?\.ya?ml")
 
 
@@ -50,6 +52,8 @@ class Builder:
     ) -> list[Object]:
         """Return the objects of a kustomization. A component inherits those of its parent."""
         tree, errors = kustomization.parse(source)
+        if self._spares_workloads(tree.get("configurations"), path_of(source).parent):
+            tree = tree.put(Tree(tree.place), "configurations")
         given = {key: value for key, value in tree.entries.items() if value.data}
         errors += keys.KUSTOMIZATION.check(evolve(tree, data=given or tree.data))
         if given.keys() & {"configurations", "crds", "openapi", "vars"}:
@@ -110,6 +114,19 @@ class Builder:
 
     def _read(self, reference: Tree, folder: Path) -> Source:
         return self.workspace.read(kustomization.locate(reference, folder, self.workspace))
+
+    def _spares_workloads(self, configurations: Tree, folder: Path) -> bool:
+        """Whether transformer configurations only add fields of an operator's own definitions."""
+        try:
+            roots = [
+                root for file in configurations.elements for root in load(self._read(file, folder))
+            ]
+        except ConfigurationError:
+            return False
+        # `varReference` has no effect without `vars`, which is not supported.
+        lists = [v for root in roots for k, v in root.entries.items() if k != "varReference"]
+        specs = (s for v in lists for e in v.elements for s in e.get("fieldSpecs").elements or (e,))
+        return bool(roots) and all(_DEFINITION.fullmatch(spec.get("kind").text) for spec in specs)
 
     def _generate(self, kind: str, entry: Tree, defaults: Tree, source: Source) -> Object:
         errors = keys.GENERATOR.check(entry, RENDER)
