@@ -70,6 +70,9 @@ def unknown_pod(host: str, place: Place, nodes: Sequence[Node]) -> Iterator[Diag
             f"{domain[0]} is not the serviceName of the StatefulSet, so its peers do not resolve"
         )
         yield unreachable(place, message, "List POD.SERVICENAME.")
+    elif all(workload.absent_service == domain[0] for workload in owners):
+        message = f"no Service is named {domain[0]}, so the names of the pods do not resolve"
+        yield unreachable(place, message, "Add a headless Service of that name.")
     elif domain[2:3] == ["svc"] and re.fullmatch(r"[a-z\d-]+", domain[1]):
         # Without a namespace of its own, a manifest may be applied to any.
         known = {

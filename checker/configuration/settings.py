@@ -76,6 +76,7 @@ class Workload:
     liveness: likewise, of its liveness probe.
     balanced: the aliases that lead to the cluster IP of a Kubernetes Service, and not to the pod's.
     machine: the provisioned machine on which it runs, if any.
+    absent_service: its `serviceName`, if the files have Services for its pods, but not this one.
     """
 
     place: Place
@@ -96,6 +97,7 @@ class Workload:
     balanced: frozenset[str] = frozenset()
     default_bridge: bool = False
     machine: str = ""
+    absent_service: str = ""
 
     @property
     def release(self) -> Release:

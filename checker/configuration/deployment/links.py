@@ -304,7 +304,7 @@ def with_local_mounts(containers: Sequence[Container], workspace: Workspace) -> 
         (mount.place.file, mount.host_path): path
         for container in containers
         for mount in container.mounts
-        if (path := _counterpart(mount, workspace))
+        if (path := _counterpart(mount, workspace) or _from_parent(mount, workspace))
     }
     uses = Counter((file, path) for (file, _), path in found.items())
     for container in containers:
@@ -347,6 +347,16 @@ def _copied_file(mount: Mount, workspace: Workspace) -> Path | None:
     sources = {name for s in folder.glob("*.sh") for name in command.findall(workspace.text(s))}
     with suppress(InputError):
         return workspace.find(folder / sources.pop(), mount.place) if len(sources) == 1 else None
+    return None
+
+
+def _from_parent(mount: Mount, workspace: Workspace) -> Path | None:
+    """Return the file that `a/x.yml` mounts as `./a/f`, as if it were started from above `a`."""
+    folder = Path(mount.place.file).parent
+    with suppress(InputError, ValueError):
+        if mount.path and mount.path.suffix and not workspace.find(mount.path, mount.place):
+            inner = mount.path.relative_to(folder / folder.name) if folder.name else None
+            return workspace.find(folder / inner, mount.place) if inner else None
     return None
 
 

@@ -58,6 +58,8 @@ def is_script(source: Source) -> bool:
     if source.text.startswith("#!"):
         return bool(_SHEBANG.match(source.text))
     plain = not extension and source.basename.lower() not in ("vagrantfile", "readme")
+    if extension == ".service":  # The command that writes a unit, saved under the unit's name.
+        return bool(re.match(r"\s*(?:sudo )?cat\b.*<<", source.text))
     return extension in (".sh", ".bash") or (plain and bool(_COMMAND.search(source.text)))
 
 

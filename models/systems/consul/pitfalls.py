@@ -15,7 +15,7 @@ from splitbrain.configuration.pitfalls import (
     harmful,
     plain,
 )
-from splitbrain.configuration.reachability import readiness_deadlock, unreachable
+from splitbrain.configuration.reachability import readiness_deadlock, unknown_pod, unreachable
 from splitbrain.models.systems.consul.servers import expectation, joins
 from splitbrain.models.systems.consul.settings import ADDRESSES
 
@@ -41,6 +41,9 @@ def findings(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from disagreements(servers, _AGREEMENTS)
     for node in servers:
         yield from _route(node, servers)
+        unresolved = [[*unknown_pod(host, node.place, servers)] for host in sorted(joins(node))]
+        if unresolved and all(unresolved):
+            yield from unresolved[0]
         if expectation(node).value > 1:
             yield from readiness_deadlock(node, r"(?s)status/leader.*grep|raft list-peers")
 

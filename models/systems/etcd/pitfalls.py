@@ -128,9 +128,11 @@ def _route(server: Server, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from routing.default_network((host for host, _ in peers), place, nodes)
     if (own := server.find(_ADVERTISE)) and server.resolved(_ADVERTISE):
         peers += [parse_address(url) for url in own.text.split(",")]
+    pods = {node.workload.hostname for node in nodes}
+    for host in (host for host, _ in peers if host.partition(".")[0] in pods):
+        yield from unknown_pod(host, place, nodes)
     for host, port in peers if len(nodes) >= len(server.peers) else ():
         yield from routing.unknown_container(host, port, place, nodes)
-        yield from unknown_pod(host, place, nodes)
         yield from routing.shared_service(host, place, nodes, "messages reach the wrong member")
 
 

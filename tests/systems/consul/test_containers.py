@@ -159,3 +159,20 @@ def test_a_folder_that_is_guessed_to_be_empty_may_have_the_gossip_key(tmp_path):
     (prepared,) = audited(write(tmp_path, files))
     assert "is a copy of" in prepared.target.cluster.doubt
     assert not [d for d in prepared.checks[0].spec.diagnostics if d.severity == "error"]
+
+
+def test_a_file_that_is_mounted_as_from_the_parent_folder_is_a_guess(tmp_path):
+    text = project("agent", volumes=["./consul/a.hcl:/consul/config/a.hcl"])["compose.yaml"]
+    settings = 'server = true\nbootstrap_expect = 3\nretry_join = ["c1"]'
+    (prepared,) = audited(write(tmp_path, {"consul/x.yml": text, "consul/a.hcl": settings}))
+    assert prepared.checks[0].values["nodes"] == 3 and "copy of" in prepared.target.cluster.doubt
+
+
+@pytest.mark.parametrize(("name", "errors"), [("c", 0), ("ui", 1)])
+def test_joins_need_the_service_that_names_the_pods(tmp_path, name, errors):
+    text = pod("c-0.c")["c.yaml"].replace('"replicas": 1', '"replicas": 3')
+    text = text.replace('"template": {', '"template": {"metadata": {"labels": {"a": "b"}}, ')
+    text += f"---\napiVersion: v1\nkind: Service\nmetadata: {{name: {name}}}\n"
+    (prepared,) = audited(write(tmp_path, {"c.yaml": text + "spec: {selector: {a: b}}\n"}))
+    found = [d for d in prepared.checks[0].spec.diagnostics if "no Service" in d.message]
+    assert len(found) == errors

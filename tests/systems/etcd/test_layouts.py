@@ -302,3 +302,9 @@ def test_transformer_configurations_of_an_operator(tmp_path, configuration, chec
 def test_an_unresolved_address_after_an_unknown_flag(tmp_path, value, checked):
     (prepared,) = audited(write(tmp_path, {"up.sh": f"docker run {IMAGE} etcd -addr {value}"}))
     assert bool(prepared.checks) == checked
+
+
+def test_a_unit_that_is_saved_with_the_command_that_writes_it(tmp_path):
+    text = f"cat > etcd.service <<EOF\n[Service]\nExecStart=/bin/{command(1)}\nEOF\n"
+    (prepared,) = audited(write(tmp_path, {"etcd.service": text}))
+    assert unusual(prepared) == {}

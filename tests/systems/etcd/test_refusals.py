@@ -33,9 +33,15 @@ def pods(domain="etcd", host="$(ETCD_NAME)", metadata="", name_first=True):
     name = {"name": "ETCD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}
     variables.insert(0 if name_first else len(variables), name)
     container = {"name": "etcd", "image": IMAGE, "env": variables}
-    spec = {"replicas": 3, "serviceName": "etcd", "template": {"spec": {"containers": [container]}}}
+    template = {"metadata": {"labels": {"app": "etcd"}}, "spec": {"containers": [container]}}
+    spec = {"replicas": 3, "serviceName": "etcd", "template": template}
     header = f"apiVersion: apps/v1\nkind: StatefulSet\nmetadata: {{name: etcd, {metadata}}}"
     return {"etcd.yaml": f"{header}\nspec: {json.dumps(spec)}\n"}
+
+
+def service(name):
+    header = f"apiVersion: v1\nkind: Service\nmetadata: {{name: {name}}}"
+    return {"service.yaml": f"{header}\nspec: {{clusterIP: None, selector: {{app: etcd}}}}\n"}
 
 
 def units(flags):
@@ -78,6 +84,7 @@ FIXED = {"networks": {"n": {"ipv4_address": "10.0.0.#"}}}
         (units("stray"), "not a valid flag"),
         (pods(name_first=False), "nothing expands $(ETCD_NAME)"),
         (pods(host="${HOSTNAME}"), "nothing expands ${HOSTNAME}"),
+        (pods() | service("etcd-client"), "no Service is named etcd"),
         (pods("etcd-headless"), "not the serviceName"),
         (pods("etcd.default.svc", metadata="namespace: prod"), "not in the namespace default"),
     ],
@@ -99,6 +106,7 @@ def test_the_obstacle_is_reported(tmp_path, files, expected):
         project(keys={"ports": ["#2379:2379"]}),
         units("--data-dir /d/# " + CLIENTS.replace("2379", "#2379")),
         pods(),
+        pods() | service("etcd"),
         pods("etcd.prod.svc", metadata="namespace: prod"),
         pods("etcd.prod.svc.cluster.local"),
     ],

@@ -57,6 +57,8 @@ def containers_of(
         _reject_legacy_init(item)
     services = [other for other in index.attached.get(item, ()) if other.kind == "Service"]
     balanced = {s.name for s in services if s.tree.get("spec", "clusterIP").text != "None"}
+    governing = item.tree.get("spec", "serviceName")
+    absent = services and not (governing.missing or index.named("Service", governing.text))
     # A construct that was not applied may raise a count of zero.
     for ordinal, count in enumerate(counts or ([None] if unknown else []), start):
         numbered = item.kind == "StatefulSet" and count and not count.missing
@@ -70,6 +72,7 @@ def containers_of(
             aliases=aliases,
             host=printable(pod.host),
             private_network=pod.spec.get("hostNetwork").text in ("", "false"),
+            absent_service=governing.text if absent else "",
             gate=_gate(item, services),
             liveness=_probe(item, "livenessProbe"),
             balanced=frozenset(a for a in aliases if a.partition(".")[0] in balanced),
