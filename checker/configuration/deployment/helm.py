@@ -199,9 +199,18 @@ def of_commands(source: Source) -> Iterator[Release]:
             words = match[1].split()
         options = list(_options([_expanded(word, source.text) for word in words]))
         operands = [value for name, value in options if not name and ">" not in value][:3]
-        if len(operands) > 1 and operands[0] in ("install", "upgrade"):
+        if len(operands) > 1 and _installs(operands[0], source.text):
             name = operands[1] if "$" in operands[-1] else operands[-1]
+            options.remove(("", operands[0]))
             yield _installed(Tree(source.place_at(match.start()), name), options)
+
+
+def _installs(verb: str, script: str) -> bool:
+    """Whether a subcommand is `install` or `upgrade`, or a variable that is set to one of them."""
+    variable = re.fullmatch(r"\$\{?(\w+)\}?", verb)
+    if variable:
+        return bool(re.search(rf"""\b{variable[1]}=["']?(?:install|upgrade)\b""", script))
+    return verb in ("install", "upgrade")
 
 
 def _expanded(word: str, script: str, depth: int = 4) -> str:

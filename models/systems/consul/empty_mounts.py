@@ -85,7 +85,7 @@ def _is_empty(mount: Mount, workspace: Workspace) -> bool:
 
 
 def _is_only_on_host(mount: Mount, provided: Provided) -> bool:
-    """Whether a bind mount's source is absent, and lies outside the tree or is ignored by Git."""
+    """Whether a bind mount's source is absent, and the files cannot show its content."""
     path, root = mount.path, provided.workspace.root
     if not (mount.host_path and root):
         return False
@@ -93,7 +93,9 @@ def _is_only_on_host(mount: Mount, provided: Provided) -> bool:
         provided.entry(mount.target)
     except InputError:
         inside = path and path.resolve().is_relative_to(root.resolve())
-        return not (path and inside) or is_git_ignored(path, root)
+        # Every file mentions the program, so its name does not show that one fills the folder.
+        named = path and re.fullmatch(r"consul\d*", path.name)
+        return not (path and inside) or bool(named) or is_git_ignored(path, root)
     return False
 
 

@@ -18,7 +18,7 @@ from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.models.systems.consul import bitnami, hashi_up, optional_flags, run_consul
-from splitbrain.models.systems.consul.empty_mounts import emptied
+from splitbrain.models.systems.consul.empty_mounts import ON_HOST, emptied, guessed_empty
 from splitbrain.models.systems.consul.files import (
     EXTENSIONS,
     directory,
@@ -105,11 +105,16 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         problems = problems if built_in else ()
         if _states_role(flags):
             process = emptied(process, [f.text for f in flags if f.name == "config_dir"], workspace)
+            empty += (
+                Guess(f"{ON_HOST} the variables at {p.location} has no deciding setting")
+                for p in problems
+            )
+            problems = ()
         if absent := [*_absent(process, flags, built_in)]:
             flags = [flag for flag in flags if flag not in absent]
             problems = (_reads(process, max(absent, key=_may_be_file)), *problems)
         settings = _settings(process, flags, built_in)
-        empty = [*_left_empty(process, flags)]
+        empty += _left_empty(process, flags)
     document = merged(process.workload.place.file, (*settings, *_leaving(process)))
     if empty and not is_server(document) and all(s.form for s in document.settings.values()):
         problems = (
@@ -120,6 +125,8 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     node = Node(workload, document, files=process.files, process=process, unknown=problems)
     if is_server(document) or problems or process.unknown:
         return [node.assuming(*guesses, *empty)]
+    if guess := guessed_empty(node):
+        guesses.append(Guess(guess))
     return _client(process, document, guesses)
 
 

@@ -176,3 +176,28 @@ def test_joins_need_the_service_that_names_the_pods(tmp_path, name, errors):
     (prepared,) = audited(write(tmp_path, {"c.yaml": text + "spec: {selector: {a: b}}\n"}))
     found = [d for d in prepared.checks[0].spec.diagnostics if "no Service" in d.message]
     assert len(found) == errors
+
+
+def test_an_agent_whose_folder_only_the_host_has_is_a_client_by_a_guess(tmp_path):
+    agent = {"image": "consul", "command": "agent -join=c1", "volumes": ["/srv/a:/consul/config"]}
+    text = project()["compose.yaml"] + f"  a: {json.dumps(agent)}\n"
+    (prepared,) = audited(write(tmp_path, {"compose.yaml": text}))
+    assert prepared.checks[0].values["nodes"] == 3 and prepared.target.cluster.guesses
+
+
+@pytest.mark.parametrize(("command", "checked"), [(COMMAND, True), ("agent -server", False)])
+def test_an_absent_environment_file_is_a_guess_if_the_flags_bootstrap(tmp_path, command, checked):
+    (prepared,) = audited(write(tmp_path, project(command, env_file="absent.env")))
+    assert bool(prepared.checks) == checked == bool(prepared.target.cluster.guesses)
+
+
+def test_an_absent_folder_that_is_named_after_consul_is_a_guess(tmp_path):
+    files = project(volumes=["./consul#:/consul"]) | {"up.sh": "docker logs consul1"}
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.checks and prepared.target.cluster.guesses
+
+
+def test_a_release_whose_subcommand_is_a_variable(tmp_path):
+    script = "A=install\n[ -f x ] && A=upgrade\nhelm $A c hashicorp/consul --version 0.25.0\n"
+    (prepared,) = audited(write(tmp_path, {"up.sh": script}))
+    assert prepared.checks[0].values["nodes"] == 3
