@@ -167,10 +167,11 @@ def _official(values: Tree) -> list[Node]:
 
 def _installed(values: Tree) -> list[Node]:
     """A release that pins no version installs the latest chart."""
+    server = values.get("server")
     try:
         return _official(values)
     except UnknownValueError:
-        if values.get(PINNED) or values.get("server", "replicas"):
+        if values.get(PINNED) or server.text or server.get("replicas"):
             raise
     latest = values.put(Tree(values.place, "1"), "server", "replicas")
     guess = Guess("the release has chart 1.0 or later, whose default is 1 server")

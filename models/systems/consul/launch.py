@@ -95,6 +95,9 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
         version = evolve(process.image, value=tag_version(split_reference(process.image.text)[1]))
         process = evolve(process, workload=evolve(process.workload, version=version))
         image = "consul"
+    elif is_rebuild(process):
+        guesses.append(Guess(f"{image} has the entry point of the official image"))
+        image = "consul"
     scripts = (re.fullmatch(bitnami.IMAGE.scripts, word.text) for word in process.argv)
     if bitnami.IMAGE.matches(image) and all(scripts):
         process = emptied(process, [bitnami.DIRECTORY], workspace)
@@ -153,6 +156,16 @@ def _is_mirror(process: Process, reference: str) -> bool:
         return False
     given = process.program == "agent" and not process.overrides_entrypoint
     return given and bool(re.fullmatch(r"[^/]*[.:].*/consul", name) and tag_version(tag))
+
+
+def is_rebuild(process: Process) -> bool:
+    """Whether another image of Consul is given `agent` with a server's flags and its directory."""
+    name = split_reference(process.image.text)[0] if process.image else ""
+    if "consul" not in name or any(i.matches(name) for i in (OFFICIAL, bitnami.IMAGE, PROGRIUM)):
+        return False
+    flags = {word.text.lstrip("-").partition("=")[0] for word in process.argv}
+    given = process.program == "agent" and not process.overrides_entrypoint
+    return given and {"bootstrap-expect", "data-dir"} <= flags
 
 
 def _states_role(flags: Sequence[Setting]) -> bool:

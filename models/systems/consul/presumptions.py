@@ -11,12 +11,15 @@ from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.consul.files import EXTENSIONS, directory, is_server, merged, read
+from splitbrain.models.systems.consul.launch import is_rebuild
 
 _DIRECTORIES = ("/consul/config", "/etc/consul.d", "/etc/consul")
 
 
-def mounted_server(process: Process) -> Process | None:
-    """Return the agent that loads a server's files, if a usual directory has them."""
+def presumed_server(process: Process) -> Process | None:
+    """Return the agent that gets a server's flags, or its files in a usual directory."""
+    if is_rebuild(process):
+        return process
     place = process.workload.place
     for folder in () if process.argv and not process.unknown else _DIRECTORIES:
         with suppress(InputError):

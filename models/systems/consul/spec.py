@@ -59,7 +59,7 @@ SYSTEM = SystemSpec(
     images=(OFFICIAL, bitnami.IMAGE, PROGRIUM, OTHER),
     programs=f"consul agent|{hashi_up.PROGRAM}|{run_consul.PROGRAM}",
     launch=launch,
-    presumed=presumptions.mounted_server,
+    presumed=presumptions.presumed_server,
     reads_environment=False,
     tools=rf"consul (?!agent)\S+|consul-(?:template|k8s\S*|dataplane)|{SUBCOMMANDS}"
     rf"|{run_consul.PROGRAM} --client",

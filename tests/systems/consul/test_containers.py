@@ -201,3 +201,18 @@ def test_a_release_whose_subcommand_is_a_variable(tmp_path):
     script = "A=install\n[ -f x ] && A=upgrade\nhelm $A c hashicorp/consul --version 0.25.0\n"
     (prepared,) = audited(write(tmp_path, {"up.sh": script}))
     assert prepared.checks[0].values["nodes"] == 3
+
+
+@pytest.mark.parametrize(
+    ("image", "flags", "checked"),
+    [
+        ("me/consul-arm", "-data-dir=/d", True),
+        ("me/consul", "-data-dir=/d", True),
+        ("me/consul", "", False),
+        ("me/nomad", "-data-dir=/d", False),
+    ],
+)
+def test_another_image_with_the_official_arguments_is_a_guess(tmp_path, image, flags, checked):
+    found = audited(write(tmp_path, project(f"{COMMAND} {flags}", image=image)))
+    guesses = [prepared.target.cluster.doubt for prepared in found if prepared.checks]
+    assert ["has the entry point" in guess for guess in guesses] == [True] * checked
