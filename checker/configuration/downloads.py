@@ -54,8 +54,7 @@ def _nearby(process: Process, paths: Sequence[Path], workspace: Workspace) -> It
     )
     for folder in () if played or process.image else (path.parent for path in paths[:1]):
         tasks = folder.parent.glob("tasks/*.y*ml") if folder.name in _OF_ROLE else ()
-        below = folder.glob("*/*.sh") if (folder / "Vagrantfile") in paths else ()
-        scripts = (*folder.glob("*.sh"), *folder.parent.glob("*.sh"), *below)
+        scripts = (*folder.glob("*.sh"), *folder.parent.glob("*.sh"), *folder.glob("*/*.sh"))
         for path in sorted((*tasks, *scripts)[:50]):
             if workspace.text(path):
                 yield path
