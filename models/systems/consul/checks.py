@@ -143,12 +143,15 @@ def _require_one_datacenter(servers: Sequence[Node]) -> None:
 
 
 def _require_stated_bootstrap(cluster: Cluster, voters: Sequence[Node], size: int) -> None:
-    """Settings that are only guessed to be empty may add the missing servers or bootstrap."""
-    if not any(0 < expectation(node).value <= size for node in voters):
-        for node in cluster.nodes:
-            if guess := guessed_empty(node):
-                message = f"the servers cannot bootstrap if {guess}"
-                raise UnknownValueError(node.place, message, "Add it to the checked folder.")
+    """Unread files or flags may add the missing servers or bootstrap."""
+    expects = [expectation(node).value for node in voters]
+    for node in () if any(0 < expect <= size for expect in expects) else cluster.nodes:
+        if guess := guessed_empty(node):
+            message = f"the servers cannot bootstrap if {guess}"
+            raise UnknownValueError(node.place, message, "Add it to the checked folder.")
+        if node.workload.machine and not (node.process or node.fragment or any(expects)):
+            message = "no file sets bootstrap_expect, and the agent's command was not found"
+            raise UnknownValueError(node.place, message, "Add its unit to the checked folder.")
 
 
 def _require_modelled_leaves(cluster: Cluster, spec: CheckSpec) -> None:

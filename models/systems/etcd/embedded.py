@@ -8,6 +8,8 @@ from splitbrain.configuration.diagnostics import unknown
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.sources import Source
 
+#: Its sign counts only in a tree that shows no other member.
+KUBEADM = "kubeadm init"
 #: What starts the first member. These are also keywords, so none may match a name such as
 #: `redis-cluster-init`.
 SIGNS = {
@@ -16,6 +18,7 @@ SIGNS = {
     "RKE": r"role:\s*[\[-][\s\[\"'-]*(?:(?:controlplane|worker)[\s,\"'-]+)*etcd[\s,\]\"']",
     "Kubespray": r"\[(?:k8s[-_]cluster:children|kube_control_plane)\]|kube_control_plane:\s+hosts:",
     "kOps": r"etcdmembers:\s+- ",
+    KUBEADM: r"kubeadm +init\b(?!.*--config)(?:.|\\\n){0,300}?--control-plane-endpoint",
 }
 _COMMENT = re.compile(r"(?m)(?:^|[ \t])#.*")
 _OTHER = re.compile(r"couchbase|datastore[-_]endpoint\W+\w+://|disable-etcd", re.IGNORECASE)

@@ -18,7 +18,7 @@ from splitbrain.configuration.validation import blockers
 from splitbrain.configuration.walking import variant_of
 from splitbrain.errors import ConfigurationError
 from splitbrain.models.systems.etcd import growth
-from splitbrain.models.systems.etcd.embedded import SIGNS
+from splitbrain.models.systems.etcd.embedded import KUBEADM, SIGNS
 from splitbrain.models.systems.etcd.kubeadm import SINGLE, STACKED
 from splitbrain.models.systems.etcd.launch import ABSENT_FILE
 from splitbrain.models.systems.etcd.members import membership, read_server
@@ -49,6 +49,7 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     rest = [n for n in rest if n.document.format != VARIABLES] or rest
     rest = list({_identity(node): node for node in rest}.values())
     signs = [node for node in nodes if not _is_played(node, rest)]
+    signs = [n for n in signs if n.document.format != KUBEADM or not rest]
     embedded = ([node for node in signs if node.document.format == name] for name in SIGNS)
     groups = [part for group in shared(rest) for part in _alternatives(group)]
     groups = [part for group in groups for part in _without_strays(group)]

@@ -266,3 +266,13 @@ def test_a_copy_of_a_script_that_a_playbook_runs_keeps_its_row(tmp_path):
         "own/hosts": "[all]\na\nb",
     }
     assert sorted(c.target.cluster.size for c in audited(write(tmp_path, files))) == [2, 3]
+
+
+def test_an_unknown_command_may_bootstrap_the_files_of_a_machine(tmp_path):
+    script = "mkdir -p /etc/consul.d; cp /vagrant/consul.json /etc/consul.d/consul.json"
+    files = {
+        "Vagrantfile": f'Vagrant.configure("2") do |c|\nc.vm.provision "shell", inline: "{script}"\nend',
+        "consul.json": '{"server": true, "data_dir": "/d"}',
+    }
+    (prepared,) = audited(write(tmp_path, files))
+    assert "command was not found" in prepared.problems[0].message

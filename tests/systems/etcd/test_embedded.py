@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support.systems import audited, inventory, write
+from tests.systems.etcd.deployments import compose
 
 EMBEDDED = {
     "install.sh": ("k3s", "#!/bin/sh\ncurl -sfL https://get.k3s.io | sh -s - --cluster-init\n"),
@@ -40,3 +41,17 @@ def test_the_files_of_one_installation_are_one_cluster(tmp_path):
 )
 def test_other_commands_are_not(tmp_path, command):
     assert not inventory(write(tmp_path, {"a.sh": f"#!/bin/sh\n{command}\n"})).found
+
+
+@pytest.mark.parametrize(
+    ("flags", "more", "reported"),
+    [
+        ("\\\n  --control-plane-endpoint lb:6443", {}, True),
+        ("--pod-network-cidr 10.0.0.0/16", {}, False),
+        ("--control-plane-endpoint lb:6443 --config external.yaml", {}, False),
+        ("--control-plane-endpoint lb:6443", compose(), False),
+    ],
+)
+def test_a_control_plane_that_only_flags_describe(tmp_path, flags, more, reported):
+    found = audited(write(tmp_path, {"up.sh": f"kubeadm init {flags}\n"} | more))
+    assert any(prepared.problems for prepared in found) == reported
