@@ -270,8 +270,9 @@ def test_a_copy_of_a_script_that_a_playbook_runs_keeps_its_row(tmp_path):
 
 def test_an_unknown_command_may_bootstrap_the_files_of_a_machine(tmp_path):
     script = "mkdir -p /etc/consul.d; cp /vagrant/consul.json /etc/consul.d/consul.json"
+    step = f'c.vm.provision "shell", inline: "{script}"'
     files = {
-        "Vagrantfile": f'Vagrant.configure("2") do |c|\nc.vm.provision "shell", inline: "{script}"\nend',
+        "Vagrantfile": f'Vagrant.configure("2") do |c|\n{step}\nend',
         "consul.json": '{"server": true, "data_dir": "/d"}',
     }
     (prepared,) = audited(write(tmp_path, files))
