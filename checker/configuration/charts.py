@@ -56,8 +56,8 @@ def _are_values_of(system: SystemSpec, source: Source, root: Tree) -> bool:
     name = re.sub(r"[._-]?values[._-]?", "", path.stem)
     # Values that are named after another image belong to a neighbour, as Vault's do beside Consul's.
     other = name and re.search(rf"(?m)^ *repository: *\"?(?:\S+/)?{re.escape(name)}\b", source.text)
-    other = other or is_of_neighbour(path, system.title.lower())
-    named = system.is_name(name) or (system.is_name(path.parent.name) and not other)
+    foreign = other or is_of_neighbour(path, system.title.lower())
+    named = system.is_name(name) or (system.is_name(path.parent.name) and not foreign)
     return (named and bool(root.entries)) or bool(_subcharts(system, root))
 
 
