@@ -40,7 +40,7 @@ SUBCOMMANDS = (
     r"|config write|services register|acl (?:bootstrap|policy|token)|intention create"
 )
 OFFICIAL = ImageSpec(
-    r"(?:(?:.*/)?(?:hashicorp(?:preview)?|library|amd64|i386|arm\d\dv\d)/)?consul(?:-enterprise)?",
+    r"(?:(?:.*/)?(?:hashicorp(?:preview|dev)?|library|amd64|i386|arm\d\dv\d)/)?consul(?:-enterprise)?",
     complete=True,
     scripts=_START,
     base=lambda release: BaseImage(

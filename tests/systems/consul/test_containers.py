@@ -216,3 +216,8 @@ def test_another_image_with_the_official_arguments_is_a_guess(tmp_path, image, f
     found = audited(write(tmp_path, project(f"{COMMAND} {flags}", image=image)))
     guesses = [prepared.target.cluster.doubt for prepared in found if prepared.checks]
     assert ["has the entry point" in guess for guess in guesses] == [True] * checked
+
+
+def test_development_builds_have_the_official_entry_point(tmp_path):
+    (prepared,) = audited(write(tmp_path, project(image="hashicorpdev/consul")))
+    assert prepared.checks and not prepared.target.cluster.guesses
