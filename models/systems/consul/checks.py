@@ -243,7 +243,11 @@ def _inferred_size(voters: Sequence[Node]) -> Value:
     listed = max(map(_listed, voters))
     size = max(len(voters), listed, expect.value)
     outside = any(not is_local(host) for host in unmatched_joins(voters))
-    scaled = any(node.process and node.process.image and not node.count for node in voters)
+    # Like a settings file, an image that expects several servers is for that many.
+    built = expect.value > 1 and {node.workload.wrapping for node in voters} == {
+        dockerfile.WRAPPING
+    }
+    scaled = not built and any(n.process and n.process.image and not n.count for n in voters)
     # A named server in bootstrap mode says nothing about the others.
     first_only = size > len(voters) == expect.value == 1 and membership(voters[0]).name
     # Any number of hosts may share the command that joins a server in bootstrap mode.

@@ -94,7 +94,7 @@ def _is_only_on_host(mount: Mount, provided: Provided) -> bool:
     except InputError:
         inside = path and path.resolve().is_relative_to(root.resolve())
         # Every file mentions the program, so its name does not show that one fills the folder.
-        named = path and re.fullmatch(r"consul\d*", path.name)
+        named = path and re.fullmatch(r"consul\d*(?:\.d)?", path.name)
         return not (path and inside) or bool(named) or is_git_ignored(path, root)
     return False
 

@@ -154,8 +154,8 @@ def _is_mirror(process: Process, reference: str) -> bool:
     name, tag = split_reference(reference)
     if OFFICIAL.matches(name) or bitnami.IMAGE.matches(name) or PROGRIUM.matches(name):
         return False
-    given = process.program == "agent" and not process.overrides_entrypoint
-    return given and bool(re.fullmatch(r"[^/]*[.:].*/consul", name) and tag_version(tag))
+    mirrored = re.fullmatch(r"[^/]*[.:].*/consul", name) and tag_version(tag)
+    return bool(mirrored) and _starts_as_official(process)
 
 
 def is_rebuild(process: Process) -> bool:
@@ -164,8 +164,13 @@ def is_rebuild(process: Process) -> bool:
     if "consul" not in name or any(i.matches(name) for i in (OFFICIAL, bitnami.IMAGE, PROGRIUM)):
         return False
     flags = {word.text.lstrip("-").partition("=")[0] for word in process.argv}
-    given = process.program == "agent" and not process.overrides_entrypoint
-    return given and {"bootstrap-expect", "data-dir"} <= flags
+    return _starts_as_official(process) and {"bootstrap-expect", "data-dir"} <= flags
+
+
+def _starts_as_official(process: Process) -> bool:
+    words = [basename(word.text) for word in process.argv[:2]]
+    given = words[:1] == ["agent"] and not process.overrides_entrypoint
+    return given or words == ["docker-entrypoint.sh", "agent"]
 
 
 def _states_role(flags: Sequence[Setting]) -> bool:

@@ -191,8 +191,9 @@ def test_an_absent_environment_file_is_a_guess_if_the_flags_bootstrap(tmp_path, 
     assert bool(prepared.checks) == checked == bool(prepared.target.cluster.guesses)
 
 
-def test_an_absent_folder_that_is_named_after_consul_is_a_guess(tmp_path):
-    files = project(volumes=["./consul#:/consul"]) | {"up.sh": "docker logs consul1"}
+@pytest.mark.parametrize("volume", ["./consul#:/consul", "./consul.d:/consul/config"])
+def test_an_absent_folder_that_is_named_after_consul_is_a_guess(tmp_path, volume):
+    files = project(volumes=[volume]) | {"up.sh": "docker exec consul1 ls /etc/consul.d"}
     (prepared,) = audited(write(tmp_path, files))
     assert prepared.checks and prepared.target.cluster.guesses
 
@@ -221,3 +222,16 @@ def test_another_image_with_the_official_arguments_is_a_guess(tmp_path, image, f
 def test_development_builds_have_the_official_entry_point(tmp_path):
     (prepared,) = audited(write(tmp_path, project(image="hashicorpdev/consul")))
     assert prepared.checks and not prepared.target.cluster.guesses
+
+
+def test_an_image_that_expects_three_servers_is_for_three(tmp_path):
+    text = f"FROM consul:1.15\nCMD {json.dumps(COMMAND.split())}\n"
+    (prepared,) = audited(write(tmp_path, {"Dockerfile": text}))
+    assert prepared.checks[0].spec.parameters["nodes"].origin.kind == "assumed"
+    assert prepared.checks[0].values["nodes"] == 3
+
+
+def test_a_mirror_whose_command_names_the_official_entry_point(tmp_path):
+    files = project(image="a.example/x/consul:1.15.4", entrypoint="/bin/docker-entrypoint.sh")
+    (prepared,) = audited(write(tmp_path, files))
+    assert prepared.checks and "copy of the official" in prepared.target.cluster.doubt
