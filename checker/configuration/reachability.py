@@ -9,7 +9,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, Severity
 from splitbrain.configuration.pitfalls import HARMFUL
 from splitbrain.configuration.process import Storage
-from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.settings import Setting, Workload
 
 UNREACHABLE, TEMPORARY = "network/unreachable", "storage/temporary-directory"
 
@@ -73,21 +73,16 @@ def unknown_pod(host: str, place: Place, nodes: Sequence[Node]) -> Iterator[Diag
     elif all(workload.absent_service == domain[0] for workload in owners):
         message = f"no Service is named {domain[0]}, so the names of the pods do not resolve"
         yield unreachable(place, message, "Add a headless Service of that name.")
-    elif domain[2:3] == ["svc"] and re.fullmatch(r"[a-z\d-]+", domain[1]):
-        # Without a namespace of its own, a manifest may be applied to any.
-        known = {
-            a.split(".")[2]
-            for w in owners
-            for a in w.aliases
-            if a.startswith(f"{pod}.{domain[0]}.")
-        }
-        if known.isdisjoint((domain[1], "default")) and not any(
-            "$" in n or "{" in n for n in known
-        ):
-            message = (
-                f"the pods are not in the namespace {domain[1]}, so their peers do not resolve"
-            )
-            yield unreachable(place, message, "List the namespace of the StatefulSet.")
+    elif domain[2:3] == ["svc"] and _is_elsewhere(f"{pod}.{domain[0]}.", domain[1], owners):
+        message = f"the pods are not in the namespace {domain[1]}, so their peers do not resolve"
+        yield unreachable(place, message, "List the namespace of the StatefulSet.")
+
+
+def _is_elsewhere(prefix: str, namespace: str, pods: Sequence[Workload]) -> bool:
+    """Whether pods are in another namespace. A manifest without one may be applied to any."""
+    known = {a.split(".")[2] for pod in pods for a in pod.aliases if a.startswith(prefix)}
+    literal = all(re.fullmatch(r"[a-z\d-]+", name) for name in (namespace, *known))
+    return literal and known.isdisjoint((namespace, "default"))
 
 
 def temporary_directory(node: Node, setting: Setting | None) -> Iterator[Diagnostic]:

@@ -344,7 +344,8 @@ def _copied_file(mount: Mount, workspace: Workspace) -> Path | None:
     """Return the file that a script beside the deployment copies to a mount's source."""
     folder = Path(mount.place.file).parent
     command = re.compile(rf"\bcp (?:-\w+ )*([\w./-]+) {re.escape(mount.host_path)}(?!\S)")
-    sources = {name for s in folder.glob("*.sh") for name in command.findall(workspace.text(s))}
+    scripts = folder.glob("*.sh") if Path(mount.host_path).suffix else ()
+    sources = {name for script in scripts for name in command.findall(workspace.text(script))}
     with suppress(InputError):
         return workspace.find(folder / sources.pop(), mount.place) if len(sources) == 1 else None
     return None

@@ -244,9 +244,7 @@ def _inferred_size(voters: Sequence[Node]) -> Value:
     size = max(len(voters), listed, expect.value)
     outside = any(not is_local(host) for host in unmatched_joins(voters))
     # Like a settings file, an image that expects several servers is for that many.
-    built = expect.value > 1 and {node.workload.wrapping for node in voters} == {
-        dockerfile.WRAPPING
-    }
+    built = expect.value > 1 and all(n.workload.wrapping == dockerfile.WRAPPING for n in voters)
     scaled = not built and any(n.process and n.process.image and not n.count for n in voters)
     # A named server in bootstrap mode says nothing about the others.
     first_only = size > len(voters) == expect.value == 1 and membership(voters[0]).name

@@ -85,11 +85,10 @@ def _without_sidecars(nodes: Sequence[Node]) -> Sequence[Node]:
             guesses[node.workload.scope].append(
                 Guess(f"the agent of {node.workload.name} is a client")
             )
-    return (
-        [n.assuming(*guesses[n.workload.scope]) for n in nodes if n not in sidecars]
-        if sidecars
-        else nodes
-    )
+    kept = (node for node in nodes if node not in sidecars)
+    return [
+        n.assuming(*guesses[n.workload.scope]) if n.workload.scope in guesses else n for n in kept
+    ]
 
 
 def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:
@@ -220,7 +219,7 @@ def _with_remote_members(groups: list[list[Node]]) -> list[list[Node]]:
 
 
 def _by_size(group: list[Node]) -> list[list[Node]]:
-    """Separate files that name no host and expect different sizes, or none: they are alternatives."""
+    """Separate files that name no host and expect different sizes or no peer: they are alternatives."""
     sizes = (
         []
         if any(n.process or n.count or membership(n).name for n in group)
@@ -231,8 +230,10 @@ def _by_size(group: list[Node]) -> list[list[Node]]:
         "bootstrap" in n.document.settings and size == 1
         for n, size in zip(group, sizes, strict=False)
     )
-    lone = sizes == [1] * len(group) and not any(map(joins, group))
-    if lone or (len(sizes) == len({*sizes} - {0}) == len(group) and not first):
+    if sizes == [1, 1] and len(group) == 2 and not any(map(joins, group)):
+        guess = Guess("the two files in bootstrap mode are not used together")
+        return [[node.assuming(guess)] for node in group]
+    if len(sizes) == len({*sizes} - {0}) == len(group) and not first:
         guess = Guess("the files that expect different numbers of servers are not used together")
         joined = len(group) > 1 and any(map(joins, group))
         return [[node.assuming(guess) if joined else node] for node in group]

@@ -60,11 +60,14 @@ def test_a_server_that_joins_only_its_own_replicas_is_alone(tmp_path, files, sin
     assert any(check.spec.single for check in prepared.checks) == single
 
 
-@pytest.mark.parametrize(("join", "rows"), [("", 2), ('retry_join = ["a", "b"]', 1)])
-def test_nameless_files_in_bootstrap_mode_are_alternatives_unless_they_join(tmp_path, join, rows):
+@pytest.mark.parametrize(
+    ("names", "join", "rows"), [("ab", "", 2), ("ab", 'retry_join = ["a", "b"]', 1), ("abc", "", 1)]
+)
+def test_two_nameless_files_in_bootstrap_mode_may_be_alternatives(tmp_path, names, join, rows):
     text = f"server = true\nbootstrap_expect = 1\n{join}\n"
-    files = {"a.hcl": text, "b.hcl": f"{text}ui = true\n"}
-    assert len(audited(write(tmp_path, files))) == rows
+    files = {f"{name}.hcl": f'{text}log_file = "{name}"\n' for name in names}
+    found = audited(write(tmp_path, files))
+    assert len(found) == rows and (rows == 1 or all(row.target.cluster.guesses for row in found))
 
 
 @pytest.mark.parametrize(("more", "rows"), [("", 1), (', "retry_join": ["10.0.0.1"]', 2)])
