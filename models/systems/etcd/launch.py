@@ -7,7 +7,7 @@ from posixpath import basename
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
 from splitbrain.configuration.downloads import versioned
 from splitbrain.configuration.images import UNCHANGED, ImageSpec, split_reference, tag_version
@@ -117,22 +117,16 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
         workload = evolve(workload, notes=(*workload.notes, Guess(f"the image {name} {UNCHANGED}")))
     if image is BITNAMI and not (direct and process.overrides_entrypoint):
         settings = _bitnami(process, variables, direct)
-    # The other flags still show which cluster a member with a stray argument belongs to.
-    strays: list[Diagnostic] = []
-    settings = settings | flags(words, strays)
+    settings = settings | flags(words)
     if path := settings.get("config-file"):
         kept = {name: settings[name] for name in ("disaster-recovery",) if name in settings}
         settings = _file(process, path) | kept
     document = Document(workload.place.file, settings, FLAG, workload)
-    node = Node(workload, document, files=process.files, process=process, image=image)
-    yield evolve(node, unknown=tuple(strays[:1]))
+    yield Node(workload, document, files=process.files, process=process, image=image)
 
 
-def flags(words: Sequence[Setting], strays: list[Diagnostic] | None = None) -> dict[str, Setting]:
-    """Parse arguments as Go's flag package does. The last occurrence of a flag wins.
-
-    strays: collects the errors for arguments that are no flags, which are otherwise raised.
-    """
+def flags(words: Sequence[Setting]) -> dict[str, Setting]:
+    """Parse arguments as Go's flag package does. The last occurrence of a flag wins."""
     found, rest = {}, list(words)
     while rest:
         word = rest.pop(0)
@@ -140,11 +134,7 @@ def flags(words: Sequence[Setting], strays: list[Diagnostic] | None = None) -> d
         if not match:
             require_variables([evolve(word, name="an argument of etcd")])
             message = "this argument is not a valid flag: etcd does not start"
-            error = InputError(word.place, message, "Write each flag as --name=value.")
-            if strays is None:
-                raise error
-            strays.append(error.diagnostic)
-            continue
+            raise InputError(word.place, message, "Write each flag as --name=value.")
         name, value, missing = match[1], match[2], word.missing
         if value is None and _takes_value(name, word, rest):
             value, missing = rest[0].value, missing + rest.pop(0).missing

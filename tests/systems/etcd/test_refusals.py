@@ -81,7 +81,6 @@ FIXED = {"networks": {"n": {"ipv4_address": "10.0.0.#"}}}
         ({"e1.yaml": pod("1", "123").replace('"hostNetwork": true, ', "")}, "other files run e2"),
         (units("--data-dir /d"), "the same data-dir on 10.0.0.1"),
         (units(CLIENTS), "the same listen-client-urls"),
-        (units("stray"), "not a valid flag"),
         (pods(name_first=False), "nothing expands $(ETCD_NAME)"),
         (pods(host="${HOSTNAME}"), "nothing expands ${HOSTNAME}"),
         (pods() | service("etcd-client"), "no Service is named etcd"),
