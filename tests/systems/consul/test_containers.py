@@ -72,8 +72,10 @@ def test_two_nameless_files_in_bootstrap_mode_may_be_alternatives(tmp_path, name
 
 @pytest.mark.parametrize(("more", "rows"), [("", 1), (', "retry_join": ["10.0.0.1"]', 2)])
 def test_an_unmounted_file_that_only_states_the_role_has_no_row(tmp_path, more, rows):
-    files = project("agent -dev", "1") | {"consul/a.json": f'{{"server": true{more}}}'}
-    assert len(audited(write(tmp_path, files))) == rows
+    settings = f'{{"server": true, "datacenter": "dc1"{more}}}'
+    files = project("agent -dev", "1") | {"consul/a.json": settings}
+    found = audited(write(tmp_path, files))
+    assert len(found) == rows and any(row.problems for row in found) == (rows > 1)
 
 
 @pytest.mark.parametrize(("more", "count"), [("", 0), ("consul_bootstrap_expect = 3\n", 1)])
