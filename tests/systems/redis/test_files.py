@@ -8,7 +8,7 @@ from tests.support.systems import configured, judged, needs_corpus
 from tests.systems.redis.deployments import FILES
 
 #: (exit code, numbers of voters, number of replicas)
-OPEN_SENTINELS, OPEN_MASTERS = (20, (2, 3), 1), (0, (3, 4), 1)
+OPEN_SENTINELS, OPEN_MASTERS = (20, (2, 3), 1), (20, (3, 4), 1)
 NO_CLUSTER, PLACEHOLDER = "cluster-enabled is not yes", "unresolved placeholder"
 OWN = {
     "sentinel/three.conf": (0, (3,), 2),
