@@ -53,12 +53,17 @@ def _are_values_of(system: SystemSpec, source: Source, root: Tree) -> bool:
     path = Path(source.file)
     if "values" not in f"{path.parent.name}/{path.stem}" or not system.may_be_cluster(source.text):
         return False
-    name = re.sub(r"[._-]?values[._-]?", "", path.stem)
+    name = name_of_values(path)
     # Values that are named after another image belong to a neighbour, as Vault's do beside Consul's.
     other = name and re.search(rf"(?m)^ *repository: *\"?(?:\S+/)?{re.escape(name)}\b", source.text)
     foreign = other or is_of_neighbour(path, system.title.lower())
     named = system.is_name(name) or (system.is_name(path.parent.name) and not foreign)
     return (named and bool(root.entries)) or bool(_subcharts(system, root))
+
+
+def name_of_values(path: PurePath) -> str:
+    """Return what a values file is named after: kafka for values-kafka.yaml."""
+    return re.sub(r"[._-]?values[._-]?", "", path.stem)
 
 
 def is_of_neighbour(path: PurePath, title: str) -> bool:

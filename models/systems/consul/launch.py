@@ -152,7 +152,7 @@ def _client(process: Process, document: Document, guesses: Sequence[Guess]) -> l
 def _is_mirror(process: Process, reference: str) -> bool:
     """Whether another registry's consul:VERSION is given the arguments of the official image."""
     name, tag = split_reference(reference)
-    if OFFICIAL.matches(name) or bitnami.IMAGE.matches(name) or PROGRIUM.matches(name):
+    if _is_known_image(name):
         return False
     mirrored = re.fullmatch(r"[^/]*[.:].*/consul", name) and tag_version(tag)
     return bool(mirrored) and _starts_as_official(process)
@@ -161,10 +161,14 @@ def _is_mirror(process: Process, reference: str) -> bool:
 def is_rebuild(process: Process) -> bool:
     """Whether another image of Consul is given `agent` with a server's flags and its directory."""
     name = split_reference(process.image.text)[0] if process.image else ""
-    if "consul" not in name or any(i.matches(name) for i in (OFFICIAL, bitnami.IMAGE, PROGRIUM)):
+    if "consul" not in name or _is_known_image(name):
         return False
     flags = {word.text.lstrip("-").partition("=")[0] for word in process.argv}
     return _starts_as_official(process) and {"bootstrap-expect", "data-dir"} <= flags
+
+
+def _is_known_image(name: str) -> bool:
+    return any(image.matches(name) for image in (OFFICIAL, bitnami.IMAGE, PROGRIUM))
 
 
 def _starts_as_official(process: Process) -> bool:

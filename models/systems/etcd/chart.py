@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePath
 
-from splitbrain.configuration.charts import INSTALLED
+from splitbrain.configuration.charts import INSTALLED, name_of_values
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, unknown
 from splitbrain.configuration.formats.tree import Tree
@@ -75,7 +75,7 @@ def _is_chart(values: Tree, named: bool) -> bool:
 def _is_named(values: Tree) -> bool:
     """Whether values without an image are named after etcd, as in etcd/values.yaml."""
     path = PurePath(values.place.file)
-    name = re.sub(r"[._-]?values[._-]?", "", path.stem) or path.parent.name
+    name = name_of_values(path) or path.parent.name
     image = values.get("image", "repository") or values.get("image").text
     return bool("values" in path.stem and name == "etcd" and _replicas(values)) and not image
 

@@ -24,14 +24,14 @@ MAX_MEMBERS = 99
 _ADVERTISE, _LISTEN = "initial-advertise-peer-urls", "listen-peer-urls"
 _STATE = "initial-cluster-state"
 Peers = Mapping[str, frozenset[str]]
-_PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
+PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
 #: What a person is meant to replace, each time with another value.
 _BLANK = r"(?i:(?<![\w-])(?:[\dx]{1,3}\.){3}x{1,3}\b)|<[\w .-]+>"
 #: That, or what `sed` replaces with one value throughout.
 _UNFILLED = re.compile(
     _BLANK + r"|(__|##|@|%)\w+\1|\{\w+\}|\b[A-Z]+(?:_[A-Z]+)*_(?:NAME|IP|HOST)\b"
 )
-_URL = re.compile(rf"(?:https?|unixs?|{_PLACEHOLDER})://[^/]+:(?:\d+|{_PLACEHOLDER})")
+_URL = re.compile(rf"(?:https?|unixs?|{PLACEHOLDER})://[^/]+:(?:\d+|{PLACEHOLDER})")
 
 
 @frozen(eq=False)
@@ -135,7 +135,7 @@ class Server:
 
 def _is_inline(setting: Setting) -> bool:
     """Whether only placeholders in the value are unresolved, and no condition or loop."""
-    placeholders = " ".join(re.findall(_PLACEHOLDER, setting.text))
+    placeholders = " ".join(re.findall(PLACEHOLDER, setting.text))
     return all(name in placeholders for name in setting.missing)
 
 
@@ -218,7 +218,7 @@ def validate(server: Server) -> None:
     named = server.name and (complete or server.find("name"))
     # etcd replaces the default list by one with the member's own name.
     explicit = server.text("initial-cluster") != "default=http://localhost:2380"
-    if named and explicit and not re.search(_PLACEHOLDER, " ".join(server.peers)):
+    if named and explicit and not re.search(PLACEHOLDER, " ".join(server.peers)):
         message = f"couldn't find local name {server.name!r} in initial-cluster"
         raise InputError(server.place("name"), f"{message}: this member cannot bootstrap")
 

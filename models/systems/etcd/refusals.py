@@ -10,13 +10,12 @@ from splitbrain.configuration.reachability import unreachable
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.etcd.grouping import lacks_environment_file
 from splitbrain.models.systems.etcd.launch import BITNAMI
-from splitbrain.models.systems.etcd.members import Server, host_of
+from splitbrain.models.systems.etcd.members import PLACEHOLDER, Server, host_of
 from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
 
 _PEERS, _CLIENTS = "listen-peer-urls", "listen-client-urls"
 _ADVERTISED = "advertise-client-urls"
 _LITERAL = re.compile(r"[a-z\d.:/_-]+")
-_REFERENCE = re.compile(r"\$\([^()]*\)|\$\{[^{}]*\}|\$\w+")
 
 
 def findings(server: Server) -> Iterator[Diagnostic]:
@@ -42,7 +41,7 @@ def _unexpanded(server: Server) -> Iterator[Diagnostic]:
     process = server.node.process
     for setting in filter(None, map(server.find, names)) if process and process.image else ():
         given = setting.form in (FLAG, VARIABLE) and not setting.missing
-        if given and (match := _REFERENCE.search(setting.text)):
+        if given and (match := re.search(PLACEHOLDER, setting.text)):
             message = f"nothing expands {match[0]} in {setting.name}, so etcd does not start"
             fix = "In Kubernetes, write $(NAME) below the variable's definition; else use a shell."
             yield unreachable(setting.place, message, fix)
