@@ -31,7 +31,7 @@ def test_a_docstring_stands_alone() -> None:
     kinds = (ast.Module, ast.ClassDef, ast.FunctionDef)
     found = [
         f"{file}: {words.splitlines()[0]}"
-        for file, tree in sources("checker", "models", "properties", "traces")
+        for file, tree in sources("checker", "deployments", "models", "properties", "traces")
         for node in ast.walk(tree)
         if isinstance(node, kinds)
         and (words := ast.get_docstring(node) or "").startswith("The same")

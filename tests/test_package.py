@@ -18,11 +18,14 @@ RUN = "import sys; from splitbrain.cli.main import run; sys.exit(run(sys.argv[1:
 def test_every_package_is_listed_for_installation():
     setup = ConfigParser()
     setup.read(ROOT / "setup.cfg")
+    folders = dict(line.split(" = ") for line in setup["options"]["package_dir"].strip().splitlines())
     found = {
-        ".".join(("splitbrain", *file.parent.relative_to(ROOT).parts[folder == "checker" :]))
-        for folder in ("checker", "models", "properties", "traces")
+        ".".join((package, *file.parent.relative_to(ROOT / folder).parts))
+        for package, folder in folders.items()
         for file in (ROOT / folder).rglob("__init__.py")
     }
+    for file in (ROOT / "deployments").glob("*/__init__.py"):
+        assert file.parent.relative_to(ROOT).as_posix() in folders.values()
     assert set(setup["options"]["packages"].split()) == found
 
 

@@ -13,7 +13,15 @@ from splitbrain.checks.entry_points import find_entry_point
 from splitbrain.failures.jobs import Job, JobResult
 from splitbrain.table.native import private_files
 
-_PACKAGES = ("splitbrain", "splitbrain.models", "splitbrain.properties", "splitbrain.traces")
+#: In an editable install, each of these is a separate folder.
+_PACKAGES = (
+    "splitbrain",
+    "splitbrain.failures",
+    "splitbrain.models",
+    "splitbrain.properties",
+    "splitbrain.reproduce",
+    "splitbrain.traces",
+)
 #: Subpackages that decide which searches run or how they are shown, but not their results.
 _IRRELEVANT = {"audit", "cli", "configuration", "systems"}
 _LIFETIME = 30 * private_files.DAY
