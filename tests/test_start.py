@@ -7,9 +7,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+import click
 import pytest
 
-from tests.support.cli_samples import write_model
+from splitbrain.cli.main import cli
+from tests.support.cli_samples import Command, write_model
 from tests.support.places import ROOT
 
 RAFT = f"{ROOT}/benchmarks/models/raft_election.py:RaftElection"
@@ -64,6 +66,19 @@ def test_a_search_that_holds_loads_only_what_it_needs(tmp_path: Path, engine: st
     linker = {"llvmlite.binding", "tempfile", "hashlib"} if engine == "table" else set()
     assert "splitbrain.checks.check" in modules and modules & SPARED <= linker
     assert (engine == "table") == ("splitbrain.table.kernels.beyond_bounds" in modules)
+
+
+def test_help_imports_no_command_and_gives_their_summaries(command: Command) -> None:
+    started = [sys.executable, "-c", STARTED, "--help"]
+    environ = {**os.environ, "COLUMNS": "300"}
+    done = subprocess.run(started, capture_output=True, text=True, check=True, env=environ)
+    context = click.Context(cli)
+    modules = {
+        cli.get_command(context, name).callback.__module__ for name in cli.list_commands(context)
+    }
+    assert not {*modules, "splitbrain.configuration"} & set(done.stderr.split())
+    # Now that the commands are loaded, the summaries come from their docstrings.
+    assert command("--help") == 0 and command.out == done.stdout
 
 
 def test_an_installed_model_is_found_without_what_finds_all() -> None:

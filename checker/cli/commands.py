@@ -44,11 +44,15 @@ class LazyGroup(click.Group):
     def __init__(self, *args: Any, **more: Any) -> None:
         super().__init__(*args, **more)
         self._places: dict[str, str] = {}
+        self._summaries: dict[str, str] = {}
         self._apart: dict[str, str] = {}
 
-    def add_later(self, name: str, place: str, apart: str = "") -> None:
-        """Add the command at a place, written module:name. apart: a title to list it under."""
-        self._places[name] = place
+    def add_later(self, name: str, place: str, summary: str, apart: str = "") -> None:
+        """Add the command at a place, written module:name, without importing it.
+
+        summary: the first sentence of its help. apart: a title to list it under.
+        """
+        self._places[name], self._summaries[name] = place, summary
         if apart:
             self._apart[name] = apart
 
@@ -59,8 +63,7 @@ class LazyGroup(click.Group):
         # What is left of a line beside the longest name and the blanks around it.
         room = formatter.width - max(map(len, names)) - 4
         for name in names:
-            command = self.get_command(ctx, name)
-            assert command is not None
+            command = self.commands.get(name) or click.Command(name, help=self._summaries[name])
             rows = sections.setdefault(self._apart.get(name, "Commands"), [])
             rows.append((name, command.get_short_help_str(room)))
         for title, rows in sections.items():

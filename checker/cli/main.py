@@ -31,23 +31,29 @@ def cli(debug: bool) -> None:
     """A bounded model checker for leader election and consensus."""
 
 
-for name, place in {
-    "check": "check:check_command",
-    "audit": "audit:audit",
-    "sweep": "sweep:sweep",
-    "models": "models:models",
-    "show": "models:show",
-    "bugs": "bugs:bugs",
-    "regress": "regress:regress",
-    "replay": "replay:replay",
-    "reproduce": "reproduce:reproduce",
-    "graph": "graph:graph",
-    "new": "new:new",
-    "lint": "lint:lint",
-    "warmup": "warmup:warmup",
-}.items():
-    cli.add_later(name, f"splitbrain.cli.{place}")
-cli.add_later("bless", "splitbrain.cli.regress:bless", apart="For authors of catalogues")
+# The summaries are repeated here, so that `--help` imports no command.
+for name, place, summary in (
+    ("check", "check:check_command", "Check MODEL: every interleaving within the scope."),
+    ("audit", "audit:audit", "Find the clusters in files or folders, and check each."),
+    ("sweep", "sweep:sweep", "Check MODEL over a grid of settings and sizes."),
+    ("models", "models:models", "List the installed models."),
+    ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),
+    ("bugs", "bugs:bugs", "List the catalogued bugs; `bugs show NAME` describes one."),
+    ("regress", "regress:regress", "Run catalogue rows, each with its control."),
+    ("replay", "replay:replay", "Replay a stored TRACE and check its claim."),
+    ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),
+    ("graph", "graph:graph", "Draw the state graph of MODEL, or write it for other tools."),
+    ("new", "new:new", "Write a small model, NAME.py, and its test."),
+    ("lint", "lint:lint", "Report likely mistakes in the models in FILE."),
+    ("warmup", "warmup:warmup", "Compile the search kernels and print their location."),
+):
+    cli.add_later(name, f"splitbrain.cli.{place}", summary)
+cli.add_later(
+    "bless",
+    "splitbrain.cli.regress:bless",
+    "Rewrite the catalogue's numbers and stored traces.",
+    apart="For authors of catalogues",
+)
 
 
 def main() -> None:
