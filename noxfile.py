@@ -17,9 +17,10 @@ def lint(session: nox.Session) -> None:
 
 @nox.session
 def types(session: nox.Session) -> None:
-    """Check types."""
+    """Check types and the import contracts, which both need a regular install."""
     session.install(".[test]")
     session.run("mypy")
+    session.run("lint-imports", "--no-cache")
 
 
 @nox.session

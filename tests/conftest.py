@@ -8,8 +8,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
-from splitbrain.checks import sweeping
-from splitbrain.failures import result_cache, searcher
+from splitbrain.failures import result_cache, searcher, sweeping
 from tests.support.cli_samples import Command, write_catalogue, write_model
 
 # Many tests start Python, which would compile everything anew each time where this is set.

@@ -18,7 +18,9 @@ RUN = "import sys; from splitbrain.cli.main import run; sys.exit(run(sys.argv[1:
 def test_every_package_is_listed_for_installation():
     setup = ConfigParser()
     setup.read(ROOT / "setup.cfg")
-    folders = dict(line.split(" = ") for line in setup["options"]["package_dir"].strip().splitlines())
+    folders = dict(
+        line.split(" = ") for line in setup["options"]["package_dir"].strip().splitlines()
+    )
     found = {
         ".".join((package, *file.parent.relative_to(ROOT / folder).parts))
         for package, folder in folders.items()

@@ -10,9 +10,9 @@ from splitbrain.search.monitor import Verdict
 if TYPE_CHECKING:
     from rich.console import Console
 
-    from splitbrain.checks.sweeping import Finding, Sweep
     from splitbrain.cli.selection import Selection
     from splitbrain.configuration.conclusions import Choice
+    from splitbrain.failures.sweeping import Finding, Sweep
 
 COLOURS = {Verdict.HOLDS: "green", Verdict.VIOLATED: "red"}
 
@@ -22,7 +22,7 @@ def sweep_cases(
 ) -> "Sweep":
     """Check all clusters that the configuration allows, each as `plan` is to be checked."""
     # Only a check of files needs it.
-    from splitbrain.checks.sweeping import sweep
+    from splitbrain.failures.sweeping import sweep
 
     assert selected.configuration is not None
     cases = [case.searched(plan.request) for case in selected.cases]

@@ -35,7 +35,7 @@ from splitbrain.search.checkpoint import EVERY
 from splitbrain.search.request import SearchRequest
 
 if TYPE_CHECKING:
-    from splitbrain.checks.sweeping import Sweep
+    from splitbrain.failures.sweeping import Sweep
 
 
 @click.command("check", cls=Command, groups=GROUPS)

@@ -14,7 +14,6 @@ from splitbrain.audit.plain import table_data
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.registry import Model, find_with_settings
-from splitbrain.checks.sweeping import cases_of
 from splitbrain.cli.answers import unspecified
 from splitbrain.cli.json_report import summary
 from splitbrain.cli.output import print_json
@@ -29,6 +28,7 @@ from splitbrain.failures.named import prepare_named
 from splitbrain.failures.preparation import Check, Prepared
 from splitbrain.failures.searcher import SECONDS, Searcher
 from splitbrain.failures.single_search import configuration_of, reason_for
+from splitbrain.failures.sweeping import cases_of
 from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.search.request import SearchRequest
 

@@ -7,8 +7,8 @@ from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
 
 if TYPE_CHECKING:
-    from splitbrain.checks.sweeping import Case, Finding
     from splitbrain.configuration.conclusions import Configuration
+    from splitbrain.failures.sweeping import Case, Finding
 
 
 class Selection(NamedTuple):

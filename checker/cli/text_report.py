@@ -20,7 +20,7 @@ from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename, rename_text, role_names
 
 if TYPE_CHECKING:
-    from splitbrain.checks.sweeping import Sweep
+    from splitbrain.failures.sweeping import Sweep
 
 COLOURS = {
     Verdict.HOLDS: "green",

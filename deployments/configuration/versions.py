@@ -1,14 +1,15 @@
 """Which releases of a system can have been meant by what stands in its files."""
 
-import re
 from collections.abc import Iterable, Mapping, Sequence
 
 from attrs import frozen
 
-Release = tuple[int, ...]
+from splitbrain.spec.releases import EVER as EVER
+from splitbrain.spec.releases import Release as Release
+from splitbrain.spec.releases import release_of as release_of
+
 #: From one release on, up to another that is no longer meant.
 Span = tuple[Release, Release]
-EVER: Release = (999,)
 
 
 @frozen
@@ -35,9 +36,3 @@ def possible(releases: Mapping[str, Span], evidence: Iterable[Evidence]) -> tupl
 def deciding(span: Span, evidence: Sequence[Evidence]) -> list[Evidence]:
     """What in the files excludes the releases of this span."""
     return [one for one in evidence if not one.allows(span)]
-
-
-def release_of(version: str) -> Release:
-    """Parse a version such as `3.9.2`. A partial one, like the tag `3.9`, is its latest patch."""
-    match = re.match(r"v?([0-9]{1,4}(?:\.[0-9]{1,4}){0,2})", version)
-    return (*map(int, match[1].split(".")), *EVER)[:3] if match else EVER

@@ -7,8 +7,6 @@ from attrs import evolve
 
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.recording import record
-from splitbrain.checks.sweeping import Finding as CaseResult
-from splitbrain.checks.sweeping import cases_of, sweep
 from splitbrain.configuration.conclusions import Configuration
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.secrets import Secrets
@@ -16,6 +14,8 @@ from splitbrain.configuration.validation import unmodelled
 from splitbrain.errors import ModelError
 from splitbrain.failures.evaluation import explain
 from splitbrain.failures.preparation import Check
+from splitbrain.failures.sweeping import Finding as CaseResult
+from splitbrain.failures.sweeping import cases_of, sweep
 from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest

@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import evolve, field, frozen
 
 from splitbrain.checks.check import EXIT, STUCK
-from splitbrain.checks.unspecified import Verdicts
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.reachability import UNREACHABLE
@@ -22,6 +21,7 @@ from splitbrain.failures.cells import (
 from splitbrain.failures.evaluation import Evaluation, Evaluator, host_names
 from splitbrain.failures.fixes import VerifiedFix, find_fix
 from splitbrain.failures.preparation import Check
+from splitbrain.failures.unspecified import Verdicts
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.trace import Trace
 

@@ -3,7 +3,7 @@
 import re
 from functools import cache
 
-from splitbrain.configuration.versions import release_of
+from splitbrain.spec.releases import release_of
 
 CURRENT = "5.3.3"
 #: DLedger mode exists.

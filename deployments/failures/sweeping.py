@@ -13,8 +13,8 @@ import attrs
 
 from splitbrain.checks.check import EXIT, STUCK, Report, check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.unspecified import Verdicts
 from splitbrain.configuration.conclusions import Choice, Configuration
+from splitbrain.failures.unspecified import Verdicts
 from splitbrain.search.api import Limits, Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest

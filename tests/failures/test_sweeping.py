@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 
-from splitbrain.checks import sweeping
 from splitbrain.checks.check import EXIT
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.registry import find
-from splitbrain.checks.sweeping import Case, Finding, Smaller, sweep
+from splitbrain.failures import sweeping
+from splitbrain.failures.sweeping import Case, Finding, Smaller, sweep
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 
