@@ -48,6 +48,7 @@ nav:
       - Model reference: model-reference.md
       - Properties: properties.md
       - Coming from TLA+: tla.md
+      - Step through a model: stepping.md
       - From Python: python.md
       - Searches larger than memory: large-searches.md
       - API reference: api-reference.md

@@ -5,6 +5,7 @@ What the author of a model or a property needs is re-exported here.
 
 from typing import TYPE_CHECKING, Any
 
+from splitbrain.errors import StepError
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.spec.components import shared
 from splitbrain.spec.properties import (
@@ -45,6 +46,7 @@ from splitbrain.spec.values import Id, durable, ids
 
 if TYPE_CHECKING:
     from splitbrain.checks.direct import check_model as check
+    from splitbrain.checks.simulation import Simulation
 
 __all__ = [
     "AtLeast",
@@ -64,6 +66,8 @@ __all__ = [
     "Protocol",
     "Restart",
     "Send",
+    "Simulation",
+    "StepError",
     "Suspect",
     "Trust",
     "at_rest",
@@ -88,7 +92,11 @@ __all__ = [
 
 
 def __getattr__(name: str) -> Any:
-    """Load `check` when it is first asked for: a model does without, and so does the command line."""
+    """Import `check` and `Simulation` on first use: models and the command line need neither."""
+    if name == "Simulation":
+        from splitbrain.checks.simulation import Simulation
+
+        return Simulation
     if name != "check":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from splitbrain.checks.direct import check_model

@@ -26,6 +26,10 @@ class UsageError(SplitbrainError):
     exit_code = 2
 
 
+class StepError(UsageError):
+    """A simulation cannot take a step: no enabled step matches, or several do."""
+
+
 class AssumptionError(SplitbrainError):
     """An assumption of the model does not hold."""
 

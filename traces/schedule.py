@@ -52,7 +52,8 @@ class Schedule:
 
     model: the name under which `splitbrain check` finds it. knobs: all of them, `nodes` included, as a
     catalogue writes them. world: its rules, and its budgets that are not 0. property, reason: what the
-    last state decides, and why. start: which initial state, where there are several. steps: their
+    last state decides, and why; "" if the run claims nothing.
+    start: which initial state, where there are several. steps: their
     lines. trap: where the run ends in one.
     """
 
@@ -131,9 +132,9 @@ def dump(trace: Trace) -> str:
         "set": nodes | {name: known[name] for name in trace.chosen},
         "default": {name: value for name, value in known.items() if name not in trace.chosen},
         "world": world,
-        "property": trace.property,
-        "reason": trace.reason,
     }
+    if trace.property:
+        head |= {"property": trace.property, "reason": trace.reason}
     if trace.trap is not None:
         head["trapped"] = trace.trap.first
         if trace.trap.loop is not None:
@@ -193,14 +194,17 @@ def load(text: str, name: str = "the trace") -> Schedule:
     knobs = document.at("set").record() | document.at("default").record()
     steps = _steps(body, name, head.count("\n") + 3)
     start = steps.pop(0, "")
-    if document.at("property").value == MODEL_ERROR and not steps:
+    # A run without a claim has neither key.
+    claims = {"property", "reason", "trapped"} & document.value.keys()
+    claim, reason = (document.at(key).string() if claims else "" for key in ("property", "reason"))
+    if claim == MODEL_ERROR and not steps:
         raise document.wrong("must have the step at which the model fails")
     return Schedule(
         model=document.at("model").string(),
         knobs=knobs,
         world=document.at("world").record(),
-        property=document.at("property").string(),
-        reason=document.at("reason").string(),
+        property=claim,
+        reason=reason,
         start=start,
         steps=tuple(steps.values()),
         trap=read_trap(

@@ -52,30 +52,43 @@ def record(report: Report, result: Result) -> Trace:
 
 
 def trace_of(
-    plan: Plan, system: System, prop: Property, reason: str, run: Run, trap: Trap | None = None
+    plan: Plan,
+    system: System,
+    prop: Property | None,
+    reason: str,
+    run: Run,
+    trap: Trap | None = None,
 ) -> Trace:
     """The trace of a run of the plan's system. trap: where it ends in one."""
-    lanes = tuple(str(id) for id in system.ids)
-    recorder = Recorder(system, folds_of([prop]))
-    # The arguments of a call that failed name processes that have no part in it.
-    guilty = str(run[-1][0].process) if prop is NO_FAILURE and run[-1][0] else reason
+    recorder = Recorder(system, folds_of([prop] if prop else []))
+    trace = attrs.evolve(trace_with(plan, tuple(recorder.steps(run)), prop, reason), trap=trap)
+    if prop is NO_FAILURE and run[-1][0]:
+        # The arguments of a call that failed name processes that have no part in it.
+        return attrs.evolve(trace, culprits=culprits(str(run[-1][0].process), trace.lanes))
+    return trace
+
+
+def trace_with(
+    plan: Plan, steps: tuple[plain_trace.Step, ...], prop: Property | None, reason: str
+) -> Trace:
+    """The trace with these recorded steps. Without a property it claims nothing."""
+    lanes = tuple(steps[0].state.processes)
     return Trace(
         model=plan.model.name,
         knobs=plan.knobs(),
         scope=plan.scope(),
-        property=prop.name,
-        sentence=prop.sentence,
+        property=prop.name if prop else "",
+        sentence=prop.sentence if prop else "",
         reason=reason,
-        culprits=culprits(guilty, lanes),
+        culprits=culprits(reason, lanes),
         lanes=lanes,
-        steps=tuple(recorder.steps(run)),
+        steps=steps,
         chosen=tuple(
             knob.name
             for knob in plan.model.knobs()
             if knob.name != "nodes" and getattr(plan.protocol, knob.name) != knob.default
         ),
-        trap=trap,
-        ending="reached" if prop.kind == "reachable" else "violated",
+        ending="open" if prop is None else "reached" if prop.kind == "reachable" else "violated",
     )
 
 
@@ -110,7 +123,7 @@ def claimed(plan: Plan) -> Property:
 
 def _claimed(protocol: Protocol, trace: Trace) -> tuple[Property, ...]:
     """The properties that are needed to see what the trace claims."""
-    if trace.property == COMING_TO_REST.name:
+    if trace.property in ("", COMING_TO_REST.name):
         return ()
     last = trace.steps[-1].action
     if trace.property != MODEL_ERROR or last is None:
@@ -145,7 +158,7 @@ def replayed(trace: Trace, model: Model) -> Replay:
             return Replay(0, f"{name}: stored {then}, now {today}")
     outcome = max((_replay_on(system, trace, plan) for system in systems), key=progress)
     prop = NO_FAILURE if trace.property == MODEL_ERROR else claimed(plan)
-    ending = "reached" if prop.kind == "reachable" else "violated"
+    ending = "reached" if prop.kind == "reachable" else "violated" if trace.property else "open"
     if outcome.ok and trace.ending != ending:
         outcome = Replay(trace.length, f"{trace.property} is {ending} here, not {trace.ending}")
     return attrs.evolve(outcome, assumed=tuple(name for name in now if name not in stored))
@@ -180,6 +193,8 @@ def _replay_on(system: System, trace: Trace, plan: Plan) -> Replay:
             yield f"the model fails here, but differently: {failure.what}"
 
     def objection(_: Claim, states: Sequence[ClusterState]) -> str:
+        if not trace.property:
+            return ""
         found = list(results(states))
         claims.extend(result for result in found if isinstance(result, Claim))
         return "" if claims else str(found[0])

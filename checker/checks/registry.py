@@ -6,6 +6,7 @@ is named `path/to/file.py:Class`.
 
 import inspect
 import re
+import shlex
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -209,6 +210,27 @@ def find_installed(name: str) -> Model:
         entry = entries[name]
     model = _load(entry)
     return _bug(model, entry, variant) if colon else model
+
+
+def find_named_by_trace(file: str, name: str) -> Model:
+    """The installed model that a trace names. Raises UsageError instead of executing a file."""
+    if ".py" in name:
+        raise UsageError(
+            f"{file} is a trace of {name}: replaying it would execute the code in that"
+            f" file. If you trust the file, add --model {shlex.quote(name)}"
+        )
+    return find_installed(name)
+
+
+def model_of(cls: type[Protocol]) -> Model:
+    """The model of a class, under the name by which the command line finds it."""
+    for entry in entry_points().values():
+        if entry.value == f"{cls.__module__}:{cls.__name__}":
+            return Model(kebab(entry.name), cls)
+        if cls.__module__ == f"{entry.module.rpartition('.')[0]}.bugs":
+            return Model(f"{kebab(entry.name)}:{cls.__name__}", cls)
+    file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
+    return Model(f"{file}:{cls.__name__}", cls)
 
 
 def _bug(model: Model, entry: EntryPoint, name: str) -> Model:

@@ -12,7 +12,8 @@ from splitbrain.checks.check import Report, check
 from splitbrain.checks.pool import worker_pool
 from splitbrain.checks.recording import record
 from splitbrain.checks.registry import find
-from splitbrain.checks.rerun import plan_of, rerun
+from splitbrain.checks.rerun import rerun
+from splitbrain.checks.stored import plan_of
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.errors import TraceError

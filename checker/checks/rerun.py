@@ -1,33 +1,27 @@
 """Runs a schedule again: its events in their order, on the model as it is now."""
 
-import re
-from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
+from collections.abc import Sequence
 from typing import NamedTuple
 
 import attrs
 
 from splitbrain.checks.claims import failure_claim, next_failure, supported_claim
-from splitbrain.checks.plan import Plan, environment_with, select_properties
+from splitbrain.checks.plan import Plan
 from splitbrain.checks.recording import Recorder, claimed, progress, trace_of
 from splitbrain.checks.registry import Model
+from splitbrain.checks.simulation import Simulation
+from splitbrain.checks.stored import plan_of
 from splitbrain.errors import UsageError
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.runs import Run
-from splitbrain.semantics.environment import Budget, Environment
-from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import Protocol
-from splitbrain.traces.matching import is_event, is_outcome, is_start
+from splitbrain.traces.matching import is_event
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.replay import Replay
-from splitbrain.traces.schedule import CUT, Schedule, with_choice
+from splitbrain.traces.schedule import Schedule
 from splitbrain.traces.trace import Claim, Trace
-
-#: Maximum number of runs followed at once if reworded lines match several outcomes.
-MOST_RUNS = 1_000
 
 
 class Rerun(NamedTuple):
@@ -59,10 +53,13 @@ def rerun(schedule: Schedule, model: Model) -> Rerun:
 def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
     recorder = Recorder(system, ())
     fails = schedule.property == MODEL_ERROR
-    prop = NO_FAILURE if fails else claimed(plan)
-    runs, why = _follow(recorder, schedule)
+    prop = NO_FAILURE if fails else claimed(plan) if schedule.property else None
+    simulations, why = Simulation.from_plan(plan, system).follow(schedule)
+    runs = [simulation.run for simulation in simulations] or [()]
     run, departs = runs[0], len(runs[0])
     if not why:
+        if prop is None:
+            return Rerun(simulations[0].trace(), Replay(assumed=_assumed(schedule, plan)))
         for run in runs:
             if fails:
                 run, result = _fail(recorder, plan.properties, run, schedule.steps[-1])
@@ -78,69 +75,11 @@ def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
     return Rerun(partial, Replay(departs, why, _assumed(schedule, plan)))
 
 
-def plan_of(schedule: Schedule, model: Model) -> Plan:
-    """The plan under which the schedule was made. Raises UsageError where the model has changed."""
-    protocol = model.build(schedule.knobs)
-    budgets = dict.fromkeys(attrs.fields_dict(Budget), 0)
-    environment = environment_with(protocol, budgets | dict(schedule.world))
-    return Plan(model, protocol, environment, _claimed(protocol, schedule))
-
-
-def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
-    """The properties that are needed to see what is claimed."""
-    if schedule.property == COMING_TO_REST.name:
-        return ()
-    if schedule.property != MODEL_ERROR:
-        return select_properties(protocol, [schedule.property])
-    # Where a property or a history fails, the last step names it.
-    words = {*re.findall(r"\w+", schedule.steps[-1])}
-    known = select_properties(protocol, (), "all")
-    return tuple(p for p in known if words & {p.name, *(fold.name for fold in p.folds)})[:1]
-
-
 def _assumed(schedule: Schedule, plan: Plan) -> tuple[str, ...]:
     """The settings that the schedule does not name, but for budgets of 0 and cuts of no shape."""
     rules = [rule for rule in attrs.fields_dict(Environment) if rule not in ("budget", "cuts")]
     named = {*schedule.knobs, *schedule.world}
     return tuple(name for name in ("nodes", *plan.knobs(), *rules) if name not in named)
-
-
-def _follow(recorder: Recorder, schedule: Schedule) -> tuple[list[Run], str]:
-    """The longest runs that match the schedule, and why the next step is impossible ("" if none is)."""
-    starts = list(recorder.starts_apart())
-    states = [state for text, state in starts if text == schedule.start] or [
-        state for _, state in starts if is_start(schedule.start, recorder.state(state))
-    ]
-    if not states:
-        return [()], f"the system does not start with {_or(schedule.start, dict(starts))}"
-    runs: list[Run] = [((None, state),) for state in states]
-    for line in schedule.steps[: -1 if schedule.property == MODEL_ERROR else None]:
-        longer = {
-            (run[-1][1], move): (*run, move)
-            for run in runs
-            for move in _matching(recorder, run[-1][1], line)
-        }
-        if not longer:
-            known = (text for text, _ in islice(_possible(recorder, runs[0][-1][1], line), 1000))
-            return runs, f"not possible: {_or(line, known)}"
-        runs = list(islice(longer.values(), MOST_RUNS))
-    return runs, ""
-
-
-def _matching(recorder: Recorder, state: ClusterState, line: str) -> list[Move]:
-    """The transition with exactly this line, or else those that differ in annotations or new fields."""
-    others = []
-    for text, move in _possible(recorder, state, line):
-        if text == line:
-            return [move]
-        if move[0].kind != "cut":
-            others.append(move)
-    actions = [(recorder.action(move[0]), move) for move in others]
-    events = [(a, move) for a, move in actions if is_event(line, a, recorder.lanes)] or [
-        (a, move) for a, move in actions if is_event(line, a, recorder.lanes, new_fields=True)
-    ]
-    labelled = [(a, move) for a, move in events if a.label and f"[{a.label}]" in line]
-    return [move for a, move in labelled or events if is_outcome(line, a, recorder.state(move[1]))]
 
 
 def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:
@@ -150,33 +89,6 @@ def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:
         if line != now and not line.startswith(f"{now} ["):
             return f" (step {number} now reads: {now})"
     return ""
-
-
-def _possible(recorder: Recorder, state: ClusterState, wanted: str) -> Iterator[tuple[str, Move]]:
-    """The transitions from a state, each with its line.
-
-    There may be millions of partitions: they come one by one, and only where the wanted line is one.
-    """
-    events: dict[str, list[Move]] = {}
-    for move in recorder.system.successors(state):
-        if move[0].kind != "cut":
-            events.setdefault(recorder.line(move[0]), []).append(move)
-        elif wanted.startswith(CUT):
-            yield recorder.line(move[0]), move
-    for line, moves in events.items():
-        for choice, move in recorder.outcomes(moves):
-            yield with_choice(line, choice), move
-
-
-def _or(line: str, possible: Iterable[str]) -> str:
-    """The line, and what is possible in its place, the most alike first."""
-    # Needed only where a schedule departs.
-    from difflib import get_close_matches
-
-    known = [*possible]
-    near = get_close_matches(line, known, n=3, cutoff=0)
-    more = "; ..." if len(known) > len(near) else ""
-    return f"{line or 'no choice'}; possible: {'; '.join(near) or 'no other event'}{more}"
 
 
 def _fail(

@@ -1,6 +1,5 @@
 """`splitbrain replay`: run a stored trace again, step by step."""
 
-import shlex
 from functools import partial
 
 import click
@@ -8,7 +7,7 @@ from attrs import evolve
 from rich.markup import escape
 
 from splitbrain.checks.recording import replayed, upgraded
-from splitbrain.checks.registry import Model, find, find_installed
+from splitbrain.checks.registry import find, find_named_by_trace
 from splitbrain.checks.rerun import rerun
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.failure import attempt
@@ -19,7 +18,6 @@ from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.schedule import Schedule, read
 from splitbrain.traces.text import whole_trace
-from splitbrain.traces.trace import Trace
 
 #: The exit code when a trace is no run of the model as it is now, or does not show what it claims.
 DEPARTS = 30
@@ -40,14 +38,14 @@ DEPARTS = 30
 def replay(trace: str, model: str | None, out: tuple[str, ...], quiet: bool, as_json: bool) -> int:
     """Replay a stored TRACE and check its claim.
 
-    Every step must be possible in the current model, and the run must still violate the property.
-    A model file is executed only if --model names it, because traces may be untrusted.
+    Every step must be possible in the current model, and a counterexample must still violate
+    its property. A model file is executed only if --model names it, because traces may be untrusted.
     """
     for name in out:
         writable(name)
         writable_place(name)
     stored = read(trace)
-    found = find(model) if model else _named(trace, stored)
+    found = find(model) if model else find_named_by_trace(trace, stored.model)
     if isinstance(stored, Schedule):
         run, outcome = rerun(stored, found)
     else:
@@ -85,10 +83,11 @@ def replay(trace: str, model: str | None, out: tuple[str, ...], quiet: bool, as_
         console.print()
     for name in written:
         console.print(f"written: {escape(name)}", soft_wrap=True)
-    if outcome.claim:
-        claim = ": ".join(filter(None, (stored.property, outcome.claim.reason)))
-        steps = f"all {counted(stored.length, 'step')} are steps of {found.name}"
-        rest = f"{steps}, and confirm the result for {claim}"
+    if outcome.ok:
+        rest = f"all {counted(stored.length, 'step')} are steps of {found.name}"
+        if outcome.claim:
+            claim = ": ".join(filter(None, (stored.property, outcome.claim.reason)))
+            rest += f", and confirm the result for {claim}"
         console.print(f"[bold green]replays[/]  {escape(rest)}", soft_wrap=True)
         if outcome.assumed:
             names = ", ".join(outcome.assumed)
@@ -97,13 +96,3 @@ def replay(trace: str, model: str | None, out: tuple[str, ...], quiet: bool, as_
         rest = f"at step {outcome.departs}: {outcome.why}"
         console.print(f"[bold red]departs[/]  {escape(rest)}", soft_wrap=True)
     return code
-
-
-def _named(file: str, stored: Trace | Schedule) -> Model:
-    """The installed model that the trace names."""
-    if ".py" in stored.model:
-        raise UsageError(
-            f"{file} is a trace of {stored.model}: replaying it would execute the code in that"
-            f" file. If you trust the file, add --model {shlex.quote(stored.model)}"
-        )
-    return find_installed(stored.model)

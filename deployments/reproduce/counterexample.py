@@ -38,6 +38,8 @@ def restore(stored: Schedule | Trace) -> Counterexample:
     """Replay a trace of an installed model. Raises UsageError, StaleTraceError."""
     if ".py" in stored.model:
         raise UsageError(f"{stored.model} is a model file; only installed models have drivers")
+    if not stored.property:
+        raise UsageError("the trace is a run without a violation, so there is nothing to reproduce")
     model = find_installed(stored.model)
     trace, outcome = (
         rerun(stored, model) if isinstance(stored, Schedule) else (stored, replayed(stored, model))
