@@ -5,6 +5,7 @@ import shutil
 import signal
 import sys
 from pathlib import Path
+from threading import Event
 
 import attrs
 import pytest
@@ -18,6 +19,7 @@ from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
 from splitbrain.search.sharding import Sharding
 from splitbrain.table.shards.coordinator import Coordinator
+from splitbrain.table.shards.ray_session import ray_session
 from tests.support.sharded import SHARDS, in_memory, policy
 from tests.support.table_samples import ALL, Drawn, Question, told
 
@@ -116,6 +118,37 @@ def interrupted(directory):
     assert found.report.exit_code == 130
     found = splitbrain.check(model, spill=directory, resume=directory, **options)
     assert (found.verdict, found.distinct) == ("holds", 6**8 + 4**8 + 2**8)
+
+
+def imported_before(directory):
+    import ray
+    from ray._private import services
+
+    # This stands for the address of a network interface, which the namespace does not have.
+    services.node_ip_address_from_perspective = lambda address=None: "127.0.0.2"
+    with ray_session("local", 1):
+        assert [node["NodeManagerAddress"] for node in ray.nodes()] == ["127.0.0.1"]
+    assert services.get_node_ip_address() == "127.0.0.2"
+
+
+def out_of_memory(directory):
+    # Ray's memory monitor now ends every worker.
+    os.environ.update(RAY_memory_usage_threshold="0.001", RAY_memory_monitor_refresh_ms="10")
+    sharding = Sharding(cluster="local", threshold=20, task_size=256)
+    question = attrs.evolve(BROKEN, sharding=sharding, checkpoints=policy(BROKEN, directory))
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Coordinator, "_commit", lambda self, waves: wait_for_death(self.fleet))
+        stopped = told(question.tables())["stopped"]
+    assert stopped.kind == "memory", stopped
+    resumed = attrs.evolve(sharding, cluster=None, spill=directory)
+    saved = policy(BROKEN, directory, resume=True)
+    assert told(attrs.evolve(BROKEN, sharding=resumed, checkpoints=saved).tables()) == in_memory(
+        BROKEN
+    )
+
+
+def wait_for_death(fleet):
+    fleet._gather([fleet._actors[0].__ray_call__.remote(lambda _: Event().wait())])
 
 
 if __name__ == "__main__":

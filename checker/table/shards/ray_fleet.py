@@ -46,7 +46,11 @@ def _translated() -> Iterator[None]:
     except exceptions.RayTaskError as error:
         with _translated():
             raise error.cause from error
-    except (exceptions.ObjectStoreFullError, exceptions.OutOfDiskError) as error:
+    except (
+        exceptions.ObjectStoreFullError,
+        exceptions.OutOfDiskError,
+        exceptions.OutOfMemoryError,
+    ) as error:
         raise MemoryError(str(error)) from error
     except exceptions.RayError as error:
         raise HostLostError(f"a Ray worker or node was lost ({type(error).__name__})") from error

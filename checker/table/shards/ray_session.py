@@ -21,15 +21,12 @@ def ray_session(address: str, cpus: int) -> Iterator[None]:
 
     With "auto", a connection that the calling program has made is used and left open.
     """
-    variables = {"RAY_USAGE_STATS_ENABLED": "0"}
-    if address == "local":
-        # Despite its name, this makes Ray use the loopback address on every system.
-        variables["RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER"] = "0"
-    with _environment(variables), ExitStack() as stack:
-        # Ray reads the variables when it is imported.
+    with _environment({"RAY_USAGE_STATS_ENABLED": "0"}), ExitStack() as stack:
         import ray
 
         if not ray.is_initialized():
+            if address == "local":
+                stack.enter_context(_loopback())
             stack.callback(ray.shutdown)
             _connect(ray, address, cpus)
         elif address != "auto":
@@ -51,6 +48,24 @@ def _connect(ray: Any, address: str, cpus: int) -> None:
         # Ray's handler would exit without a checkpoint or a report.
         if current_thread() is main_thread():
             signal.signal(signal.SIGTERM, handler)
+
+
+@contextmanager
+def _loopback() -> Iterator[None]:
+    """Make an embedded Ray use the loopback address.
+
+    Ray has no option for this: it replaces a loopback address that is passed to `ray.init`. Its child
+    processes read the variable, which applies to every system despite its name. This process has
+    already copied it to a constant, when Ray was imported.
+    """
+    from ray._private import ray_constants
+
+    before, ray_constants.ENABLE_RAY_CLUSTER = ray_constants.ENABLE_RAY_CLUSTER, False
+    try:
+        with _environment({"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}):
+            yield
+    finally:
+        ray_constants.ENABLE_RAY_CLUSTER = before
 
 
 @contextmanager

@@ -11,7 +11,16 @@ from benchmarks.isolated_ray import PYTHON
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "scenario", ["embedded", "lost_node", "shard_counts", "rejected_clusters", "interrupted"]
+    "scenario",
+    [
+        "embedded",
+        "lost_node",
+        "shard_counts",
+        "rejected_clusters",
+        "interrupted",
+        "imported_before",
+        "out_of_memory",
+    ],
 )
 def test_on_ray(scenario, tmp_path, pytestconfig):
     if find_spec("ray") is None:
