@@ -246,7 +246,7 @@ def _suggest_spill(request: SearchRequest, report: Report) -> None:
 def _print_resumption(plan: Plan, report: Report) -> None:
     """Print the command that goes on with a search that was ended early, if there is a checkpoint."""
     kept, stopped = plan.request.checkpoints, report.exploration.stopped
-    if kept is None or stopped is None or stopped.kind in ("decided", "depth") or not kept.exists():
+    if kept is None or stopped is None or stopped.kind == "decided" or not kept.exists():
         return
     words = click.get_current_context().meta[WORDS]
     click.echo(f"to resume: {resumption(words, kept, stopped)}", err=True)

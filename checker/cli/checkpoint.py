@@ -6,7 +6,12 @@ from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.semantics.stop_reason import StopReason
 
 #: The option of the limit that ended a search, by the kind of its StopReason.
-_LIMITS = {"time": "--time-limit", "memory": "--max-memory", "states": "--max-states"}
+_LIMITS = {
+    "time": "--time-limit",
+    "memory": "--max-memory",
+    "states": "--max-states",
+    "depth": "--depth",
+}
 
 
 def resumption(words: Sequence[str], policy: CheckpointPolicy, stopped: StopReason) -> str:

@@ -58,7 +58,9 @@ class CheckpointPolicy:
             if what == "scope" and isinstance(there, dict):
                 # A fault that a later release added could not occur.
                 there = dict.fromkeys(here, "0") | there
-            if there == here:
+            # A search may go deeper than the one that it continues.
+            goes_deeper = what == "depth" and type(there) is int and (here is None or here > there)
+            if there == here or goes_deeper:
                 continue
             if isinstance(here, dict) and isinstance(there, dict):
                 names = {**there, **here}

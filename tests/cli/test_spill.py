@@ -61,6 +61,15 @@ def states_within(command, depth):
     return command.json(*CHECK, "--depth", depth)["distinct"]
 
 
+@pytest.mark.parametrize("depth", [1, 5], ids=["in memory", "on disk"])
+def test_a_depth_limit_leaves_a_checkpoint(command, tmp_path, early, depth):
+    saved = tmp_path / "saved"
+    assert command(*CHECK, "--spill", tmp_path, "--checkpoint", saved, "--depth", depth) == 20
+    assert "to resume: " in command.err
+    found = command.json(*CHECK, "--spill", tmp_path, "--resume", saved)
+    assert (found["verdict"], found["distinct"], found["depth"]) == ("holds", STATES, 13)
+
+
 def test_a_full_memory_suggests_spilling_which_completes(command, tmp_path, monkeypatch):
     make_room = StateStore.make_room
 

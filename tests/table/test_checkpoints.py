@@ -168,6 +168,18 @@ def test_a_signal_leaves_a_checkpoint(
     assert (found["distinct"], found["transitions"], found["depth"]) == (301, 300, 300)
 
 
+@pytest.mark.parametrize(("depth", "symmetry"), [(0, "--no-symmetry"), (4, "--symmetry")])
+def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry):
+    scope, resumed = (symmetry, "--engine", "table"), ("--resume", tmp_path)
+    assert run(["check", RAFT, *scope, "--depth", str(depth), f"--checkpoint={tmp_path}"]) == 20
+    advice = f"to resume: splitbrain check {RAFT} {' '.join(scope)} --resume {tmp_path}\n"
+    assert capsys.readouterr().err.endswith(advice)
+    for limit in (("--depth", depth), ("--depth", 6)):
+        assert checked(capsys, *scope, *limit, *resumed) == checked(capsys, *scope, *limit)
+    assert "its depth is 6, here it is 5" in error(capsys, *scope, "--depth", 5, *resumed)
+    assert checked(capsys, *scope, *resumed) == checked(capsys, *scope)
+
+
 def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     resumed = ("--resume", tmp_path)

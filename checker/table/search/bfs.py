@@ -93,7 +93,8 @@ class BreadthFirst:
             if not isinstance(error, KeyboardInterrupt):
                 self._save()
             raise
-        if stopped and self.head < self._store.size and not self.workspace.evaluation.decided:
+        is_unfinished = stopped and (stopped.kind == "depth" or self.head < self._store.size)
+        if is_unfinished and not self.workspace.evaluation.decided:
             self._save()
         return stopped
 
