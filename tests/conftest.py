@@ -6,14 +6,31 @@ import sys
 from pathlib import Path
 
 import pytest
+from hypothesis import HealthCheck, settings
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
-from splitbrain.failures import result_cache, searcher, sweeping
+from splitbrain.failures import result_cache
 from tests.support.cli_samples import Command, write_catalogue, write_model
 
 # Many tests start Python, which would compile everything anew each time where this is set.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 sys.dont_write_bytecode = False
+
+settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.load_profile("untimed")
+
+#: Seconds after which splitbrain gives up, or reports that it is still running.
+TIME_LIMITS = (
+    "checks.growth._SECONDS",
+    "cli.deployment.SECONDS",
+    "cli.progress.PLAIN",
+    "cli.status.PLAIN",
+    "cli.sweep.SECONDS",
+    "configuration.deployment.render.MAX_SECONDS",
+    "failures.searcher.SECONDS",
+    "failures.sweeping.SECONDS",
+    "semantics.watchdog.LONG",
+)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -33,9 +50,10 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(autouse=True)
 def patience(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let no verdict on a configuration depend on how busy the machine is."""
-    monkeypatch.setattr(sweeping, "SECONDS", 1_800.0)
-    monkeypatch.setattr(searcher, "SECONDS", 1_800.0)
+    """Let no verdict, hint or message depend on how busy the machine is."""
+    for name in TIME_LIMITS:
+        monkeypatch.setattr(f"splitbrain.{name}", 1_800.0)
+    monkeypatch.setattr("splitbrain.semantics.watchdog.GRACE", 30.0)
 
 
 @pytest.fixture(autouse=True)

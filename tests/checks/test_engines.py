@@ -22,6 +22,7 @@ from splitbrain.spec.properties import Property, invariant
 from splitbrain.table.native import cache as compiling
 from splitbrain.table.native.cache import compile_all
 from tests.support.cli_samples import Command
+from tests.support.clock import Clock
 from tests.support.places import ROOT
 
 RAFT = "benchmarks/models/raft_election.py:RaftElection"
@@ -127,7 +128,8 @@ def test_a_short_search_compiles_nothing(monkeypatch: pytest.MonkeyPatch) -> Non
 
 def test_compiling_counts_for_the_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("splitbrain.table.native.cache.compiled", lambda search: False)
-    started = Compiling(10**9)
+    clock, started = Clock(monkeypatch), Compiling(10**9)
+    monkeypatch.setattr(started, "is_done", clock.sleep)
     monkeypatch.setattr("splitbrain.table.native.cache.Compilation", started)
     report = check(plan(limits=Limits(seconds=0.3), engine="table"))
     assert report.verdict is Verdict.UNDETERMINED and started.ended

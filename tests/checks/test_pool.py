@@ -8,6 +8,7 @@ import sys
 import pytest
 
 from splitbrain.checks.pool import worker_pool
+from tests.support.processes import HUNG
 
 PARENT = """\
 import multiprocessing, os, sys, time
@@ -15,7 +16,7 @@ from splitbrain.checks.pool import worker_pool
 
 def work():
     os.write(1, b"started\\n")
-    time.sleep(200)
+    time.sleep(1800)
 
 if __name__ == "__main__":
     multiprocessing.set_start_method(sys.argv[1])
@@ -37,7 +38,7 @@ def test_workers_exit_with_their_parent(number, method, tmp_path):
     assert [parent.stdout.readline() for _ in range(2)] == [b"started\n"] * 2
     parent.send_signal(number)
     # The pipe stays open for as long as any worker lives.
-    assert parent.communicate(timeout=100)[0] == b""
+    assert parent.communicate(timeout=HUNG)[0] == b""
 
 
 def test_normal_exit_waits_for_the_work():

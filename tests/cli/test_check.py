@@ -11,6 +11,7 @@ from splitbrain.cli.progress import Ticker
 from splitbrain.search.api import Counts
 from splitbrain.traces.itf import read
 from tests.support.cli_samples import Command, write_model
+from tests.support.clock import Clock
 
 RAFT = "benchmarks/models/raft_election.py:RaftElection"
 
@@ -28,7 +29,8 @@ def test_in_a_pipe_lines_are_80_characters_wide_and_end_without_blanks(
     assert [line for line in lines if len(line) > 80 or line.endswith(" ")] == []
 
 
-def test_what_holds_ends_with_0(command: Command, ring: str) -> None:
+def test_what_holds_ends_with_0(command: Command, ring: str, monkeypatch) -> None:
+    Clock(monkeypatch)
     assert command("check", ring) == 0
     lines = command.out.splitlines()
     assert lines[0] == f"{ring}  3 nodes, asynchronous, bag network; no faults"

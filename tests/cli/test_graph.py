@@ -12,6 +12,7 @@ import networkx as nx
 import pytest
 
 from tests.support.cli_samples import Command, write_model
+from tests.support.processes import HUNG
 
 RAFT = ("benchmarks/models/raft_election.py:RaftElection", "--set", "max_term=1")
 #: Known from the TLA+ and Promela twins of the model: 3 servers, 1 term.
@@ -148,7 +149,7 @@ def test_dot_has_a_box_per_state(command: Command, tmp_path: Path) -> None:
     assert text.count(" -> ") == TRANSITIONS
     assert sum("<B>state " in line for line in text.splitlines()) == STATES
     if shutil.which("dot"):
-        subprocess.run(["dot", "-Tcanon", file], check=True, capture_output=True, timeout=60)
+        subprocess.run(["dot", "-Tcanon", file], check=True, capture_output=True, timeout=HUNG)
 
 
 def test_states_that_differ_in_budget_or_history_are_told_apart(

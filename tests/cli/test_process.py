@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from tests.support.cli_samples import write_model
-from tests.support.processes import wait_for
+from tests.support.processes import HUNG, wait_for
 
 SPLITBRAIN = [sys.executable, "-c", "from splitbrain.cli.main import main; main()"]
 #: Counts for ever. At 20 it creates the file `begun`, and consumes `interrupt` to press Ctrl-C itself.
@@ -75,7 +75,7 @@ def test_ctrl_c_prints_what_was_found_and_ends_with_130(tmp_path: Path, as_json:
     model = f"{tmp_path / 'endless.py'}:Endless"
     (tmp_path / "interrupt").touch()
     process = start("check", model, "--nodes", 1, *["--json"] * as_json)
-    out, err = process.communicate(timeout=60)
+    out, err = process.communicate(timeout=HUNG)
     assert process.returncode == 130
     assert "Traceback" not in out + err
     if as_json:
@@ -98,7 +98,7 @@ def test_ctrl_c_ends_a_run_of_rows(tmp_path: Path) -> None:
     process = start("regress", "--model", model, "--jobs", 2, start_new_session=True)
     wait_for(tmp_path / "begun", process)
     os.killpg(process.pid, signal.SIGINT)
-    out, err = process.communicate(timeout=60)
+    out, err = process.communicate(timeout=HUNG)
     assert process.returncode == 130
     assert "Traceback" not in out + err and "interrupted" in err
 
@@ -115,7 +115,7 @@ def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
             *(f"--out={f}" for f in files),
         )
         environ = {**os.environ, "PYTHONHASHSEED": seed}
-        out, err = start("check", "bully", *options, env=environ).communicate(timeout=60)
+        out, err = start("check", "bully", *options, env=environ).communicate(timeout=HUNG)
         result = json.loads(out)
         for changing in ("seconds", "seconds_in", "states_per_second", "peak_memory_bytes"):
             del result[changing]
@@ -129,16 +129,24 @@ def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
 def test_ctrl_c_says_how_to_go_on_from_a_checkpoint(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     directory = tmp_path / "kept here"
-    options = ("--nodes", 1, f"--checkpoint={directory}", "--set", "most=1000", "--time-limit", 60)
+    options = (
+        "--nodes",
+        1,
+        f"--checkpoint={directory}",
+        "--set",
+        "most=1000",
+        "--time-limit",
+        HUNG,
+    )
     (tmp_path / "interrupt").touch()
     process = start("check", f"{tmp_path / 'endless.py'}:Endless", *options)
-    _, err = process.communicate(timeout=60)
+    _, err = process.communicate(timeout=HUNG)
     assert process.returncode == 130
     (line,) = (line for line in err.splitlines() if line.startswith("to resume: splitbrain "))
     words = shlex.split(line.removeprefix("to resume: splitbrain "))
     assert words[-2:] == ["--resume", str(directory)]
     # It goes on: the states that are there are not counted anew, and the rest is met.
-    out, err = start(*words, "--json").communicate(timeout=60)
+    out, err = start(*words, "--json").communicate(timeout=HUNG)
     assert json.loads(out)["distinct"] == 1_001, err
 
 
@@ -151,7 +159,7 @@ def test_a_reader_that_goes_away_takes_nothing_from_the_verdict(
     process.stdout.close()
     err = process.stderr.read()
     process.stderr.close()
-    assert (process.wait(60), err) == (code, "")
+    assert (process.wait(HUNG), err) == (code, "")
 
 
 def test_rows_end_where_nobody_reads_what_becomes_of_them(tmp_path: Path) -> None:
@@ -162,7 +170,7 @@ def test_rows_end_where_nobody_reads_what_becomes_of_them(tmp_path: Path) -> Non
     process = start("regress", "--model", f"{tmp_path / 'endless.py'}:Endless", "--jobs", 1)
     assert process.stdout is not None
     process.stdout.close()
-    assert process.wait(60) == 141
+    assert process.wait(HUNG) == 141
 
 
 @pytest.mark.parametrize(("options", "code"), [([], 2), (["--set", "keep=true"], 12)])
@@ -208,7 +216,7 @@ def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
     ring = write_model(tmp_path)
     environ = {**os.environ, "PYTHONIOENCODING": "ascii"}
     process = start("check", ring, "--set", "keep=true", env=environ)
-    out, err = process.communicate(timeout=60)
+    out, err = process.communicate(timeout=HUNG)
     assert (process.returncode, err) == (12, "")
     assert "? n2 Token" in out
 
@@ -224,6 +232,6 @@ def test_a_shell_is_offered_what_fits(words: str, offered: str) -> None:
     environ = {"COMP_WORDS": words, "COMP_CWORD": str(len(words.split()) - 1)}
     environ |= {"_SPLITBRAIN_COMPLETE": "bash_complete", **os.environ}
     process = start(env=environ)
-    out, err = process.communicate(timeout=60)
+    out, err = process.communicate(timeout=HUNG)
     assert (process.returncode, err) == (0, "")
     assert offered in out.splitlines()

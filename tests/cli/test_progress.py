@@ -17,6 +17,11 @@ from splitbrain.semantics.environment import Environment
 FAR = Counts(distinct=4_144_275, transitions=25_028_915, depth=18, frontier=123_456)
 
 
+@pytest.fixture(autouse=True)
+def usual_interval(monkeypatch, patience):
+    monkeypatch.setattr("splitbrain.cli.progress.PLAIN", PLAIN)
+
+
 class Clock:
     """Stands still unless it is told to go on."""
 

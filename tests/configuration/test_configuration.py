@@ -293,7 +293,7 @@ PIECES = st.sampled_from(
 )
 
 
-@settings(deadline=2000, max_examples=150)
+@settings(max_examples=150)
 @given(
     st.text(max_size=40) | st.lists(PIECES, max_size=40).map("".join),
     st.sampled_from([SYSTEM, JAVA_SYSTEM]),

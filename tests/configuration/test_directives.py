@@ -139,7 +139,7 @@ PIECES = st.sampled_from(
 )
 
 
-@settings(deadline=2000, max_examples=150)
+@settings(max_examples=150)
 @given(st.text(max_size=40) | st.lists(PIECES, max_size=40).map("".join))
 def test_any_file_is_read_or_refused(tmp_path_factory, text):
     path = tmp_path_factory.getbasetemp() / "directives" / "any.conf"

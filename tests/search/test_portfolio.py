@@ -1,7 +1,6 @@
 """Random walks beside a breadth-first search, and runs that are shortened before they are shown."""
 
 from itertools import accumulate
-from time import monotonic
 
 import attrs
 import pytest
@@ -19,6 +18,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import invariant
 from splitbrain.table.explorer import TableExplorer
+from tests.support.clock import Clock
 
 #: Three nodes whose partition gives two masters: 8 steps, which a breadth-first search finds after
 #: some 1,300 states.
@@ -176,7 +176,8 @@ def test_waiting_changes_no_result(monkeypatch, states):
     assert found(check(plan)) == found(late)
 
 
-def test_the_watchdog_tells_whether_the_limits_leave_room():
+def test_the_watchdog_tells_whether_the_limits_leave_room(monkeypatch):
+    monotonic = Clock(monkeypatch)
     assert Watchdog().allows(8)
     assert Watchdog(100, 9 * resident(), begun=monotonic() - 10).allows(8)
     assert not Watchdog(100, begun=monotonic() - 20).allows(8)

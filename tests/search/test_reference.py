@@ -10,6 +10,7 @@ from splitbrain.search.api import Counts, Exploration, Limits, Search, Transitio
 from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest, Until
 from splitbrain.semantics.stop_reason import StopReason
+from tests.support.clock import Clock
 from tests.support.toys import Counter, Graph, Jugs, Looking, Toggles, TokenRing
 
 pytestmark = pytest.mark.smoke
@@ -201,7 +202,8 @@ def test_a_depth_that_is_never_reached_is_no_limit() -> None:
     assert not explored(TokenRing(4), limits=Limits(depth=3)).complete
 
 
-def test_the_limit_of_time() -> None:
+def test_the_limit_of_time(monkeypatch) -> None:
+    Clock(monkeypatch, step=0.001)
     exploration = explored(Counter(), limits=Limits(seconds=0.05))
     assert exploration.stopped == StopReason("time", 0.05) and not exploration.complete
     assert exploration.seconds >= 0.05

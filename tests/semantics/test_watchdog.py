@@ -1,7 +1,8 @@
 """Limits and signals end a search wherever it is, and name the function that does not return."""
 
 import signal
-from time import monotonic, sleep
+import sys
+from itertools import count
 from typing import Any
 
 import pytest
@@ -22,6 +23,12 @@ from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property, invariant
 from splitbrain.table.native.cache import compile_all
+from tests.support.clock import Clock
+
+
+def nap() -> None:
+    """Time passes only here, so a limit ends a search only in the function that does not return."""
+    watchdog.monotonic.sleep(1.0)
 
 
 @frozen
@@ -49,7 +56,7 @@ class Sleeper(Protocol):
             if self.signal:
                 signal.raise_signal(self.signal)
             while True:
-                sleep(0.05)
+                nap()
 
     @timeout(limit=lambda self, s: s.steps < 200)
     def walk(self, s: Walker) -> Outcomes:
@@ -65,7 +72,7 @@ class Sleeper(Protocol):
 def goes_on(views: Any) -> bool:
     """Nobody stands still for ever."""
     while views[0].steps == 5 and views[0].stops:
-        sleep(0.05)
+        nap()
     return bool(views[0].steps < 10_000)
 
 
@@ -76,9 +83,11 @@ def stays_below_three(views: Any) -> bool:
 
 
 @pytest.fixture(autouse=True)
-def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
+def clock(monkeypatch: pytest.MonkeyPatch, patience: None) -> Clock:
     monkeypatch.setattr(watchdog, "TICK", 0.05)
     monkeypatch.setattr(watchdog, "GRACE", 0.1)
+    monkeypatch.setattr("splitbrain.checks.growth._SECONDS", 1.0)
+    return Clock(monkeypatch)
 
 
 def checked(where: str, *properties: Property, number: int = 0, **more: Any) -> Report:
@@ -119,8 +128,10 @@ def test_a_search_that_looks_at_its_limits_is_left_alone() -> None:
     """It may take its time to end whole, as to write a checkpoint."""
     with Watchdog(seconds=0.1) as watching:
         while not watching.stop_reason():
-            sleep(0.01)
-        sleep(0.5)
+            nap()
+        for _ in range(3):
+            nap()
+            signal.raise_signal(signal.SIGALRM)
     assert watching.stop_reason() == StopReason("time", 0.1)
 
 
@@ -138,7 +149,13 @@ def test_a_limit_on_states_holds_within_one_state() -> None:
 
 
 @pytest.mark.parametrize("limits", [Limits(seconds=0.5), Limits(memory=1)], ids=["time", "memory"])
-def test_half_a_million_partitions_of_one_state_are_no_way_around(limits: Limits) -> None:
-    begun = monotonic()
-    report = twenty_nodes(limits)
-    assert report.exploration.halted and monotonic() - begun < 10
+def test_half_a_million_partitions_of_one_state_are_no_way_around(
+    limits: Limits, clock: Clock
+) -> None:
+    clock.step, calls = 0.01, count()
+    sys.setprofile(lambda frame, event, _: event == "call" and next(calls))
+    try:
+        report = twenty_nodes(limits)
+    finally:
+        sys.setprofile(None)
+    assert report.exploration.halted and next(calls) < 500_000

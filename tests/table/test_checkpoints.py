@@ -17,6 +17,7 @@ from splitbrain.table.encoding.schema import JOIN
 from splitbrain.table.search import base as searching
 from splitbrain.table.search.checkpoint_files import KINDS, Chain
 from tests.support.places import ROOT
+from tests.support.processes import HUNG
 from tests.support.table_arrays import array_of
 
 RAFT = "benchmarks/models/raft_election.py:RaftElection"
@@ -158,7 +159,7 @@ def test_a_signal_leaves_a_checkpoint(
         # Whoever runs the tests may ignore some signals, as `nohup` does.
         preexec_fn=lambda: signal.signal(number, signal.SIG_DFL),
     )
-    out, err = process.communicate(timeout=60)
+    out, err = process.communicate(timeout=HUNG)
     assert process.returncode == 130
     assert "Traceback" not in out + err
     part = json.loads(out)

@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -157,10 +158,9 @@ def test_where_nothing_can_be_kept_code_serves_one_run(tmp_path: Path) -> None:
 
 
 def test_compiling_can_be_ended(place: Path) -> None:
-    begun = time.monotonic()
     with compiling.Compilation("all") as compilation:
-        assert not compilation.is_done(0.1)
-    assert time.monotonic() - begun < 5 and not list(place.glob("*.part"))
+        assert not compilation.is_done()
+    assert compilation._process.returncode == -signal.SIGKILL and not list(place.glob("*.part"))
 
 
 def test_what_cannot_be_compiled_is_told(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:
@@ -193,7 +193,7 @@ def test_a_list_that_is_read_counts_as_used(place: Path) -> None:
     kernel_cache.write(place, "a.kernels", b"")
     os.utime(place / "a.kernels", (0, 0))
     assert kernel_cache.read("a.kernels") == b""
-    assert (place / "a.kernels").stat().st_mtime > time.time() - 60
+    assert (place / "a.kernels").stat().st_mtime > time.time() - 24 * 3600
 
 
 CPUINFO = """\

@@ -28,6 +28,7 @@ from splitbrain.table.kernels import evaluate as looking
 from splitbrain.table.kernels import random_walks as w
 from splitbrain.table.search import random_walks as walking
 from splitbrain.table.search.base import run_search
+from tests.support.clock import Clock
 from tests.support.strategies import PROPERTIES, UNTIL, drawn, environments
 from tests.support.table_arrays import array_of, clear_local_words, table_of
 from tests.support.table_samples import Question, assert_agreement, expected, told
@@ -218,7 +219,8 @@ def every(system: System) -> list[Any]:
     return list(found)
 
 
-def test_limits_of_time_and_memory() -> None:
+def test_limits_of_time_and_memory(monkeypatch) -> None:
+    Clock(monkeypatch, step=0.01)
     endless = walks(RAFT, 10**9, limits=Limits(walks=10**9, seconds=0.2))
     exploration = endless.tables()[0]
     assert exploration.stopped == StopReason("time", 0.2) and 0.2 <= exploration.seconds < 20

@@ -16,6 +16,7 @@ from splitbrain.traces.errors import TraceError
 from splitbrain.traces.itf import dump, load, read
 from splitbrain.traces.render import render
 from splitbrain.traces.svg import to_svg
+from tests.support.processes import HUNG
 from tests.support.traces_samples import SAMPLES, Run, random_runs, split_brain
 
 
@@ -161,7 +162,7 @@ def test_graphviz_draws_the_image(name: str, start: bytes, tmp_path: Path) -> No
 def test_plain_dot_draws_the_dot_file_as_it_was_laid_out(tmp_path: Path) -> None:
     file = tmp_path / "a.dot"
     render(split_brain(), file)
-    drawn = run(["dot", "-Tsvg", file], check=True, capture_output=True, text=True, timeout=60)
+    drawn = run(["dot", "-Tsvg", file], check=True, capture_output=True, text=True, timeout=HUNG)
     assert drawn.stderr == ""
     picture = draw(split_brain())
     assert f'width="{round(picture.width)}pt" height="{round(picture.height)}pt"' in drawn.stdout

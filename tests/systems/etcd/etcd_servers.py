@@ -6,6 +6,8 @@ import subprocess
 import time
 from contextlib import ExitStack
 
+from tests.support.processes import HUNG
+
 
 def free_ports(count):
     with ExitStack() as stack:
@@ -51,7 +53,7 @@ class Members:
         return (self.folder / f"{n}.log").read_text()
 
     def last_words(self, n):
-        self.running[n].wait(120)
+        self.running[n].wait(HUNG)
         return self.log(n)
 
     def ask(self, n, *words, attempts=60):

@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from splitbrain.errors import ConfigurationError
+from tests.support.processes import HUNG
 from tests.support.systems import configured, write
 
 ACCEPTED = (
@@ -72,5 +73,5 @@ def test_the_server_agrees(tmp_path, line):
     model, path = settings(tmp_path, line)
     command = ["redis-server", path, "--port", "0", "--bind", "127.0.0.1"]
     command += ["--sentinel"] * (model == "redis-sentinel")
-    run = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60)
+    run = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=HUNG)
     assert ("FATAL CONFIG" in run.stdout + run.stderr) == (line in REJECTED)
