@@ -43,8 +43,10 @@ def whole_trace(trace: Trace) -> RenderableType:
     """Everything that a trace tells, its model and settings first, to be printed by rich."""
     told = story(trace)
     head = [Text(told.title, style="bold"), *(Text(line, style="dim") for line in told.settings)]
-    promise = Text.assemble((told.property, "bold"), f": {told.sentence}" if told.sentence else "")
-    return Group(*head, promise, Text(), Steps(trace))
+    if told.property:
+        sentence = f": {told.sentence}" if told.sentence else ""
+        head.append(Text.assemble((told.property, "bold"), sentence))
+    return Group(*head, Text(), Steps(trace))
 
 
 def trace_text(trace: Trace) -> str:

@@ -1,7 +1,9 @@
 """`splitbrain check`: is this cluster safe, and if not, how does it break?"""
 
 import sys
+from collections.abc import Callable
 from contextlib import redirect_stdout
+from functools import partial
 from pathlib import Path
 from time import time
 from typing import TYPE_CHECKING, Any
@@ -30,7 +32,7 @@ from splitbrain.cli.pictures import Pictures, write_pictures
 from splitbrain.cli.progress import Ticker
 from splitbrain.cli.search_options import Seconds, search_options, take_request
 from splitbrain.cli.selection import Selection
-from splitbrain.errors import ModelError, UsageError
+from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.checkpoint import EVERY
 from splitbrain.search.request import SearchRequest
 
@@ -40,6 +42,13 @@ if TYPE_CHECKING:
 
 @click.command("check", cls=Command, groups=GROUPS)
 @model_options
+@click.option(
+    "--from",
+    "start",
+    type=click.Path(),
+    metavar="TRACE",
+    help="Search from the end of this run, with its parameters and fault model.",
+)
 @table_options
 @search_options
 @click.option(
@@ -90,6 +99,7 @@ if TYPE_CHECKING:
     help="Like --json, but include the counterexamples.",
 )
 def check_command(
+    start: str | None,
     checkpoint: Path | None,
     checkpoint_every: float | None,
     resume: Path | None,
@@ -114,7 +124,12 @@ def check_command(
     _refuse_unwritable(out)
     loaded_at = time()
     is_long = checkpoint or resume or spill or cluster is not None
-    if _wants_table(options, request) and not (is_long or checkpoint_every):
+    if start and (is_long or request.symmetry or quiescent_faults):
+        raise UnsoundError(
+            "--from cannot be combined with --symmetry, --checkpoint, --resume, --spill, --cluster or"
+            " --quiescent-faults, which assume the model's initial states"
+        )
+    if not start and _wants_table(options, request) and not (is_long or checkpoint_every):
         if quiescent_faults:
             raise UsageError(
                 "--quiescent-faults applies to a single search: add --property, or use audit --out"
@@ -133,7 +148,7 @@ def check_command(
         )
     # What a user's model prints belongs to the progress, not to the result.
     with redirect_stdout(sys.stderr):
-        selected = choose(**options)
+        selected, search = _continued(start, options) if start else (choose(**options), check)
     plan = attrs.evolve(selected.plan, request=request)
     _refuse_without_properties(plan)
     if is_long:
@@ -147,7 +162,7 @@ def check_command(
             report, names = sweep.shown.report, hosts(selected, sweep.shown)
             selected = selected._replace(plan=sweep.shown.case.plan)
         else:
-            report, names = check(plan, ticker.tick, begun), {}
+            report, names = search(plan, ticker.tick, begun), {}
         if quiescent_faults:
             report = _without_races(report)
         if out:
@@ -159,6 +174,15 @@ def check_command(
     _suggest_spill(plan.request, report)
     _print_resumption(plan, report)
     return code
+
+
+def _continued(file: str, options: dict[str, Any]) -> tuple[Selection, Callable[..., Report]]:
+    """The selection of a stored run, and the search from its end."""
+    from splitbrain.checks.continuation import check_from
+    from splitbrain.cli.stored_run import stored_run
+
+    selected, simulation = stored_run(file, **options)
+    return selected, partial(check_from, simulation.run)
 
 
 def _without_races(report: Report) -> Report:

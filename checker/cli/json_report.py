@@ -25,6 +25,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "model": plan.model.name,
         "knobs": plan.knobs(),
         "scope": plan.scope(),
+        "from": selected.start and dict(zip(("trace", "steps"), selected.start, strict=True)),
         "engine": report.engine,
         "search": plan.request.search,
         "symmetry": plan.request.symmetry,

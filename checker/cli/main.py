@@ -40,6 +40,7 @@ for name, place, summary in (
     ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),
     ("bugs", "bugs:bugs", "List the catalogued bugs; `bugs show NAME` describes one."),
     ("regress", "regress:regress", "Run catalogue rows, each with its control."),
+    ("simulate", "simulate:simulate", "Print or draw one random run of MODEL."),
     ("replay", "replay:replay", "Replay a stored TRACE and check its claim."),
     ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),
     ("graph", "graph:graph", "Draw the state graph of MODEL, or write it for other tools."),

@@ -23,7 +23,7 @@ BUDGETS = {field.name: field.metadata["about"] for field in attrs.fields(Budget)
 
 #: How --help groups the options of a command that takes a model; a command has some of them.
 GROUPS = {
-    "Model": ("nodes", "config", "settings"),
+    "Model": ("nodes", "config", "settings", "start"),
     "Failure table (with --config)": ("deep", "require", "verbose"),
     "Fault budgets": tuple(BUDGETS),
     "Environment": ("timing", "detector", "network", "storage", "cuts"),
@@ -132,9 +132,7 @@ def choose(
     found, settings = find_with_settings(model, settings)
     if properties and all_properties:
         raise UsageError("--all-properties and --property cannot be combined: omit one")
-    rules = {name: value for name, value in changes.items() if value is not None}
-    if "cuts" in rules:
-        rules["cuts"] = [part.strip() for part in rules["cuts"].split(",")]
+    rules = given_rules(changes)
 
     def plan(found: Model, values: Mapping[str, Any]) -> Plan:
         protocol = found.build(values)
@@ -163,6 +161,14 @@ def single_plan(selected: Selection) -> Plan:
             f" it with {' and '.join(f'{c.option}' for c in open)}"
         )
     return selected.plan
+
+
+def given_rules(options: Mapping[str, Any]) -> dict[str, Any]:
+    """The changes to the fault model that the command line gives."""
+    rules = {name: value for name, value in options.items() if value is not None}
+    if "cuts" in rules:
+        rules["cuts"] = [part.strip() for part in rules["cuts"].split(",")]
+    return rules
 
 
 def given_knobs(

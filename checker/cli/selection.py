@@ -16,6 +16,7 @@ class Selection(NamedTuple):
 
     cases: the clusters that a configuration allows, including the plan's.
     reason: explains the verdict on one case in terms of the configuration.
+    start: the file and the length of the run from whose end the search starts.
     """
 
     plan: Plan
@@ -23,6 +24,7 @@ class Selection(NamedTuple):
     origins: Mapping[str, str]
     cases: tuple["Case", ...] = ()
     reason: Callable[["Finding"], str] = lambda finding: ""
+    start: tuple[str, int] | None = None
 
 
 def split_assignments(texts: Sequence[str], option: str = "--set") -> list[tuple[str, str]]:

@@ -39,6 +39,13 @@ def print_report(
     names = hosts(selected, sweep.shown) if sweep else {}
     names = names or role_names(tuple(map(str, report.system.ids)))
     console.print(f"[bold]{escape(plan.model.name)}[/]  {escape(scope_line(plan))}")
+    if selected.start:
+        file, steps = selected.start
+        console.print(
+            f"[yellow]from {escape(file)}[/]: the verdicts cover only the continuations of its"
+            f" {counted(steps, 'step')}",
+            soft_wrap=True,
+        )
     if sweep:
         print_answer(console, selected, sweep)
     _print_settings(console, selected)

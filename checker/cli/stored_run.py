@@ -1,0 +1,53 @@
+"""Starts a command from a stored run instead of an initial state."""
+
+from collections.abc import Sequence
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.plan import environment_with, requested_environment, select_properties
+from splitbrain.checks.registry import find_with_settings
+from splitbrain.checks.simulation import Simulation
+from splitbrain.cli.options import given_knobs, given_rules
+from splitbrain.cli.selection import Selection
+from splitbrain.errors import UsageError
+from splitbrain.traces import schedule
+
+
+def stored_run(
+    file: str,
+    model: str | None,
+    config: Sequence[str],
+    nodes: int | None,
+    settings: Sequence[str],
+    properties: Sequence[str],
+    all_properties: bool,
+    **changes: Any,
+) -> tuple[Selection, Simulation]:
+    """The run in a file, and its plan. The options override the file's parameters and fault model.
+
+    Raises UsageError, also if the run is not possible with these options.
+    """
+    if config:
+        raise UsageError(f"{file} has the parameters of its run: omit --config")
+    found = None
+    if model is not None:
+        found, settings = find_with_settings(model, settings)
+    simulation = Simulation.from_trace(file, found)
+    found, protocol = simulation.plan.model, simulation.plan.protocol
+    given, rules = given_knobs(found, settings, nodes), given_rules(changes)
+    trace = simulation.trace()
+    if given or rules:
+        stored = schedule.load(schedule.dump(trace))
+        knobs = {**stored.knobs, **{knob: value for knob, (value, _) in given.items()}}
+        protocol, world = found.build(knobs), {**stored.world, **rules}
+        # Validates the options together with the rules that the file changes.
+        usual = attrs.evolve(simulation.plan, environment=environment_with(protocol, {})).scope()
+        requested_environment(protocol, {k: v for k, v in world.items() if usual[k] != v} | rules)
+        simulation = Simulation.from_trace(attrs.evolve(stored, knobs=knobs, world=world), found)
+    if properties and all_properties:
+        raise UsageError("--all-properties and --property cannot be combined: omit one")
+    wanted = select_properties(protocol, properties, "all" if all_properties else "promised")
+    origins = dict.fromkeys(trace.chosen, file) | {k: option for k, (_, option) in given.items()}
+    plan = attrs.evolve(simulation.plan, properties=wanted)
+    return Selection(plan, None, origins, start=(file, simulation.length)), simulation
