@@ -3,6 +3,7 @@
 import gc
 import os
 import sys
+from collections import defaultdict
 from pathlib import Path
 
 import pytest
@@ -39,6 +40,24 @@ def pytest_configure(config: pytest.Config) -> None:
         from splitbrain.table.native.cache import compile_all
 
         compile_all()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Apply `sampled`, and count `extended` tests as slow unless the command names paths."""
+    cases = defaultdict(list)
+    for item in items:
+        if (mark := item.get_closest_marker("sampled")) and not item.get_closest_marker("slow"):
+            cases[item.nodeid.partition("[")[0], mark.args[0]].append(item)
+    for (_, size), group in cases.items():
+        sample = {len(group) * number // size for number in range(size)}
+        for number, item in enumerate(group):
+            if number not in sample:
+                item.add_marker("extended")
+    if config.args_source is not pytest.Config.ArgsSource.ARGS:
+        for item in items:
+            if item.get_closest_marker("extended"):
+                item.add_marker("slow")
 
 
 def pytest_collection_finish() -> None:

@@ -39,7 +39,7 @@ from tests.support.strategies import PROPERTIES, drawn, environments
 from tests.support.table_samples import ALL, Drawn, DrawnSeen, Question, told
 
 SHORT_AND_LONG = [
-    pytest.param(False, id="short"),
+    pytest.param(False, id="short", marks=pytest.mark.extended),
     pytest.param(True, id="long", marks=pytest.mark.slow),
 ]
 #: A search of a few hundred states, in which processes fall and come back.
@@ -90,6 +90,7 @@ def go_on(question: Question, ends: list[int]) -> None:
 ENDS = st.lists(st.integers(1, 400), min_size=1, max_size=3)
 
 
+@pytest.mark.extended
 @settings(
     max_examples=8, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )
@@ -183,6 +184,7 @@ def failing(place: Any, name: str, at: int) -> Iterator[None]:
         yield
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("place", "name"),
     [(checkpoint_files, "_write"), (os, "fsync"), (Path, "replace"), (Path, "open")],

@@ -28,6 +28,7 @@ OTHER_EXAMPLES = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("verdict", "line"), [*EXAMPLES, *OTHER_EXAMPLES])
 def test_an_example_shows_what_its_comment_says(
     verdict: str,

@@ -53,6 +53,7 @@ def told(report: Report) -> tuple[Any, ...]:
     return counts.distinct, counts.transitions, counts.depth, counts.coverage, verdicts, lengths
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("broken", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_a_search_that_proves_large_moves_to_the_tables(
@@ -92,6 +93,7 @@ class Compiling:
         return self.looks < 0
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("looks", "engine"), [(2, "table"), (10**6, "reference")])
 def test_a_search_goes_on_while_its_code_is_compiled(
     monkeypatch: pytest.MonkeyPatch, looks: int, engine: str
@@ -105,6 +107,7 @@ def test_a_search_goes_on_while_its_code_is_compiled(
     assert started.asked == "bfs" and started.ended
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("python", ["/no/such/python", "/bin/false"])
 def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], python: str

@@ -62,6 +62,7 @@ def test_roles_are_told_where_there_are_several() -> None:
     assert not any(event.roles for event in describe_events(find("raft").protocol))
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
 def test_handlers_send_only_what_the_table_names(model: Model) -> None:
     """Compare the table with what handlers sent in the first states of a search with many faults."""

@@ -127,6 +127,7 @@ def test_what_only_a_bound_holds_back_is_no_trap() -> None:
         assert why.endswith(": after step 2 a process is blocked only by a bound of the scope")
 
 
+@pytest.mark.extended
 def test_what_is_only_suspected_is_shown_as_such_and_looked_for_again() -> None:
     """Of Bully's dead candidate: the elections that go on without end are bounded."""
     model = find("bully:WaitsForDead")

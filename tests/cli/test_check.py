@@ -83,6 +83,7 @@ def test_the_first_violation_ends_a_search(command: Command) -> None:
     assert command(*TWO_LEADERS) == 12 and "--continue searches" in command.out
 
 
+@pytest.mark.extended
 def test_continue_goes_on_after_a_violation(command: Command, tmp_path: Path) -> None:
     """Also where that is asked for only later."""
     found = command.json(*TWO_LEADERS, "--continue")
@@ -396,6 +397,7 @@ def test_another_search_has_no_walks_to_tell_of(command: Command, ring: str) -> 
     assert [found[key] for key in told] == [None] * 4
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("broken", ["false", "true"])
 def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> None:
     """The trace and all that is told, but for the time and the engine's name."""
@@ -462,6 +464,7 @@ def test_the_unsafe_example_shows_two_masters(command: Command, tmp_path: Path) 
     assert command("replay", file) == 0
 
 
+@pytest.mark.extended
 def test_the_safe_example_is_read_where_it_stands(command: Command) -> None:
     config = "examples/elasticsearch-safe.yml"
     lines = Path(config).read_text().splitlines()

@@ -126,6 +126,7 @@ def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
     assert found[0][2] == ""
 
 
+@pytest.mark.extended
 def test_ctrl_c_says_how_to_go_on_from_a_checkpoint(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     directory = tmp_path / "kept here"
@@ -150,6 +151,7 @@ def test_ctrl_c_says_how_to_go_on_from_a_checkpoint(tmp_path: Path) -> None:
     assert json.loads(out)["distinct"] == 1_001, err
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("options", "code"), [([], 0), (["--set", "keep=true"], 12)])
 def test_a_reader_that_goes_away_takes_nothing_from_the_verdict(
     tmp_path: Path, options: list[str], code: int
@@ -173,6 +175,7 @@ def test_rows_end_where_nobody_reads_what_becomes_of_them(tmp_path: Path) -> Non
     assert process.wait(HUNG) == 141
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("options", "code"), [([], 2), (["--set", "keep=true"], 12)])
 @pytest.mark.parametrize("place", [">/dev/full", ">&-"])
 def test_a_result_that_cannot_be_written_is_told_and_does_not_hide_the_verdict(
@@ -221,6 +224,7 @@ def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
     assert "? n2 Token" in out
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("words", "offered"),
     [

@@ -220,6 +220,7 @@ def test_who_waits_for_the_rest_is_told_that_a_counterexample_is_there() -> None
         assert "violated (Ctrl-C shows it)" in told.line()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_both_engines_tell_that_something_is_violated(
     engine: Any, monkeypatch: pytest.MonkeyPatch

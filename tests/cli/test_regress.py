@@ -29,6 +29,7 @@ def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) 
     assert last.startswith("2 as expected, ")
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("changes", "problems"),
     [
@@ -217,6 +218,7 @@ def test_bless_adds_numbers_that_are_not_there_yet(
     assert text.startswith("# The catalogue of the ring.\n")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("what", ["missing", "garbage", "stale"])
 def test_bless_writes_the_trace_anew(
     command: Command, blessed: str, tmp_path: Path, what: str

@@ -101,6 +101,7 @@ def test_files_of_the_user_stay(command, tmp_path, early):
     assert (contents(tmp_path), len(expected)) == (expected, 4)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("kind", [File, ScratchFile])
 def test_a_full_disk_keeps_the_last_level(command, tmp_path, early, kind):
     opened = kind.opened
@@ -143,6 +144,7 @@ def test_a_damaged_shard_keeps_the_last_level(command, tmp_path, early):
     assert_resumes(command, *tmp_path.iterdir(), states_within(command, 6))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("ending", "why"), [(b"", "truncated"), (b"x", "checksum")])
 def test_damaged_states_name_the_intact_levels(command, tmp_path, early, ending, why):
     saved, spill = tmp_path / "saved", ("--spill", tmp_path)
@@ -202,6 +204,7 @@ def test_recoverability_is_undetermined_only_after_leaving_memory(tmp_path, requ
     assert "needs all states in memory" in open_[0].reason
 
 
+@pytest.mark.extended
 def test_python_saves_and_resumes(tmp_path, early):
     check = partial(
         splitbrain.check, two_phase.TwoPhase(nodes=4), properties=("consistent",), spill=tmp_path

@@ -10,6 +10,7 @@ UNSAFE = "members: [a, b, c]\nsync: no\n"
 FORMATS = ("text", "json", "junit", "sarif", "markdown")
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("form", FORMATS)
 def test_each_format_has_rule_ids_fixes_and_unread_files(form, project, command):
     write(project, {"a/ledger.yml": UNSAFE, "b/ledger.yml": ""})
@@ -19,6 +20,7 @@ def test_each_format_has_rule_ids_fixes_and_unread_files(form, project, command)
         assert text in command.out
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "text",
     [
@@ -52,6 +54,7 @@ def test_written_traces_replay(audit, command):
     assert command("replay", "out/ledger.trace") == 0
 
 
+@pytest.mark.extended
 def test_a_baseline_with_rules_does_not_accept_a_new_error(audit):
     entry = 'file = "ledger.yml"\ncluster = ""\nverdict = "violated"\nreason = "scratch"\n'
     Path("baseline.toml").write_text(f'[[accepted]]\n{entry}rules = ["ledger/no-fsync"]\n')

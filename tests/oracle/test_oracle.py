@@ -84,6 +84,7 @@ FIXES = {
 }
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(("fix", "seed"), FIXES.items())
 def test_the_oracle_notices_when_a_fix_is_undone(fix, seed, monkeypatch):
     case, expected = next(solved(seed))

@@ -53,6 +53,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("model", "promise", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_loses_records(model: Coarse, promise: str, depth: int) -> None:
     assert broken_at(model, promise) == depth
@@ -74,6 +75,7 @@ SAFE = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("model", "symmetric", "distinct", "depth"), SAFE, ids=shown)
 def test_settings_that_keep_records(
     model: Coarse, symmetric: bool, distinct: int, depth: int

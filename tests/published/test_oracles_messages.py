@@ -42,6 +42,7 @@ COUNTS = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     answer = told(question(model, symmetry=isinstance(model, Logless)).tables())
@@ -51,6 +52,7 @@ def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: 
     assert set(map(str, answer["verdicts"].values())) <= {"holds"}
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "model",
     [

@@ -12,6 +12,7 @@ ENGINES = ["reference", "table"]
 PATIENT = [pytest.param("reference", marks=pytest.mark.slow), "table"]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("model", "symmetric", "distinct", "depth"),
     [
@@ -66,6 +67,7 @@ LARGER = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_paxos_in_larger_scopes(
@@ -86,6 +88,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_breaks_agreement(engine: str, model: Protocol, depth: int) -> None:

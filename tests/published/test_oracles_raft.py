@@ -26,6 +26,7 @@ COUNTS = [
 ]
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(("model", "symmetric", "distinct", "depth"), COUNTS, ids=shown)
 def test_raft(model: Coarse, symmetric: bool, distinct: int, depth: int) -> None:
     assert counted(model, symmetric) == (distinct, depth)
@@ -48,6 +49,7 @@ BROKEN = [
 ]
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(("model", "promise", "depth"), BROKEN, ids=shown)
 def test_a_broken_rule_breaks_a_promise(model: Coarse, promise: str, depth: int) -> None:
     assert broken_at(model, promise) == depth
@@ -94,6 +96,7 @@ MEMBERSHIP = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("model", "symmetric", "distinct", "depth"), MEMBERSHIP, ids=shown)
 def test_membership(model: Coarse, symmetric: bool, distinct: int, depth: int) -> None:
     assert counted(model, symmetric) == (distinct, depth)
@@ -114,6 +117,7 @@ TWO_LEADERS = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("model", "depth"), TWO_LEADERS, ids=shown)
 def test_a_broken_change_elects_two_leaders(model: Coarse, depth: int) -> None:
     assert broken_at(model, "election safety") == depth
@@ -130,6 +134,7 @@ SPECIFIED = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("model", "symmetric", "distinct", "depth"), SPECIFIED, ids=shown)
 def test_a_public_specification(model: Coarse, symmetric: bool, distinct: int, depth: int) -> None:
     assert counted(model, symmetric) == (distinct, depth)

@@ -43,6 +43,7 @@ LARGER = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "symmetry", "distinct", "depth"), LARGER, ids=shown)
 def test_raft_in_two_terms_or_with_two_entries(
@@ -90,6 +91,7 @@ LATER = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", PATIENT)
 @pytest.mark.parametrize(("model", "broken", "depth"), LATER, ids=shown)
 def test_some_broken_rules_need_two_terms(

@@ -25,6 +25,7 @@ def races(example):
     return racing_steps(example.system, example.states)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "arguments",
     [

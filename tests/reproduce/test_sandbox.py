@@ -67,6 +67,7 @@ def test_hosts_cannot_be_created_outside_the_sandbox(monkeypatch):
         Hosts(["a"])
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", ["SIGINT", "SIGKILL"])
 def test_no_process_survives_the_command(name, install, tmp_path):
     require()

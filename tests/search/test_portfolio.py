@@ -42,6 +42,7 @@ def found(report: Report) -> tuple[object, ...]:
     return counts.distinct, counts.transitions, counts.depth, runs
 
 
+@pytest.mark.extended
 def test_walks_find_what_the_search_would_find_late(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(portfolio, "FIRST", 150)
     monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.07)
@@ -58,6 +59,7 @@ def test_walks_find_what_the_search_would_find_late(monkeypatch: pytest.MonkeyPa
     assert [found(report) for report in reports[1:]] == [found(first)] * 2
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("states", [None, 400], ids=["joined", "joined at the limit"])
 @pytest.mark.parametrize("fails", [False, True], ids=["paused", "failing"])
 def test_walks_taken_ahead_change_no_result(monkeypatch, fails, states):
@@ -85,6 +87,7 @@ def all_is_well(views: object) -> bool:
     return True
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
 def test_what_a_walk_finds_ends_the_search_though_other_properties_are_open(
     monkeypatch: pytest.MonkeyPatch, engine: str
@@ -153,6 +156,7 @@ def test_a_search_that_completes_takes_no_walks_unless_a_limit_is_near(
     assert len(taken) == calls
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("has_room", [True, False])
 def test_a_search_that_ends_soon_goes_on_to_the_shortest_run(monkeypatch, has_room):
     monkeypatch.setattr(Watchdog, "allows", lambda *_: has_room)
@@ -165,6 +169,7 @@ def test_a_search_that_ends_soon_goes_on_to_the_shortest_run(monkeypatch, has_ro
     assert len(report.results[0].run) - 1 == DEPTH
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("states", [None, 400])
 def test_waiting_changes_no_result(monkeypatch, states):
     monkeypatch.setattr(portfolio, "FIRST", 150)

@@ -95,6 +95,7 @@ def test_a_message_to_who_never_comes_back_is_discarded() -> None:
     assert len(after(system, "ask client1", "Ask server1", "crash client1").flight) == 1
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     "budget",
     [

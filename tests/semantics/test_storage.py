@@ -261,6 +261,7 @@ def test_orbits_are_counted_exactly() -> None:
         assert report.exploration.counts.distinct == expected
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_agree(sync: bool, search: Any) -> None:
@@ -269,6 +270,7 @@ def test_both_engines_agree(sync: bool, search: Any) -> None:
         assert_agreement(attrs.evolve(asked, until=until))
 
 
+@pytest.mark.extended
 @settings(max_examples=10, deadline=None, derandomize=True)
 @given(st.integers(0, 2**16), st.sampled_from(("bag", "set", "fifo")), st.booleans(), st.booleans())
 def test_both_engines_agree_at_random(

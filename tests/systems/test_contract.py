@@ -77,6 +77,7 @@ def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     assert (judgement.exit_code, judgement.place) == (10, last.place)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("folder", cases("recommended", quick=lambda f: f.name == "recommended-3"))
 def test_recommended_deployment_passes(folder):
     judgement = judged(cluster_in(folder))

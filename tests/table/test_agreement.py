@@ -54,6 +54,7 @@ def lengths(found: dict[str, Any]) -> list[int]:
     return [len(run) - 1 for run in found["runs"].values()]
 
 
+@pytest.mark.sampled(16)
 @pytest.mark.parametrize(("model", "name"), rows())
 def test_rows_of_the_catalogues(model: str, name: str) -> None:
     """What is found within so many states is what the row says; `splitbrain regress` looks at all."""
@@ -90,6 +91,7 @@ PEERS = [
 ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.smoke
 @pytest.mark.parametrize("model", PEERS, ids=str)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
@@ -128,6 +130,7 @@ def test_orbits_that_tlc_counts(model: Any, orbits: int) -> None:
     assert asked.tables()[0].counts.distinct == orbits
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("workers", [2, 3])
 @pytest.mark.parametrize("model", [RaftElection(max_term=2), *PEERS[1:]], ids=str)
 def test_any_number_of_workers(model: Any, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -257,6 +260,7 @@ def rests(views: Any) -> bool:
     return True
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 @pytest.mark.parametrize(("stops", "verdict"), [(0, "vacuous"), (1, "vacuous"), (2, "holds")])
 def test_a_property_of_rest_is_vacuous_where_nothing_rests(

@@ -36,6 +36,7 @@ def error(capsys: pytest.CaptureFixture[str], *args: Any, code: int = 2) -> str:
     return capsys.readouterr().err
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("states", "broken", "symmetry"),
     [
@@ -63,6 +64,7 @@ def test_a_resumed_search_ends_like_an_uninterrupted_one(
         assert part == whole
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("symmetry", ["--symmetry", "--no-symmetry"])
 def test_so_does_one_whose_states_take_two_words(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, symmetry: str
@@ -89,6 +91,7 @@ def test_what_a_killed_search_was_writing_goes_though_this_one_writes_nothing(
     assert [*tmp_path.iterdir()] == [others]
 
 
+@pytest.mark.extended
 def test_a_search_may_be_interrupted_again_and_again(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
@@ -143,6 +146,7 @@ class Slow(Protocol):
 '''
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_a_signal_leaves_a_checkpoint(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, number: signal.Signals
@@ -265,6 +269,7 @@ FINE = "def fine(views): return True\n"
 UNFINE = "def fine(views): return sum(v.n for v in views) != 3\n"
 
 
+@pytest.mark.extended
 def test_a_helper_that_has_changed_is_told(tmp_path: Path) -> None:
     """The model imports promises.py and that rules.py; its property imports the other when called."""
     helpers = "rules.py", "numbers_allowed.py"

@@ -69,6 +69,7 @@ def is_there() -> bool:
     return compiling.compiled()
 
 
+@pytest.mark.extended
 def test_a_damaged_file_counts_as_missing(place: Path) -> None:
     assert not is_there()
     file = put(place)
@@ -163,6 +164,7 @@ def test_compiling_can_be_ended(place: Path) -> None:
     assert compilation._process.returncode == -signal.SIGKILL and not list(place.glob("*.part"))
 
 
+@pytest.mark.extended
 def test_what_cannot_be_compiled_is_told(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:
     monkeypatch.setattr(compiling, "_list", lambda: "0123456789abcdef.kernels")
     with pytest.raises(SplitbrainError, match="source changed during compilation"):
@@ -243,6 +245,7 @@ def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, plac
     assert before[0] != after[0] and before[1] != after[1]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) -> None:
     """Others would be compiled while it waits."""

@@ -95,6 +95,7 @@ def test_unspoilt_it_agrees(question: Question) -> None:
     assert spoilt(question, nothing) == expected(question)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("room", [1, 2, 7])
 @pytest.mark.parametrize("question", [PLAIN, SYMMETRIC], ids=["plain", "symmetric"])
 def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -> None:
@@ -105,6 +106,7 @@ def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -
     assert spoilt(question, nothing, narrow) == expected(question)
 
 
+@pytest.mark.extended
 def test_what_was_asked_is_written_before_what_was_found_takes_effect(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

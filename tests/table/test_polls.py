@@ -9,6 +9,7 @@ from splitbrain.search.api import Limits
 from tests.support.table_samples import Question, assert_agreement, told
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("drops", [0, 1])
 @pytest.mark.parametrize("bits", [0, 18, 60], ids=["chained", "mixed", "packed"])
 def test_the_width_of_replies_changes_no_result(bits, drops, monkeypatch):

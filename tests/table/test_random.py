@@ -38,6 +38,7 @@ def test_breadth_first(
         )  # fmt: skip
 
 
+@pytest.mark.extended
 @SOME
 @given(drawn(), environments(), PROPERTIES, UNTIL, st.sampled_from((None, 2, 4)))
 def test_depth_first(
@@ -47,6 +48,7 @@ def test_depth_first(
     assert_agreement(Question(protocol, environment, properties, "dfs", limits, until=until))
 
 
+@pytest.mark.extended
 @SOME
 @given(drawn(), environments(), PROPERTIES, UNTIL, st.integers(0, 4))
 def test_breadth_first_within_a_depth(
@@ -56,6 +58,7 @@ def test_breadth_first_within_a_depth(
     assert_agreement(Question(protocol, environment, properties, limits=limits, until=until))
 
 
+@pytest.mark.extended
 @SOME
 @given(drawn(), environments(), PROPERTIES, st.sampled_from(("bfs", "dfs")))
 def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any) -> None:
@@ -66,6 +69,7 @@ def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any)
     )
 
 
+@pytest.mark.extended
 @settings(SOME, max_examples=12)
 @given(drawn(), environments(), st.booleans())
 def test_what_happens_of_itself(protocol: Any, environment: Any, livelocks: bool) -> None:

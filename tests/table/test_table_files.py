@@ -131,6 +131,7 @@ def rows() -> Iterator[Any]:
             yield pytest.param(model.name, row, id=f"{model.name}-{row.name}", marks=marks)
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(("model", "row"), [*rows()])
 def test_rows_of_the_catalogues(place: Path, model: str, row: Any) -> None:
     of_scope = isinstance(row, Scope)
@@ -210,6 +211,7 @@ def test_a_model_is_not_asked_again(
     assert (place / NAME).stat().st_mtime_ns == whole
 
 
+@pytest.mark.extended
 @pytest.mark.smoke
 def test_reports_of_the_command_line(
     place: Path, runs: Callable[[], int], command: Command, monkeypatch: pytest.MonkeyPatch
@@ -232,6 +234,7 @@ def test_reports_of_the_command_line(
     assert report(*options, "--no-cache") == first and runs() == asked
 
 
+@pytest.mark.extended
 def test_what_may_not_be_read_is_asked_anew(place: Path, runs: Callable[[], int]) -> None:
     first, asked = searched(ASKED), runs()
     file = place / NAME
@@ -254,6 +257,7 @@ def test_what_may_not_be_read_is_asked_anew(place: Path, runs: Callable[[], int]
         assert_anew()
 
 
+@pytest.mark.extended
 def test_a_search_begins_anew_where_a_model_answers_otherwise(
     place: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -90,6 +90,7 @@ def numbered(store: StateStore, rows: Any) -> list[int]:
     return found
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("workers", "words"),
     [

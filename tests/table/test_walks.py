@@ -44,6 +44,7 @@ def walks(model: Any, many: int = 50, **more: Any) -> Question:
     return Question(model, model.environment, model.promises(), "random", limits, **more)
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("model", [RAFT, BROKEN, TwoPhase(nodes=4, broken=True)], ids=str)
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("until", get_args(Until))
@@ -52,6 +53,7 @@ def test_protocols_of_the_peers(model: Any, symmetry: bool, until: Until) -> Non
         assert_agreement(walks(model, 15, symmetry=symmetry, until=until, seed=seed))
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("capacities", [NORMAL, TINY], ids=["normal", "tiny"])
 def test_walks_may_go_on_with_the_tables_of_others(capacities: Capacities) -> None:
     """They find, and count, what walks with tables of their own do."""
@@ -97,6 +99,7 @@ BUGS = [
 ]
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(("model", "bug"), BUGS, ids=lambda x: x.name)
 def test_bugs_of_the_catalogues(model: Any, bug: Any, control: bool) -> None:
@@ -118,6 +121,7 @@ SOME = settings(
 )
 
 
+@pytest.mark.extended
 @SOME
 @given(
     drawn(),
@@ -170,6 +174,7 @@ def answered(question: Question) -> tuple[Exploration, Monitor, System]:
     return run_search(search), workspace.monitor, workspace.system
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("symmetry", [False, True])
 def test_a_run_is_the_walk_that_the_seed_says(symmetry: bool) -> None:
     """The trace is a real run of the system, and each step is the successor that was drawn."""
@@ -352,6 +357,7 @@ FAULTS = [
 ]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("spoil", [nothing, *FAULTS])
 def test_faults_are_caught(spoil: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     question = walks(BROKEN, 300, until="explored")

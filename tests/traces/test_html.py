@@ -46,6 +46,7 @@ def test_stepping(visit):
     assert step(tab) == 2
 
 
+@pytest.mark.extended
 def test_markup_stays_text_in_a_narrow_window(visit):
     trace = evolve(rename(split_brain(), {"n1": MARKUP}), model=MARKUP, reason=f"{MARKUP}\x1b")
     tab = visit(trace, "#step-999")

@@ -126,6 +126,7 @@ def generate(rng):
     return files | {name: override()}
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.skipif(not TOOL, reason="docker-compose is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_docker_compose(tmp_path, seed):

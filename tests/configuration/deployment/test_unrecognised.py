@@ -107,6 +107,7 @@ def test_the_unchanged_deployments_hold(tmp_path, files):
     assert verdicts(tmp_path, files) == ["holds"]
 
 
+@pytest.mark.extended
 @settings(deadline=None, max_examples=80)
 @given(NEW_KEYS)
 def test_an_unrecognised_key_never_holds(tmp_path_factory, insertion):
@@ -137,6 +138,7 @@ PIECES = [
 ]
 
 
+@pytest.mark.extended
 @settings(deadline=None, max_examples=100)
 @given(st.randoms(use_true_random=True))
 def test_damaged_files_give_located_errors(tmp_path_factory, rng):

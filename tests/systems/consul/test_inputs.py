@@ -118,6 +118,7 @@ SIZES = {
 }
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(("files", "nodes", "expect"), SIZES.values(), ids=SIZES)
 def test_size_and_bootstrap(tmp_path, files, nodes, expect):
     assert not problems(write(tmp_path, files))

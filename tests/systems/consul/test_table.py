@@ -35,6 +35,7 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.slow)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("row", "values", "columns", "rule"),
     [
@@ -63,6 +64,7 @@ def test_row(row, values, columns, rule):
     assert violated(row, **values) == dict.fromkeys(columns, f"consul/{rule}")
 
 
+@pytest.mark.extended
 def test_interrupted_leave_stops_two_servers():
     assert not violated("restart", nodes=2)
     assert "availability" in violated("restart", nodes=2, leave_on_terminate=True)

@@ -135,6 +135,7 @@ UNDECIDED = {
 }
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(tmp_path, name):
     files, expected = READ[name]

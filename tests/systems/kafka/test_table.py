@@ -30,6 +30,7 @@ def violations(model, scenario, changes, largest=3):
     return {cell.question: cell.finding.rule.partition("/")[2] for cell in cells if cell.finding}
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("scenario", "changes", "expected"),
     [
@@ -65,6 +66,7 @@ def test_topic(scenario, changes, expected):
     assert violations("kafka", scenario, changes) == expected
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("scenario", "changes", "questions", "rule"),
     [

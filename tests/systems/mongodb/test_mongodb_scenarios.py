@@ -44,6 +44,7 @@ def violated(found, values):
     return questions
 
 
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize(
     ("row", "changes", "expected"),
     [

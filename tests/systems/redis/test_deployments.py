@@ -42,6 +42,7 @@ def test_bystanders_are_no_cluster(tmp_path, files):
     assert checks_in(tmp_path, files) == []
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(
     ("master", "expected"),
     [

@@ -44,6 +44,7 @@ def cells(check, rows, **values):
     return evaluator.evaluate(check.complete(check.values | values), rows).cells
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("safe", "unsafe", "cell", "rule"),
     [

@@ -41,6 +41,7 @@ def question_of(model, **options):
     return Question(model, model.environment, model.properties[:1], **options)
 
 
+@pytest.mark.sampled(1)
 @each_mode
 @pytest.mark.parametrize("shards", SHARDS)
 def test_any_number_of_shards(mode, shards):
@@ -52,6 +53,7 @@ def test_any_number_of_shards(mode, shards):
         assert mode(question, shards, task_size=64) == in_memory(question)
 
 
+@pytest.mark.sampled(2)
 @each_mode
 @pytest.mark.parametrize(
     "options",
@@ -228,6 +230,7 @@ def compare_rows(model, states, stride=1):
         assert mode(question, shards, task_size=1024) == in_memory(question), row.name
 
 
+@pytest.mark.extended
 def test_some_catalogue_rows():
     compare_rows(find("raft"), 300, stride=5)
 
