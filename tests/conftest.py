@@ -10,6 +10,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
+from splitbrain.checks import hash_seeds
 from splitbrain.failures import result_cache
 from tests.support.cli_samples import Command, write_catalogue, write_model
 
@@ -86,6 +87,12 @@ def shared_results(monkeypatch: pytest.MonkeyPatch, pytestconfig: pytest.Config)
 def no_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let no search know what another has asked of its model: a test may have changed that."""
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)
+
+
+@pytest.fixture(autouse=True)
+def one_hash_seed(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Start no processes with other seeds for each of many small models: see test_hash_seeds.py."""
+    monkeypatch.setenv(hash_seeds.MARK, "1")
 
 
 @pytest.fixture

@@ -1,18 +1,18 @@
 """One check: a model in a world, some properties, a search, and a verdict for each property."""
 
-from functools import partial
 from time import monotonic
 
 import attrs
 
 from splitbrain.checks.engines import SearchResult, search
+from splitbrain.checks.hash_seeds import HashSeeds
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.scope import faults, without_effect
 from splitbrain.checks.shortening import shorten
 from splitbrain.checks.task import Task
 from splitbrain.errors import ModelError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Exploration, Progress
-from splitbrain.search.determinism import ask_again, behaviour, walk_again
+from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.lasso import Lasso, Recovery
 from splitbrain.search.livelock import COMING_TO_REST, Livelock
@@ -20,14 +20,12 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.request import Engine
 from splitbrain.search.runs import Run
 from splitbrain.search.symmetry import Symmetry
-from splitbrain.semantics.instrumentation import instrument
-from splitbrain.semantics.set_constants import order_dependent_constants
-from splitbrain.semantics.set_order import probing
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED, Handler
+from splitbrain.spec.views import check_fields
 
 EXIT = {Verdict.HOLDS: 0, Verdict.VACUOUS: 21, Verdict.UNDETERMINED: 20, Verdict.VIOLATED: 12}
 #: Where only recoverable properties are violated.
@@ -84,6 +82,8 @@ class Report:
     seconds: Seconds = Seconds()
     #: How much of what the search asked was checked to be symmetric, where symmetry was asked for.
     symmetry_checked: float = 1.0
+    #: Of a complete search, the handlers whose `limit` cut some run short.
+    limits: tuple[str, ...] = ()
 
     @property
     def verdict(self) -> Verdict:
@@ -168,7 +168,6 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     Raises UnsoundError if symmetry reduction was requested for an asymmetric model, or if this kind
     of search cannot decide any of the properties.
     """
-    constants = order_dependent_constants(instrument(type(plan.protocol), *plan.properties))
     system, request = plan.system(), plan.request
     if plan.properties and all(p.kind == "recoverable" for p in plan.properties):
         _refuse_partial(plan)
@@ -184,10 +183,10 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         coverage=(*map(_action_name, system.model_cache.table), *_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
     )
-    with task.watchdog, probing(partial(behaviour, system), constants):
+    with task.watchdog, HashSeeds(system, plan.properties, task.watchdog) as seeds:
         found = _search(task)
-        searched = monotonic()
-        confirmed = _confirm(plan, task, found)
+        searched, limits = monotonic(), system.model_cache.limits_reached()
+        confirmed = _confirm(plan, task, found, seeds)
     exploration = confirmed.exploration
     if exploration is found.exploration and not (exploration.failure or exploration.interrupted):
         for save in task.unsaved or ():
@@ -210,6 +209,7 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         found.workers,
         Seconds(found.compiling, exploration.seconds, monotonic() - searched),
         confirmed.symmetry_checked,
+        limits if exploration.complete else (),
     )
 
 
@@ -244,7 +244,7 @@ class _Confirmed:
     symmetry_checked: float = 1.0
 
 
-def _confirm(plan: Plan, task: Task, found: SearchResult) -> _Confirmed:
+def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _Confirmed:
     """Check that the model gives the same answers again, shorten runs, and check the symmetry.
 
     A limit may come first, as in the search itself.
@@ -256,6 +256,9 @@ def _confirm(plan: Plan, task: Task, found: SearchResult) -> _Confirmed:
         # What a limit has ended rests on the runs it has found, not on all that it was told.
         if not exploration.halted:
             ask_again(task.system, found.monitor)
+            seeds.verify(found.monitor)
+        if exploration.complete:
+            check_fields(plan.properties, task.system.model_cache.views_seen())
         for prop in plan.properties:
             recovery = found.monitor.recoveries.get(prop.name)
             if recovery and recovery.lasso:

@@ -9,7 +9,12 @@ import attrs
 
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.long_search import checkpoint_policy, sharding_of
-from splitbrain.checks.plan import Plan, requested_environment, select_properties
+from splitbrain.checks.plan import (
+    Plan,
+    requested_environment,
+    select_properties,
+    with_implied_partition,
+)
 from splitbrain.checks.recording import record
 from splitbrain.checks.registry import Model
 from splitbrain.errors import UsageError
@@ -50,6 +55,11 @@ class CheckReport:
     def complete(self) -> bool:
         """Whether every reachable state was explored."""
         return self.report.exploration.complete
+
+    @property
+    def limits_reached(self) -> tuple[str, ...]:
+        """The handlers whose `limit` cut some run of a complete search short."""
+        return self.report.limits
 
     @property
     def verdicts(self) -> dict[str, Verdict]:
@@ -129,7 +139,7 @@ def check_model(
     plan = Plan(
         Model(f"{file}:{cls.__name__}", cls),
         model,
-        requested_environment(model, world),
+        requested_environment(model, with_implied_partition(model, world)),
         select_properties(model, properties, "all" if all_properties else "promised"),
         request,
     )

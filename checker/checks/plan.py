@@ -108,6 +108,15 @@ def environment_with(protocol: Protocol, changes: Mapping[str, Any]) -> Environm
     return environment
 
 
+def with_implied_partition(protocol: Protocol, changes: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Options that name shapes of cuts ask for a partition, if the model has none by default."""
+    if not changes.get("cuts") or environment_with(protocol, changes).budget.partitions:
+        return changes
+    if "partitions" in changes:
+        raise UsageError("cuts are shapes of partitions, but partitions is 0: omit one of them")
+    return {**changes, "partitions": 1}
+
+
 def requested_environment(protocol: Protocol, changes: Mapping[str, Any]) -> Environment:
     """The model's environment with these changes.
 

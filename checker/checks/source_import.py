@@ -16,7 +16,9 @@ _STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep
 _INSTALLED = {"site-packages", "dist-packages"}
 
 
-class _SourceLoader(SourceFileLoader):
+class SourceLoader(SourceFileLoader):
+    """Compiles a module from its source."""
+
     def get_code(self, fullname: str) -> CodeType:
         return compile(self.get_data(self.path), self.path, "exec", dont_inherit=True)
 
@@ -36,7 +38,7 @@ class _SourceFinder:
 
             spec = alias_spec(name, spec)
         if spec and type(spec.loader) is SourceFileLoader and not _is_library(spec.loader.path):
-            spec.loader = _SourceLoader(name, spec.loader.path)
+            spec.loader = SourceLoader(name, spec.loader.path)
         return spec
 
 

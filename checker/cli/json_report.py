@@ -52,6 +52,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "stopped_by": exploration.stopped.kind if exploration.stopped else None,
         "distinct": counts.distinct,
         "bounded": counts.bounded,
+        "limits_reached": list(report.limits) if exploration.complete else None,
         "transitions": counts.transitions,
         "depth": counts.depth,
         "seconds": round(report.seconds.total, 3),

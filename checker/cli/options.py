@@ -8,7 +8,12 @@ from typing import Any, TypeVar
 import attrs
 import click
 
-from splitbrain.checks.plan import Plan, requested_environment, select_properties
+from splitbrain.checks.plan import (
+    Plan,
+    requested_environment,
+    select_properties,
+    with_implied_partition,
+)
 from splitbrain.checks.registry import Model, find_with_settings
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.search_options import SEARCH_GROUPS
@@ -79,7 +84,11 @@ def model_options(function: F) -> F:
             metavar="KIND",
             help="Storage: write-through, or write-back (a crash loses unflushed data).",
         ),
-        click.option("--cuts", metavar="SHAPES", help=f"Shapes of partitions: {', '.join(CUTS)}."),
+        click.option(
+            "--cuts",
+            metavar="SHAPES",
+            help=f"Shapes of partitions: {', '.join(CUTS)}. Implies one.",
+        ),
         *(
             click.option(f"--{name.replace('_', '-')}", type=Times(), metavar="N", help=text)
             for name, text in BUDGETS.items()
@@ -136,7 +145,7 @@ def choose(
 
     def plan(found: Model, values: Mapping[str, Any]) -> Plan:
         protocol = found.build(values)
-        environment = requested_environment(protocol, rules)
+        environment = requested_environment(protocol, with_implied_partition(protocol, rules))
         wanted = select_properties(protocol, properties, "all" if all_properties else "promised")
         return Plan(found, protocol, environment, wanted)
 

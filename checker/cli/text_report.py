@@ -261,6 +261,11 @@ def _print_search(console: Console, report: Report) -> None:
             f"{counted(counts.bounded, kind)} of these are beyond the bound {bounds}: their"
             " successors were not explored"
         )
+    if report.limits:
+        console.print(
+            f"runs were cut short by the limit of {', '.join(report.limits)}: the verdict does not"
+            " cover what follows"
+        )
     if report.symmetry_checked < 1:
         share = f"{100 * report.symmetry_checked:.2g} %"
         console.print(f"symmetry was verified on {share} of the model evaluations")

@@ -70,10 +70,10 @@ def ask_again(system: System, monitor: Monitor) -> None:
     """
     copies = Copies()
     for prop, words in reversed([*system.bounds_said.items(), *monitor.values.items()]):
-        ask, where = partial(_word, system, monitor, prop), partial(place, prop.function)
+        ask, where = partial(holds, system, monitor, prop), partial(place, prop.function)
         for copy, watched, args in _share(list(words)):
             _compare(ask, args, words[args] is True, copies if copy else None, where, watched)
-    calls = (*system.model_cache.beginnings.calls, *system.model_cache.calls)
+    calls = system.model_cache.all_calls()
     known = [len(call.results) for call in calls]
     for call in reversed(calls):
         ask = partial(_effects, system, call)
@@ -81,7 +81,7 @@ def ask_again(system: System, monitor: Monitor) -> None:
         values = len(found[0][-1]) if found and call in system.model_cache.beginnings.calls else 0
         least = min(COPIES, VALUES // max(values, 1) + 2)
         for copy, watched, (*args, word) in _share(found, least):
-            where = partial(_place, system, call, args)
+            where = partial(place_of, system, call, args)
             _compare(ask, args, behaviour(system, word), copies if copy else None, where, watched)
     for call, count in zip(calls, known, strict=True):
         # A handler calls its guard, whose results for copies are remembered too.
@@ -185,7 +185,8 @@ def _happens(system: System, before: ClusterState, action: Action, state: Cluste
     return False
 
 
-def _word(system: System, monitor: Monitor, prop: Property, *args: Any) -> bool:
+def holds(system: System, monitor: Monitor, prop: Property, *args: Any) -> bool:
+    """Evaluate a property or bound without memoising the result."""
     return (
         system.ask_bound(prop, *args) if prop in system.bounds else monitor.ask(prop, *args) is True
     )
@@ -207,7 +208,7 @@ def behaviour(system: System, word: Any) -> Any:
     )
 
 
-def _place(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
+def place_of(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
     """File, line and name of the function that is called."""
     protocol, name = system.protocol, call.what.rpartition(" ")[2]
     # The ways in which a cluster begins are asked for without arguments, and by no handler.

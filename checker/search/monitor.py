@@ -3,12 +3,12 @@
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
 from functools import cache
-from itertools import chain
+from itertools import chain, compress
+from operator import is_not
 from typing import Any, Protocol
 
 from splitbrain.search.lasso import Recovery
 from splitbrain.semantics.invoke import FAULTS, misused, raised
-from splitbrain.semantics.set_order import probe, recheck
 from splitbrain.semantics.state import Action
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.locality import Representatives, combined, instances
@@ -223,9 +223,12 @@ class Monitor:
             return self.evaluate_instance(prop, *args)
         representative, histories = self.representatives(prop.fields), args[prop.views :]
         clusters = [[*map(representative, views)] for views in args[: prop.views]]
-        key = (prop, *map(id, chain(*clusters, histories)))
+        changed = tuple(map(is_not, *args[:2])) if prop.on_change else ()
+        key = (prop, changed, *map(id, chain(*clusters, histories)))
         if key not in self._combined:
             parts = instances(prop.over, clusters)
+            if changed:
+                parts = compress(parts, changed if prop.over == "process" else [any(changed)])
             results = [self.evaluate_instance(prop, *part, *histories) for part in parts]
             self._combined[key] = combined(results, prop.kind == "reachable"), histories
         return self._combined[key][0]
@@ -241,9 +244,8 @@ class Monitor:
     @calls_model
     def ask(self, prop: Property, *args: Any) -> bool | str:
         """Evaluate a property without memoising the result."""
-        probe.largest = 0
         try:
-            result = prop.function(*args)
+            result = (prop.on_change or prop.function)(*args)
         except FAULTS as error:
             raise raised(prop.function, args, error, f"property {prop.name}").about(
                 prop, args
@@ -253,11 +255,4 @@ class Monitor:
                 f"returned {result!r}: return True, False, or a string that explains the violation"
             )
             raise misused(prop.function, what, f"property {prop.name}").about(prop, args)
-        if probe.largest or probe.constants:
-            recheck(self.ask, (prop, *args), result, is_satisfied)
         return result
-
-
-def is_satisfied(result: bool | str) -> bool:
-    """Whether the result of a property means true; a string is the reason why it is false."""
-    return result is True

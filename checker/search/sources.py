@@ -2,7 +2,10 @@
 
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
 
 #: Folders of installed libraries, which are told apart by their versions.
 _LIBRARIES = {"site-packages", "dist-packages"}
@@ -25,6 +28,18 @@ def model_files(model: type) -> dict[str, str]:
         or (top := module.partition(".")[0]) in packages
         or not (top == "splitbrain" or _is_of_library(file))
     }
+
+
+def is_shipped(model: type) -> bool:
+    """Whether a model and all its base classes come with splitbrain."""
+    packages = {cls.__module__.partition(".")[0] for cls in model.__mro__}
+    return packages <= {"splitbrain", "builtins", "typing"}
+
+
+def is_shipped_check(protocol: Protocol, properties: Sequence[Property]) -> bool:
+    """Whether a model and these properties all come with splitbrain."""
+    modules = (prop.function.__module__ or "" for prop in properties)
+    return is_shipped(type(protocol)) and all(module.startswith(_MODELS) for module in modules)
 
 
 def _is_of_library(file: str) -> bool:

@@ -87,10 +87,10 @@ class Symmetry:
         evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
         for prop, results in evaluated.items():
             kind = "bound" if prop in system.bounds else "property"
-            evaluate = system.is_within_bound if kind == "bound" else monitor.evaluate
+            evaluate = system.is_within_bound if kind == "bound" else monitor.evaluate_instance
             for args, result in islice(_growing(results), most):
                 for by in self._generators:
-                    renamed = evaluate(prop, *self._renamed_arguments(prop, args, by))
+                    renamed = evaluate(prop, *self._renamed_arguments(monitor, prop, args, by))
                     if (renamed is True) != (result is True):
                         self._refuse(f"{kind} {prop.name}, on {list(args)},", by.names)
             tables.append(results)
@@ -155,11 +155,14 @@ class Symmetry:
                     self._refuse(f"{call.what}, with {shown},", by.names)
 
     def _renamed_arguments(
-        self, prop: Property, args: tuple[Any, ...], by: "InternedPermutation"
+        self, monitor: Monitor, prop: Property, args: tuple[Any, ...], by: "InternedPermutation"
     ) -> Iterator[Any]:
         """What a property would have been asked, were the processes named otherwise."""
         for views in args[: prop.views]:
-            yield by.in_place(views) if prop.over == "cluster" else tuple(map(by, views))
+            images = by.in_place(views) if prop.over == "cluster" else tuple(map(by, views))
+            yield (
+                tuple(map(monitor.representatives(prop.fields), images)) if prop.fields else images
+            )
         yield from map(by, args[prop.views : prop.views + len(prop.folds)])
         for word, value in zip(prop.words, args[prop.views + len(prop.folds) :], strict=True):
             yield self.system.network.put((), map(by, value)) if word == "messages" else by(value)

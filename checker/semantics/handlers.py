@@ -113,6 +113,8 @@ class ModelCache:
             for h in self.table
             if h.limit is not None
         }
+        #: The limits that were reached while tables were filled that now come from the disk cache.
+        self.cached_limits: Collection[str] = ()
         polls = self.of("poll")
         self._replies = {
             h.name: self.memoise(h.reply or h.name, partial(self._replied, h), handler=h)
@@ -156,6 +158,10 @@ class ModelCache:
         self.calls.append(MemoisedCall(what, compute, call_renamed, handler))
         return self.calls[-1]
 
+    def all_calls(self) -> list[MemoisedCall]:
+        """Every kind of call, including the initial states and the guards, which are added late."""
+        return [*dict.fromkeys((*self.beginnings.calls, *self._guards.values(), *self.calls))]
+
     # -- calls ----------------------------------------------------------------------------
 
     def call_of(self, handler: Handler) -> MemoisedCall:
@@ -185,6 +191,18 @@ class ModelCache:
             for handler in self.table
             if handler.limit is not None
         )
+
+    def limits_reached(self) -> tuple[str, ...]:
+        """The handlers that a `limit` has kept from firing so far."""
+        return tuple(
+            name
+            for name, limit in self._limits.items()
+            if name in self.cached_limits or not all(call[-1] for call in limit.results.values())
+        )
+
+    def views_seen(self) -> list[Any]:
+        """The views that were computed so far."""
+        return [call[-1] for views in self._views for call in views.results.values()]
 
     def report(self, kind: str, local: Any, *event: Any) -> tuple[Effect, ...]:
         """What may happen when the detector suspects or trusts a peer, or when a component gives up on
@@ -408,6 +426,12 @@ class ModelCache:
         if local.id in self.components and not self._is_shown(type(local)):
             return UNSEEN
         view = call(self.protocol.view, memory(local))
-        if not up and hasattr(view, "up"):
-            view = attrs.evolve(view, up=False)
-        return accept(self.protocol.view, view, self.value)
+        return accept(self.protocol.view, view if up else _marked_down(view), self.value)
+
+
+def _marked_down(view: Any) -> Any:
+    """The view with `up` False, if it has such a field. A computed `up` is the model's own."""
+    if attrs.has(type(view)):
+        field = attrs.fields_dict(type(view)).get("up")
+        return attrs.evolve(view, **{field.alias or "up": False}) if field and field.init else view
+    return view._replace(up=False) if "up" in getattr(view, "_fields", ()) else view

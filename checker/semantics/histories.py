@@ -23,6 +23,7 @@ class Histories:
             (
                 model_cache.memoise(fold.name, partial(self._remember, fold)),
                 Representatives(fold.fields),
+                fold.triggers == fold.fields,
             )
             for fold in folds
         ]
@@ -35,16 +36,18 @@ class Histories:
             if view is not UNSEEN:
                 history = tuple(
                     update(None, representative(view), seen)
-                    for (update, representative), seen in zip(self._updates, history, strict=True)
+                    for (update, representative, _), seen in zip(
+                        self._updates, history, strict=True
+                    )
                 )
         return history
 
     def after(self, history: tuple[Any, ...], before: Any, after: Any) -> tuple[Any, ...]:
         """The histories after the view of one process has changed."""
         updated = []
-        for (update, representative), seen in zip(self._updates, history, strict=True):
+        for (update, representative, skips), seen in zip(self._updates, history, strict=True):
             old, new = representative(before), representative(after)
-            updated.append(seen if old is new else update(old, new, seen))
+            updated.append(seen if skips and old is new else update(old, new, seen))
         return tuple(updated)
 
     def order_dependent(self, changes: Sequence[tuple[Any, Any]]) -> Fold | None:
@@ -52,9 +55,11 @@ class Histories:
 
         Only values from which the search applied all changes, in the given order, are tried.
         """
-        for fold, (update, representative) in zip(self.folds, self._updates, strict=True):
-            steps = [(representative(old), representative(new)) for old, new in changes]
-            steps = [(old, new) for old, new in steps if old is not new]
+        for fold, (update, representative, skips) in zip(self.folds, self._updates, strict=True):
+            steps = [
+                (representative(old), representative(new)) for old, new in changes if old is not new
+            ]
+            steps = [(old, new) for old, new in steps if not (skips and old is new)]
             key = (id(fold), *(id(view) for step in steps for view in step))
             if len(steps) > 1 and key not in self._commuting:
                 if not all(_commutes(update, steps, seen) for seen in _starts(update, steps)):

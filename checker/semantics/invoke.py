@@ -19,6 +19,7 @@ from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Protocol, Send
 from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
+from splitbrain.spec.views import missing_family
 
 #: How many of its first runs a handler is run twice in, and that of the later ones it is every so many.
 DOUBLE_RUNS, SAMPLED = 100, 16
@@ -52,7 +53,10 @@ def place(function: Callable[..., Any]) -> str:
     try:
         file, (_, line) = getsourcefile(unwrap(function)), getsourcelines(function)
     except (OSError, TypeError):
-        return function.__qualname__
+        code = getattr(unwrap(function), "__code__", None)
+        if code is None:
+            return function.__qualname__
+        file, line = code.co_filename, code.co_firstlineno
     return f"{Path(file or '?').name}:{line}: {function.__qualname__}"
 
 
@@ -81,6 +85,8 @@ def raised(
         raise error
     if isinstance(error, KeyboardInterrupt) and not _raises_itself(error):
         raise error
+    if explanation := missing_family(function, error):
+        return CallError("", explanation)
     # Needed only where something has failed.
     from traceback import extract_tb
 

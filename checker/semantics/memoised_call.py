@@ -8,7 +8,6 @@ from collections.abc import Callable
 from typing import Any
 
 from splitbrain.errors import CallError
-from splitbrain.semantics.set_order import checked, probe, recheck
 from splitbrain.spec.protocol import Handler
 
 
@@ -22,7 +21,7 @@ class MemoisedCall:
     """
 
     #: The most entries of `sampled`.
-    SAMPLES = 4_096
+    SAMPLES = 16_384
 
     def __init__(
         self,
@@ -46,7 +45,7 @@ class MemoisedCall:
         if found is not None:
             return found[-1]
         try:
-            result = checked(self.compute, *args)
+            result = self.compute(*args)
         except CallError as error:
             # A handler calls its guard: the innermost call is the one that failed.
             error.about(self, args)
@@ -56,11 +55,8 @@ class MemoisedCall:
 
     def once(self, *args: Any) -> Any:
         """Call without memoising the result, for a caller that tabulates it. A sample is kept."""
-        probe.largest = 0
         try:
             result = self.compute(*args)
-            if probe.largest or probe.constants:
-                recheck(self.compute, args, result)
         except CallError as error:
             error.about(self, args)
             raise

@@ -16,7 +16,6 @@ from splitbrain.semantics.invoke import is_within
 from splitbrain.semantics.network import Network
 from splitbrain.semantics.partitions import LinkPartitions, Partitions
 from splitbrain.semantics.reductions import Observes, Reductions, observed_by
-from splitbrain.semantics.set_order import checked
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.steps import Steps
 from splitbrain.semantics.successors import Successors
@@ -240,7 +239,7 @@ class System:
     def ask_bound(self, bound: Property, *seen: Any) -> bool:
         """What a bound says, for who remembers it in another way."""
         try:
-            return checked(is_within, bound.function, *seen)
+            return is_within(bound.function, *seen)
         except CallError as error:
             error.about(bound, seen)
             raise

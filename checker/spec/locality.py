@@ -1,7 +1,8 @@
 """Declared locality: which processes a property relates, and which fields of their views it reads.
 
 A declaration is enforced, not trusted. The function receives only what it declares, so its result
-holds for all views that agree on that, and engines may cache it under that key.
+holds for all views that agree on that, and engines may cache it under that key. It is still evaluated
+on steps that change only undeclared fields, unless it ships with splitbrain: see `skipped_fields`.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -76,6 +77,19 @@ def declared_fields(fields: Iterable[str] | None) -> Fields:
     return tuple(sorted({"id", *names}))
 
 
+def skipped_fields(function: Callable[..., Any], fields: Fields) -> Fields:
+    """The fields that a step must change for a step property or history to be evaluated on it.
+
+    Only a shipped declaration is trusted to be complete, because the tests verify it.
+    """
+    return fields if is_shipped_function(function) else None
+
+
+def is_shipped_function(function: Callable[..., Any]) -> bool:
+    """Whether a function comes with splitbrain."""
+    return str(getattr(function, "__module__", "")).startswith("splitbrain.")
+
+
 def projection_key(view: Any, fields: Fields) -> Exact:
     """A key that two views share if a function with these fields cannot distinguish them."""
     if fields is None:
@@ -118,9 +132,13 @@ def combined(results: Sequence[Any], exists: bool) -> Any:
 
 
 def whole_cluster(
-    function: Callable[..., Any], kind: str, over: Over, fields: Fields
+    function: Callable[..., Any], kind: str, over: Over, fields: Fields, skips: bool = True
 ) -> Callable[..., Any]:
-    """Turn a declared property into a function of all views, as an undeclared one is written."""
+    """Turn a declared property into a function of all views, as an undeclared one is written.
+
+    skips: whether a step property passes over views that have not changed.
+    """
+    skips, compared = skips and kind == "step", skipped_fields(function, fields)
     ends = ("before", "after") if kind == "step" else ("views",)
 
     @wraps(function)
@@ -128,7 +146,7 @@ def whole_cluster(
         args += tuple(named.pop(name) for name in ends[len(args) :]) if named else ()
         results, histories = [], args[len(ends) :]
         for part in instances(over, args[: len(ends)]):
-            if kind == "step" and all(_agree(a, b, fields) for a, b in zip(*part, strict=True)):
+            if skips and all(_agree(a, b, compared) for a, b in zip(*part, strict=True)):
                 continue
             if fields is not None:
                 part = tuple(
@@ -151,13 +169,14 @@ def whole_cluster(
 
 
 def projected_update(update: Callable[..., Any], fields: tuple[str, ...]) -> Callable[..., Any]:
-    """Restrict the update of a history to these fields, and to steps that change one of them."""
+    """Restrict the update of a history to these fields."""
+    compared = skipped_fields(update, fields)
 
     @wraps(update)
     def projected(seen: Any, before: Any, after: Any) -> Any:
         if before is None:
             return update(seen, None, Projection(after, fields))
-        if _agree(before, after, fields):
+        if compared and _agree(before, after, compared):
             return seen
         return update(seen, Projection(before, fields), Projection(after, fields))
 
@@ -165,4 +184,6 @@ def projected_update(update: Callable[..., Any], fields: tuple[str, ...]) -> Cal
 
 
 def _agree(first: Any, second: Any, fields: Fields) -> bool:
+    if fields is None and type(first) is Projection:
+        fields = first._fields  # One property is calling another.
     return first is second or projection_key(first, fields) == projection_key(second, fields)

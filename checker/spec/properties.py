@@ -21,7 +21,14 @@ from typing import Any, Literal, ParamSpec, TypeVar, get_args
 import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
-from splitbrain.spec.locality import Fields, Over, declared_fields, projected_update, whole_cluster
+from splitbrain.spec.locality import (
+    Fields,
+    Over,
+    declared_fields,
+    projected_update,
+    skipped_fields,
+    whole_cluster,
+)
 from splitbrain.spec.protocol import BOUND, Protocol
 from splitbrain.spec.signatures import check_signature
 from splitbrain.spec.values import Id, inspect
@@ -46,6 +53,11 @@ class Fold:
     initial: Any
     update: Callable[[Any, Any, Any], Any]
     fields: Fields = None
+
+    @property
+    def triggers(self) -> Fields:
+        """The fields whose change updates it; None for all."""
+        return skipped_fields(self.update, self.fields)
 
 
 @attrs.frozen(cache_hash=True)
@@ -94,6 +106,8 @@ class Property:
     healed: at_rest and recoverable only: asked only where nothing is blocked.
     after: recoverable only: the steps of the world that may lead back, too.
     over, fields: its declared locality. `function` takes the views of the whole cluster regardless.
+    on_change: for a step whose `triggers` exceed its fields, what engines call instead. It takes it for
+        granted that the views have changed, which their projections may not show.
     """
 
     name: str
@@ -109,6 +123,12 @@ class Property:
     blind: bool = False
     over: Over = "cluster"
     fields: Fields = None
+    on_change: Callable[..., bool | str] | None = None
+
+    @property
+    def triggers(self) -> Fields:
+        """The fields whose change makes a step property look at a step; None for all."""
+        return skipped_fields(self.function, self.fields)
 
     @property
     def is_local(self) -> bool:
@@ -169,6 +189,9 @@ def _property(
         )
     match = re.fullmatch(r"(.*?)\s*\[([^\]]*)\]", doc)
     sentence, source = match.groups() if match else (doc, "")
+    on_change = None
+    if kind == "step" and skipped_fields(function, fields) != fields:
+        on_change = whole_cluster(function, kind, over, fields, skips=False)
     if over != "cluster" or fields is not None:
         function = whole_cluster(function, kind, over, fields)
     return Property(
@@ -185,6 +208,7 @@ def _property(
         blind,
         over,
         fields,
+        on_change,
     )
 
 
@@ -328,7 +352,7 @@ def history(
 ) -> Callable[[Callable[[Any, Any, Any], Any]], Fold]:
     """Declare a history variable: (seen, view before or None, view after) -> seen.
 
-    fields: the fields that it reads besides `id`. It is updated only when one of them changes.
+    fields: the fields that it reads besides `id`.
     """
     inspect(initial)
     names = declared_fields(fields)

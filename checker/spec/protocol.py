@@ -78,7 +78,7 @@ class Outcome:
     def __init__(
         self,
         state: Any,
-        sends: Iterable[Send] = (),
+        sends: Iterable[Send] | Send = (),
         note: str = "",
         sync: bool = False,
         others: tuple[tuple[str, Any], ...] = (),
@@ -87,7 +87,7 @@ class Outcome:
     ) -> None:
         """Take what a step changes beside the process under its name."""
         _set_state(self, state)
-        _set_sends(self, tuple(sends))
+        _set_sends(self, (sends,) if isinstance(sends, Send) else tuple(sends))
         _set_note(self, note)
         _set_sync(self, sync)
         _set_others(self, (*others, *named.items()) if others or named else ())

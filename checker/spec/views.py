@@ -5,13 +5,14 @@ A property that is written `def log_matching(views: Sequence[LogView])` speaks o
 """
 
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache
 from typing import Any, get_args
 
 import attrs
 
-from splitbrain.errors import ModelError
+from splitbrain.errors import ModelError, did_you_mean
+from splitbrain.spec.locality import is_shipped_function
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
@@ -36,6 +37,41 @@ def check_views(protocol: type[Protocol], prop: Property) -> None:
                         else f"add a method view(self, s) that returns a {family}"
                     )
                 )
+
+
+def check_fields(properties: Iterable[Property], views: Iterable[Any]) -> None:
+    """Raise ModelError if a user's `fields=` has a name that none of these views has."""
+    asked = [each for prop in properties for each in (prop, prop.about) if each]
+    declared = [(each.function, each.fields) for each in asked]
+    declared += [(fold.update, fold.fields) for each in asked for fold in each.folds]
+    examples = {type(view): view for view in views}.values()
+    known = {name for view in examples for name in dir(view)}
+    for function, fields in declared:
+        for name in () if is_shipped_function(function) else fields or ():
+            if name != "id" and name not in known:
+                code = inspect.unwrap(function).__code__
+                public = [each for each in known if not each.startswith("_")]
+                raise ModelError(
+                    f"{code.co_filename}:{code.co_firstlineno}: {function.__name__} declares the field"
+                    f" {name!r}, which no view has{did_you_mean(name, public)}: correct fields="
+                )
+
+
+def missing_family(function: Callable[..., Any], error: BaseException) -> str:
+    """If a shipped property or history failed on a view of another family, say so."""
+    view = error.obj if isinstance(error, AttributeError) else None
+    if not is_shipped_function(function) or not hasattr(view, "id"):
+        return ""
+    wanted = classes_in(function, 0) + classes_in(function, 2)
+    families = [c for c in wanted if "id" in attrs.fields_dict(c) and not isinstance(view, c)]
+    if not families:
+        return ""
+    family = families[0].__name__
+    return (
+        f"{function.__name__} needs a {family} of every process, but the view of"
+        f" {getattr(view, 'id', '')} is a {view.__class__.__name__}, which has no field"
+        f" {getattr(error, 'name', '')}: return a {family} from view, or a subclass of it"
+    )
 
 
 def _spoken_of(prop: Property) -> Iterator[tuple[type, ...]]:

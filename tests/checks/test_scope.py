@@ -95,7 +95,6 @@ def test_an_option_without_effect_is_refused(
     ("args", "message"),
     [
         (["--storage", "write-back"], "storage: write-back has no effect: it applies only to cr"),
-        (["--cuts", "one-way"], "has no effect: these are shapes of partitions"),
         (["--detector", "perfect"], "the model has no handler of Suspect or Trust"),
     ],
 )
@@ -147,3 +146,10 @@ def test_a_row_whose_world_has_no_effect_is_refused() -> None:
     bug = next(row for row in read(model).rows if isinstance(row, Bug))
     with pytest.raises(UsageError, match="restarts: 1 has no effect"):
         plan_of_bug(model, evolve(bug, world={"restarts": 1}))
+
+
+def test_shapes_of_cuts_imply_a_partition(command, tmp_path):
+    model = write_model(tmp_path)
+    command("check", model, "--cuts", "one-way")
+    assert "partitions <= 1, cuts: one-way" in command.out and not command.err
+    assert command("check", model, "--cuts", "one-way", "--partitions", 0) == 2

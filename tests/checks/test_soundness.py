@@ -23,8 +23,7 @@ from splitbrain import (
     upon,
 )
 from splitbrain.checks.lint import lint
-from splitbrain.errors import ModelError, UnsoundError, UsageError, is_engine
-from splitbrain.semantics import instrumentation
+from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Interned, rename
 from tests.support.counting import Counting, engines, variant
@@ -107,106 +106,6 @@ def test_a_non_value_cannot_hide_behind_an_equal_value():
         table((1.0,))
 
 
-CHOOSING = """
-import functools, itertools
-from functools import reduce as fold
-from splitbrain import *
-from tests.support.counting import Counting, Node
-
-def first(items):
-    for item in items:
-        return item
-
-ALL = set(ids("n", 3))
-{1}
-
-class Model(Counting):
-    order = tuple(ALL)
-
-    def tick(self, s):
-        peers = set(self.processes())
-        return Outcome(Node(s.id, 1 + (({0}) == Id("n", 2))))
-"""
-
-
-def choosing(tmp_path, expression, constants="", source=True):
-    file, text = tmp_path / "choosing.py", CHOOSING.format(expression, constants)
-    if source:
-        file.write_text(text)
-    names = {"__file__": str(file), "__name__": "choosing"}
-    exec(compile(text, file, "exec"), names)
-    return names["Model"]()
-
-
-with_and_without_source = pytest.mark.parametrize("source", [True, False])
-
-
-@engines
-@with_and_without_source
-@pytest.mark.parametrize(
-    "expression",
-    [
-        "max(peers, key=lambda p: 0)", "sorted(peers, key=len)[0]", "next(iter(peers))", "peers.pop()",
-        "first(peers)", "[*peers][-1]", "list({p: 0 for p in peers})[0]", "next(p for p in peers)",
-        "functools.reduce(lambda a, b: a, peers)", "next(itertools.chain(peers))",
-        "Id('n', int(''.join({'2', '3'})[0]))", "fold(lambda a, b: a, peers)",
-        "next(map(tuple, [peers]))[0]", "min(max({frozenset({p}) for p in peers}))",
-    ],
-)  # fmt: skip
-def test_a_dependence_on_set_order_is_an_error(tmp_path, expression, engine, source):
-    with pytest.raises(ModelError, match=r"choosing.py:\d+: the result depends on the order"):
-        check(choosing(tmp_path, expression, source=source), engine=engine)
-
-
-@pytest.mark.parametrize(
-    "expression",
-    ["max(peers, key=lambda p: (0, p))", "sorted([p for p in peers])[1]", "[s.id].pop()"],
-)
-@with_and_without_source
-def test_iterating_over_a_set_is_fine_otherwise(tmp_path, expression, source):
-    check(choosing(tmp_path, expression, source=source)).assert_holds()
-
-
-def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
-    def tick(self, s):
-        assert s.term < 2
-        return Outcome(evolve(s, term=min(set(self.others(s)), key=len).number))
-
-    with pytest.raises(ModelError, match="depends on the order"):
-        check(variant(tick=tick)())
-
-
-@pytest.mark.parametrize(
-    ("constants", "expression"),
-    [
-        ("PEERS = list(ALL)", "PEERS[0]"),
-        ("PEERS = [*ALL]\nLAST = PEERS[-1]", "LAST"),
-        ("FIRST = first(ALL)", "FIRST"),
-        ("def all_ids(): return [p for p in ALL]\nPEERS = all_ids()", "PEERS[0]"),
-        ("PEERS = []\nfor p in ALL: PEERS.append(p)", "PEERS[0]"),
-        ("RANK = {p: at for at, p in enumerate(ALL)}", "min(peers, key=RANK.get)"),
-        ("LAG = dict.fromkeys(ALL, 0)", "min(LAG, key=LAG.get)"),
-        ("import attrs\n@attrs.frozen\nclass Ring:\n  ring: tuple = tuple(ALL)", "Ring().ring[0]"),
-        ("from choosing_ring import RING as R\nHEAD = R[0]", "HEAD"),
-        ("", "self.order[0]"),
-    ],
-)
-def test_a_constant_built_from_a_set_may_not_decide(tmp_path, monkeypatch, constants, expression):
-    ring = "from splitbrain import ids\nRING = list({*ids('n', 3)})"
-    (tmp_path / "choosing_ring.py").write_text(ring)
-    monkeypatch.syspath_prepend(tmp_path)
-    with pytest.raises(ModelError, match=r"choosing.py:\d+: the result depends on the order"):
-        check(choosing(tmp_path, expression, constants))
-
-
-def test_a_constant_built_from_a_set_is_fine_otherwise(tmp_path):
-    model = choosing(tmp_path, "max(PEERS)", "PEERS = []\nfor p in ALL: PEERS.append(p)")
-    names = model.tick.__globals__
-    before = names["PEERS"]
-    check(model).assert_holds()
-    assert names["PEERS"] is before and before == list(names["ALL"])
-
-
 @engines
 def test_symmetry_requires_histories_to_ignore_the_order_of_peers(engine):
     def announcing(update):
@@ -228,25 +127,6 @@ def test_symmetry_requires_histories_to_ignore_the_order_of_peers(engine):
     latest = announcing(lambda seen, before, after: frozenset({after.id}) if before else seen)
     with pytest.raises(UnsoundError, match="order of the peers that announce changes"):
         check(latest, symmetry=True, engine=engine)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
-def test_no_shipped_model_depends_on_set_order(model, monkeypatch):
-    def is_library(value, own):
-        name = getattr(value, "__globals__", {}).get("__name__") or getattr(
-            value, "__module__", value.__name__
-        )
-        return is_engine(name) or not name.startswith("splitbrain.")
-
-    def rewrite(function, original=instrumentation._rewrite):
-        monkeypatch.setattr(function, "__code__", function.__code__)  # restored afterwards
-        original(function)
-
-    monkeypatch.setattr(instrumentation, "is_library", is_library)
-    monkeypatch.setattr(instrumentation, "_rewrite", rewrite)
-    report = check(model.load()(), all_properties=True, go_on=True, search="random", walks=200)
-    assert report.report.exploration.failure is None
 
 
 def test_lint_finds_a_bound_in_a_guard_that_takes_the_model():

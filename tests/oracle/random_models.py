@@ -105,9 +105,10 @@ class RandomModel:
             Node(id, self.values[0], self.values[0], int(id.number < 3)) for id in self.ids
         )
         self.scope = self._scope()
-        self.history = sb.history(None, fields=self.random.choice((None, ["memory"])))(
-            self.remember
-        )
+        #: Whether some `fields=` omits or misspells a field that is read.
+        self.misdeclared = False
+        fields = self.declared(self.random.choice((None, ["memory"])), "history")
+        self.history = sb.history(None, fields=fields)(self.remember)
         pairs = [self._property(f"p{at}") for at in range(self.random.choice((1, 1, 2, 3)))]
         self.claims, self.properties = zip(*pairs, strict=True)
         self.fold = self.remember if any("seen" in c.takes for c in self.claims) else None
@@ -119,8 +120,19 @@ class RandomModel:
     def pick(self, options, *inputs):
         return options[self.draw(*inputs) % len(options)]
 
+    def declared(self, fields, name):
+        if fields is None or self.draw("misdeclared", name) % 8:
+            return fields
+        self.misdeclared = True
+        return [*fields[1:], *self.pick(((), ("memories",), ("disk",)), "instead", name)]
+
+    def skips_unchanged(self, name):
+        """Whether a function ignores the steps that keep what it reads."""
+        return bool(self.draw("skips", name) % 3)
+
     def remember(self, seen, before, after):
         unchanged = before is not None and repr(before.memory) == repr(after.memory)
+        unchanged &= self.skips_unchanged("history")
         return seen if unchanged else self.pick(self.values, seen, after.id, after.memory)
 
     def _scope(self):
@@ -213,14 +225,16 @@ class RandomModel:
 
         def function(*args):
             seen = [[*map(shown, a)] if over == "cluster" else shown(a) for a in args[:count]]
-            if kind == "step" and declares and repr(seen[0]) == repr(seen[1]):
+            unchanged = kind == "step" and repr(seen[0]) == repr(seen[1])
+            if unchanged and declares and self.skips_unchanged(name):
                 return True
             seen += map(described, takes, args[count:])
             return (self.draw(name, seen) % rarity == 0) == (kind == "reachable")
 
         signed(function, name, [*"ab"[:count], *takes])
         folds = [self.history] * ("seen" in takes)
-        decorator = getattr(sb, kind)(folds=folds, over=over, fields=fields if declares else None)
+        declared = self.declared(fields if declares else None, name)
+        decorator = getattr(sb, kind)(folds=folds, over=over, fields=declared)
         return Claim(name, kind, function, takes, over), decorator(function)
 
 

@@ -10,6 +10,7 @@ import pytest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.registry import Model
+from splitbrain.errors import ModelError
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.reductions import Reductions
 from tests.oracle import interpreter
@@ -17,6 +18,7 @@ from tests.oracle.interpreter import Interpreter, TooLargeError
 from tests.oracle.random_models import RandomModel
 
 MOST_STATES = 200
+REFUSED = "a wrong declaration was reported"
 
 
 def solved(first_seed):
@@ -33,14 +35,23 @@ def solved(first_seed):
 def results(case, engine):
     model, environment = Model("random", type(case.model)), change_environment(None, case.scope)
     request = SearchRequest(engine=engine, until="decided")
-    report = check(Plan(model, case.model, environment, case.properties, request))
+    try:
+        report = check(Plan(model, case.model, environment, case.properties, request))
+        if report.exploration.failure:
+            raise ModelError(report.exploration.failure.message)
+    except ModelError as error:
+        if case.misdeclared and "fields=" in str(error):
+            return REFUSED
+        raise
     return {r.property.name: (r.verdict, r.run and len(r.run) - 1) for r in report.results}
 
 
 def assert_agreement(first_seed, models):
     for case, expected in islice(solved(first_seed), models):
         for engine in ("reference", "table"):
-            assert results(case, engine) == expected, f"seed {case.seed}, {engine} engine"
+            assert results(case, engine) in (expected, REFUSED), (
+                f"seed {case.seed}, {engine} engine"
+            )
 
 
 def test_a_seeded_share():
@@ -59,6 +70,8 @@ def undo(fix, monkeypatch):
         monkeypatch.setattr(
             "splitbrain.spec.values._coder", lambda cls: lambda codes, *_: codes.__getitem__
         )
+    elif fix == "untrusted_fields":
+        monkeypatch.setattr("splitbrain.spec.locality.is_shipped_function", lambda function: True)
     elif fix == "private_views":
         target = "splitbrain.table.tabulate.projections.Projections._private"
         monkeypatch.setattr(target, lambda self, view: view)
@@ -81,6 +94,7 @@ FIXES = {
     "skips_no_ops": 0,
     "exact_interning": 0,
     "private_views": 22,
+    "untrusted_fields": 115,
 }
 
 
@@ -90,7 +104,7 @@ def test_the_oracle_notices_when_a_fix_is_undone(fix, seed, monkeypatch):
     case, expected = next(solved(seed))
     assert results(case, "table") == expected
     undo(fix, monkeypatch)
-    assert results(case, "table") != expected
+    assert results(RandomModel(case.seed), "table") != expected
 
 
 def test_the_oracle_imports_nothing_from_the_checker():

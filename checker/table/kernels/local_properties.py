@@ -72,7 +72,7 @@ def group_word(tables: Tables, places: Int64_1D, form: int, column: int, root: i
                 if found < 0:
                     return found
                 word |= found
-        elif form == PROCESS or own != classes[places[n + i], column]:
+        elif form == PROCESS or classes[places[i], 0] != classes[places[n + i], 0]:
             found = follow(tables, root, own)
             if form == PROCESS_STEP:
                 found = follow(tables, found, classes[places[n + i], column])
@@ -139,6 +139,15 @@ def cached_word(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int) -> in
 
 
 @inlined
+def located_step_word(tables: Tables, places: Int64_1D, history: int) -> int:
+    """The word of a step whose states are both located; 0 if it changes no class."""
+    n, changed = tables.n, 0
+    for i in range(n):
+        changed |= tables.classes[places[i], 0] ^ tables.classes[places[n + i], 0]
+    return located_word(tables, places, history, 1) if changed else 0
+
+
+@inlined
 def step_word(
     tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, others: Int64_2D, k: int
 ) -> int:
@@ -161,10 +170,7 @@ def step_word(
             return 0
     if not locate(tables, others, k, places, n):
         return UNCLASSIFIED
-    changed = 0
-    for i in range(n):
-        changed |= tables.classes[places[i], 0] ^ tables.classes[places[n + i], 0]
-    word = located_word(tables, places, history, 1) if changed else 0
+    word = located_step_word(tables, places, history)
     if word == 0 and change and not has_cluster_steps(tables):
         cache[line, 0], cache[line, 1] = change, history
     return word
@@ -186,7 +192,7 @@ def local_step_word(
     """The word of the step from rows[at] to others[k]."""
     if not (locate(tables, rows, at, places, 0) and locate(tables, others, k, places, tables.n)):
         return UNCLASSIFIED
-    return located_word(tables, places, field(tables, rows, at, tables.n + 1), 1)
+    return located_step_word(tables, places, field(tables, rows, at, tables.n + 1))
 
 
 @kernel

@@ -168,7 +168,7 @@ class Workspace:
 
     def _history_fields(self) -> Fields:
         """The fields that histories read; None if some part of the search needs whole views."""
-        declared = [fold.fields for fold in self.system.folds]
+        declared = [fold.triggers for fold in self.system.folds]
         # Random walks count views, and checkpoints store their numbers.
         if self.request.search == "random" or self.request.checkpoints or self.system.bounds:
             return None

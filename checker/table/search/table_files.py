@@ -20,7 +20,7 @@ from pathlib import Path
 import attrs
 
 from splitbrain.search.request import SearchRequest
-from splitbrain.search.sources import model_files
+from splitbrain.search.sources import is_shipped, model_files
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.table.native import private_files
@@ -157,12 +157,6 @@ def table_file(
     )  # fmt: skip
     told = [repr(facts).encode(), _engine(), *(texts[module] for module in sorted(texts))]
     return TableFile(f"{source_hash(_SEPARATOR.join(told)).hex()}{TABLES}")
-
-
-def is_shipped(model: type) -> bool:
-    """Whether a model and all its base classes come with splitbrain."""
-    packages = {cls.__module__.partition(".")[0] for cls in model.__mro__}
-    return packages <= {"splitbrain", "builtins", "typing"}
 
 
 @cache

@@ -56,6 +56,8 @@ class LocalTables:
             groups.setdefault(Group(form, prop.fields, folds), []).append(question)
         self._groups, self._questions = list(groups), list(groups.values())
         columns = list(dict.fromkeys(group.fields for group in groups))
+        if None not in columns and any(q.asked and q.asked.on_change for q in questions):
+            columns.append(None)  # Column 0 must then tell all views apart.
         self._representatives = [monitor.representatives(fields) for fields in columns]
         n = self._n = tables.interners.n
         self._arity = {

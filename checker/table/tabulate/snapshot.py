@@ -65,6 +65,7 @@ def take(properties: PropertyTables) -> bytes:
         "views": len(interners.views.items),
         "channels": storage.arena.tables.channels,
         "names": list(interners.action_names),
+        "limits": tables.system.model_cache.limits_reached(),
         "bits": tables.layout.bits,
         "axes": storage.arena.sizes,
         "units": tables.units,
@@ -100,6 +101,7 @@ def restore(
     properties.groups.refill(parts)
     for name in () if tables.interners.tells_events else facts["names"]:
         tables.interners.names(name)
+    tables.system.model_cache.cached_limits = facts["limits"]
     initial = list(tables.system.initial_states())
     tables.unnumbered = Unnumbered(tables, facts, initial)
     if len(initial) > 1 or tables.interners.tells_events:

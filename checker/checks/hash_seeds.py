@@ -1,0 +1,199 @@
+"""Detects a model whose results depend on the order of a set, by repeating its calls under other seeds.
+
+Python orders a set by hashes, which change with `PYTHONHASHSEED`. New processes load the model again,
+so the order may reach a result by any route: a library, a cache, or a constant built at import.
+"""
+
+import os
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager, suppress
+from functools import cache
+from io import BytesIO
+from typing import TYPE_CHECKING, Any
+
+from splitbrain.checks.repeater import Call, Differences, Job, conditions, named_calls
+from splitbrain.errors import ModelError
+from splitbrain.search.determinism import behaviour, place_of
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.sources import is_shipped_check, model_files
+from splitbrain.semantics.invoke import place
+from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.properties import Property
+
+if TYPE_CHECKING:
+    from subprocess import Popen
+
+#: Between them, these put any two of n1 to n7 in both orders.
+SEEDS = (1, 2, 3, 4, 9, 15)
+#: Added to decide whether a differing result comes from the seed or from different code.
+MORE_SEEDS = range(1_000, 1_006)
+#: Calls of each function that are repeated under every seed. The others are repeated under one.
+UNDER_ALL_SEEDS = 256
+#: The most differing calls that are examined.
+SUSPECTS = 64
+#: Set in those processes, so that a module that runs a check at import starts no further ones.
+MARK = "SPLITBRAIN_REPEATING"
+
+
+class NotRepeatedError(Exception):
+    """Another process cannot reproduce the model."""
+
+
+class HashSeeds:
+    """Processes with other hash seeds. They start before the search, so that they load beside it."""
+
+    def __init__(self, system: System, properties: Sequence[Property], watchdog: Watchdog) -> None:
+        self._system, self._watchdog = system, watchdog
+        # The slow tests check the shipped code.
+        exempt = MARK in os.environ or is_shipped_check(system.protocol, properties)
+        self._seeds = () if exempt else SEEDS
+        self._stack = ExitStack()
+        self._processes: list[Popen[bytes]] = []
+
+    def __enter__(self) -> "HashSeeds":
+        # `verify` tries again, and reports the failure.
+        with suppress(OSError):
+            self._processes = self._start(self._seeds)
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self._stack.close()
+
+    def verify(self, monitor: Monitor) -> None:
+        """Raise ModelError if a call of the search has another result under another seed."""
+        if not self._seeds:
+            return
+        try:
+            self._verify(monitor)
+        except (NotRepeatedError, OSError) as error:
+            name = type(self._system.protocol).__name__
+            print(
+                f"warning: {name} was not checked for a dependence on the order of sets: {error}",
+                file=sys.stderr,
+            )
+
+    def _verify(self, monitor: Monitor) -> None:
+        shared: list[Call] = []
+        dealt: list[Call] = []
+        for calls in self._calls(monitor):
+            stride = len(calls) // UNDER_ALL_SEEDS + 1
+            shared += calls[::stride]
+            dealt += (call for at, call in enumerate(calls) if at % stride)
+        processes = self._processes or self._start(self._seeds)
+        differing = {at for found in self._run(processes, monitor, shared, dealt) for at in found}
+        calls = [*shared, *dealt]
+        suspects = [calls[at] for at in sorted(differing)[:SUSPECTS]]
+        if not suspects:
+            return
+        results = self._run(self._start((*self._seeds, *MORE_SEEDS)), monitor, suspects, [])
+        for at, call in enumerate(suspects):
+            distinct = {found.get(at) for found in results}
+            if None in distinct or len(distinct) > 1:
+                location, _, name = self._place(monitor, call).rpartition(": ")
+                raise ModelError(
+                    f"{location or name}: the result depends on the order in which Python iterates"
+                    f" over a set, which differs from run to run. In {name.rstrip(',')}, or in what it"
+                    " uses, write sorted(...), break ties in the key of min() and max(), or return"
+                    f" one outcome for each choice\n  called with {', '.join(map(str, call.args))}"
+                )
+        raise NotRepeatedError(
+            f"{self._place(monitor, suspects[0])} has another result in a new process, as if its"
+            " module had been changed after the import"
+        )
+
+    def _calls(self, monitor: Monitor) -> Iterator[list[Call]]:
+        """The calls of each function, with their results."""
+        system = self._system
+        for name, memoised in named_calls(system).items():
+            made = _sample([*memoised.results.values(), *memoised.sampled])
+            yield [Call(name, call[:-1], behaviour(system, call[-1])) for call in made]
+        known = conditions(system, monitor.properties)
+        for prop, values in (*system.bounds_said.items(), *monitor.values.items()):
+            at = known.index(prop)
+            yield [Call(at, tuple(args), v is True) for args, v in _sample([*values.items()])]
+
+    def _place(self, monitor: Monitor, call: Call) -> str:
+        if isinstance(call.function, int):
+            return place(conditions(self._system, monitor.properties)[call.function].function)
+        return place_of(self._system, named_calls(self._system)[call.function], call.args)
+
+    def _start(self, seeds: Sequence[int]) -> "list[Popen[bytes]]":
+        return [self._stack.enter_context(_repeater(seed)) for seed in seeds]
+
+    def _run(
+        self,
+        processes: "list[Popen[bytes]]",
+        monitor: Monitor,
+        shared: list[Call],
+        dealt: list[Call],
+    ) -> list[Differences]:
+        import json
+        import pickle
+        from subprocess import TimeoutExpired
+
+        system = self._system
+        job = Job(
+            system.protocol, system.environment, monitor.properties, system.folds, system.observed,
+            shared, dealt,
+        )  # fmt: skip
+        payload, files = _pickled(job), model_files(type(system.protocol))
+        for at, process in enumerate(processes):
+            assert process.stdin is not None
+            # A process that has ended gives no answer, which is reported below.
+            with suppress(BrokenPipeError):
+                pickle.dump((files, at, len(processes), payload), process.stdin)
+                process.stdin.flush()
+        results = []
+        for process in processes:
+            output = None
+            while output is None:
+                if reason := self._watchdog.stop_reason():
+                    raise Stopped(reason)
+                with suppress(TimeoutExpired):
+                    output = process.communicate(timeout=0.1)[0]
+            answer = json.loads(output) if output else f"exit code {process.returncode}"
+            if isinstance(answer, str):
+                raise NotRepeatedError(f"a new process cannot load it ({answer})")
+            results.append(dict(answer))
+        return results
+
+
+@contextmanager
+def _repeater(seed: int) -> "Iterator[Popen[bytes]]":
+    # Imported late, here and below: shipped models start no process.
+    from subprocess import DEVNULL, PIPE, Popen
+
+    path = os.pathsep.join(map(os.path.abspath, sys.path))
+    environment = os.environ | {"PYTHONHASHSEED": str(seed), "PYTHONPATH": path, MARK: "1"}
+    command = [sys.executable, "-P", "-c", f"import {Job.__module__} as r; r.main()"]
+    process = Popen(command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment)
+    with suppress(BrokenPipeError), process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def _sample(items: list[Any]) -> list[Any]:
+    return items[:: len(items) // (MemoisedCall.SAMPLES + 1) + 1]
+
+
+def _pickled(job: Job) -> bytes:
+    """Modules are named, so that they run again. Code that no module exports travels by value."""
+    from cloudpickle import Pickler
+
+    class WithCaches(Pickler):  # type: ignore[misc]
+        def reducer_override(self, value: Any) -> Any:
+            if isinstance(value, type(cache(len))):
+                return cache, (value.__wrapped__,)
+            return super().reducer_override(value)
+
+    stream = BytesIO()
+    try:
+        WithCaches(stream).dump(job)
+    except Exception as error:
+        raise NotRepeatedError(f"it cannot be sent to a new process ({error})") from error
+    return stream.getvalue()

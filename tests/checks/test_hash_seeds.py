@@ -1,0 +1,213 @@
+"""A result that depends on the order of a set is an error, by whatever route the order gets there."""
+
+import subprocess
+import sys
+from importlib.metadata import entry_points
+from types import ModuleType
+
+import pytest
+from attrs import evolve
+
+from splitbrain import Id, Outcome, check, invariant
+from splitbrain.checks import hash_seeds
+from splitbrain.errors import ModelError
+from tests.support.counting import engines, variant
+
+DEPENDS = r"choosing.py:\d+: the result depends on the order"
+CHOOSING = """
+import collections, functools, heapq, itertools, operator, statistics
+from functools import reduce as fold
+from splitbrain import *
+
+def first(items):
+    for item in items:
+        return item
+
+@functools.cache
+def cached(items):
+    return max(items, key=len)
+
+import attrs
+
+@attrs.frozen
+class Node:
+    id: Id
+    term: int = 0
+
+@invariant()
+def low(views):
+    "Terms stay below 3."
+    return all(view.term < 3 for view in views)
+
+ALL = set(ids("n", 3))
+{1}
+
+class Model(Protocol):
+    order = tuple(ALL)
+    properties = (low,)
+
+    def initial(self, id):
+        return Node(id)
+
+    @timeout(when=lambda s: not s.term)
+    def tick(self, s):
+        peers = set(self.processes())
+        return Outcome(Node(s.id, 1 + (({0}) == Id("n", 2))))
+"""
+
+
+@pytest.fixture(autouse=True)
+def other_hash_seeds(one_hash_seed, monkeypatch):
+    monkeypatch.delenv(hash_seeds.MARK)
+
+
+@pytest.fixture
+def choosing(tmp_path, monkeypatch):
+    def load(expression, constants="", source=True):
+        file, text = tmp_path / "choosing.py", CHOOSING.format(expression, constants)
+        module = ModuleType("choosing")
+        if source:
+            file.write_text(text)
+            module.__file__ = str(file)
+            monkeypatch.setitem(sys.modules, "choosing", module)
+        exec(compile(text, file, "exec"), vars(module))
+        return module.Model()
+
+    return load
+
+
+def first_is_fast(*values):
+    return [
+        values[0],
+        *(
+            pytest.param(*(v if type(v) is tuple else (v,)), marks=pytest.mark.slow)
+            for v in values[1:]
+        ),
+    ]
+
+
+@pytest.mark.parametrize("source", [True, False])
+@pytest.mark.parametrize(
+    "expression",
+    first_is_fast(
+        "cached(frozenset(peers))",
+        "max(peers, key=lambda p: 0)", "sorted(peers, key=len)[0]", "next(iter(peers))", "peers.pop()",
+        "first(peers)", "[*peers][-1]", "list({p: 0 for p in peers})[0]", "next(p for p in peers)",
+        "functools.reduce(lambda a, b: a, peers)", "next(itertools.chain(peers))",
+        "Id('n', int(''.join({'2', '3'})[0]))", "fold(lambda a, b: a, peers)",
+        "next(map(tuple, [peers]))[0]", "min(max({frozenset({p}) for p in peers}))",
+        "functools.partial(max, key=len)(peers)",
+        "collections.ChainMap(dict({(1, p) for p in peers}))[1]",
+        "Id('n', int(str(peers)[2]))", "operator.call(list, peers)[0]", "Id('n', hash('text') % 2 + 1)",
+    ),
+)  # fmt: skip
+def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
+    with pytest.raises(ModelError, match=DEPENDS):
+        check(choosing(expression, source=source), engine="table" if source else "reference")
+
+
+@pytest.mark.parametrize(
+    "expression",
+    first_is_fast(
+        "max(peers, key=lambda p: (0, p))", "sorted([p for p in peers])[1]", "[s.id].pop()"
+    ),
+)
+@pytest.mark.parametrize("source", [True, False])
+def test_iterating_over_a_set_is_fine_otherwise(choosing, expression, source, capsys):
+    check(choosing(expression, source=source)).assert_holds()
+    assert capsys.readouterr().err == ""
+
+
+@pytest.mark.slow
+def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
+    def tick(self, s):
+        assert s.term < 2
+        return Outcome(evolve(s, term=min(set(self.others(s)), key=len).number))
+
+    with pytest.raises(ModelError, match="depends on the order"):
+        check(variant(tick=tick, ready=lambda self, s: not s.term)())
+
+
+@pytest.mark.slow
+@engines
+def test_a_property_may_not_depend_on_it(engine):
+    @invariant()
+    def arbitrary(views):
+        """Whoever comes first is not ahead of the others."""
+        first = min({view.id for view in views}, key=len)
+        return all(views[first.number - 1].term <= view.term for view in views)
+
+    with pytest.raises(ModelError, match=r"depends on the order.*arbitrary"):
+        check(variant(properties=(arbitrary,))(), engine=engine)
+
+
+@pytest.mark.parametrize(
+    ("constants", "expression"),
+    first_is_fast(
+        ("PEERS = list(ALL)", "PEERS[0]"),
+        ("PEERS = [*ALL]\nLAST = PEERS[-1]", "LAST"),
+        ("FIRST = first(ALL)", "FIRST"),
+        ("def all_ids(): return [p for p in ALL]\nPEERS = all_ids()", "PEERS[0]"),
+        ("PEERS = []\nfor p in ALL: PEERS.append(p)", "PEERS[0]"),
+        ("RANK = {p: at for at, p in enumerate(ALL)}", "min(peers, key=RANK.get)"),
+        ("LAG = dict.fromkeys(ALL, 0)", "min(LAG, key=LAG.get)"),
+        ("@attrs.frozen\nclass Ring:\n  ring: tuple = tuple(ALL)", "Ring().ring[0]"),
+        ("from choosing_ring import RING as R\nHEAD = R[0]", "HEAD"),
+        ("def head(ring=list(ALL)): return ring[0]", "head()"),
+        ("", "self.order[0]"),
+    ),
+)
+def test_a_constant_built_from_a_set_may_not_decide(
+    tmp_path, monkeypatch, choosing, constants, expression
+):
+    ring = "from splitbrain import ids\nRING = list({*ids('n', 3)})"
+    (tmp_path / "choosing_ring.py").write_text(ring)
+    monkeypatch.syspath_prepend(tmp_path)
+    with pytest.raises(ModelError, match=DEPENDS):
+        check(choosing(expression, constants))
+
+
+@pytest.mark.slow
+def test_a_constant_built_from_a_set_is_fine_otherwise(choosing):
+    check(choosing("max(PEERS)", "PEERS = []\nfor p in ALL: PEERS.append(p)")).assert_holds()
+
+
+@pytest.mark.slow
+def test_a_module_that_was_changed_after_its_import_gets_a_warning(choosing, capsys):
+    model = choosing("CHOICE", "CHOICE = Id('n', 1)")
+    sys.modules["choosing"].CHOICE = Id("n", 2)
+    check(model).assert_holds()
+    assert "was not checked for a dependence on the order" in capsys.readouterr().err
+
+
+def test_a_model_that_cannot_be_copied_gets_a_warning(choosing, capsys):
+    model = choosing("LOCK and s.id", "import threading\nLOCK = threading.Lock()", source=False)
+    check(model).assert_holds()
+    assert "cannot be sent to a new process" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_the_main_script_is_copied_and_not_run_again(tmp_path):
+    script = CHOOSING.format("cached(frozenset(peers))", "open('runs', 'a').write('x')")
+    (tmp_path / "choosing.py").write_text(f"{script}\ncheck(Model())")
+    done = subprocess.run([sys.executable, "choosing.py"], cwd=tmp_path, capture_output=True)
+    assert b"depends on the order" in done.stderr and (tmp_path / "runs").read_text() == "x"
+
+
+def test_the_seeds_put_any_two_nodes_in_both_orders():
+    nodes = "[('n', number, True) for number in range(1, 8)]"
+    code = f"N = {nodes}; print(*(min({{a, b}}, key=len) == a for a in N for b in N if a != b))"
+    orders = [
+        subprocess.check_output([sys.executable, "-Sc", code], env={"PYTHONHASHSEED": str(seed)})
+        for seed in hash_seeds.SEEDS
+    ]
+    assert hash(Id("n", 1)) == hash(("n", 1, True))
+    assert {len(set(pair)) for pair in zip(*map(bytes.split, orders), strict=True)} == {2}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", entry_points(group="splitbrain.models"), ids=lambda m: m.name)
+def test_no_shipped_model_depends_on_set_order(model, monkeypatch, capsys):
+    monkeypatch.setattr(hash_seeds, "is_shipped_check", lambda *_: False)
+    report = check(model.load()(), all_properties=True, go_on=True, search="random", walks=200)
+    assert report.report.exploration.failure is None and "warning" not in capsys.readouterr().err
