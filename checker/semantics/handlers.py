@@ -160,7 +160,8 @@ class ModelCache:
 
     def all_calls(self) -> list[MemoisedCall]:
         """Every kind of call, including the initial states and the guards, which are added late."""
-        return [*dict.fromkeys((*self.beginnings.calls, *self._guards.values(), *self.calls))]
+        guards = [*self._guards.values()]
+        return [*self.beginnings.calls, *(c for c in self.calls if c not in guards), *guards]
 
     # -- calls ----------------------------------------------------------------------------
 
