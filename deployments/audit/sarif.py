@@ -34,7 +34,7 @@ def to_sarif(audit: Audit, version: str) -> dict[str, Any]:
         {
             "id": id,
             "deprecatedIds": sorted(verdict for rule, verdict in former if rule == id),
-            "shortDescription": {"text": descriptions.get(id, id)},
+            "shortDescription": _message(descriptions.get(id, id)),
         }
         for id in ids
     ]
@@ -66,8 +66,7 @@ def _result(judgement: Judgement, diagnostic: Diagnostic, index: int) -> dict[st
         "ruleId": diagnostic.rule,
         "ruleIndex": index,
         "level": levels.get(diagnostic.severity, "note"),
-        # In SARIF, brackets before a parenthesis form a link.
-        "message": {"text": f"{title}{diagnostic.text}".replace("](", "\\](")},
+        "message": _message(f"{title}{diagnostic.text}"),
         "locations": [_location(diagnostic.location)],
         "partialFingerprints": {
             "cluster/v1": sha256(cluster.encode()).hexdigest(),
@@ -79,6 +78,11 @@ def _result(judgement: Judgement, diagnostic: Diagnostic, index: int) -> dict[st
     if judgement.accepted:
         result["suppressions"] = [{"kind": "external", "justification": judgement.accepted}]
     return result
+
+
+def _message(text: str) -> dict[str, str]:
+    """Escape a text: braces form a placeholder, and brackets before a parenthesis form a link."""
+    return {"text": text.replace("{", "{{").replace("}", "}}").replace("](", "\\](")}
 
 
 def _location(place: Place) -> dict[str, Any]:

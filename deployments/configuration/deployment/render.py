@@ -24,6 +24,14 @@ MAX_SECONDS = 60.0
 MAX_OUTPUT = MOST_BYTES
 #: The only variables that the tools inherit. Others could enable plug-ins or leak into the output.
 _INHERITED = ("PATH", "HOME", "SYSTEMROOT", "USERPROFILE")
+#: What to do about a failure, by a part of the tool's message.
+_FIXES = {
+    b"missing in charts/": "Run helm dependency build first.",
+    b"unknown flag: --skip-": (
+        "Install Helm 3.16 or later, which can skip a chart's schema and the URLs in it, or run:"
+        " helm template CHART | splitbrain audit -"
+    ),
+}
 
 
 def overlays(sources: Sequence[Source]) -> list[Path]:
@@ -119,12 +127,8 @@ def _run(command: list[str], place: Place) -> str:
             raise InputError(place, f"{title} exceeded the limit of {limit}")
         if process.returncode:
             # The tool's message may quote values, including secrets.
-            lacks_charts = b"missing in charts/" in errors.read_bytes()
-            fix = (
-                "Run helm dependency build first."
-                if lacks_charts
-                else "Run it yourself to see the error."
-            )
+            known = (fix for sign, fix in _FIXES.items() if sign in errors.read_bytes())
+            fix = next(known, "Run it yourself to see the error.")
             raise InputError(place, f"{title} failed with exit code {process.returncode}", fix)
         return output.read_text("utf-8", "replace")
 
