@@ -18,7 +18,7 @@ from splitbrain.audit.output_folder import OutputFolder
 from splitbrain.cli.audit_report import REPORTS, print_audit, print_list
 from splitbrain.cli.failure import Failure
 from splitbrain.cli.options import table_options
-from splitbrain.cli.output import counted
+from splitbrain.cli.output import counted, mask_errors
 from splitbrain.cli.search_options import SHARE, Seconds, cores
 from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
@@ -119,17 +119,21 @@ def audit(
         raise UsageError("--list gives no verdicts: omit --format, --out and --baseline")
     entries = read_baseline(baseline) if baseline else ()
     folder = OutputFolder(out) if out else None
-    clusters, result, secrets = _read(paths, options, unread_files(baseline or Path(), entries))
-    printer = TablePrinter(secrets, options["verbose"])
+    secrets = Secrets(os.environ)
+    mask_errors(secrets.redact)
+    clusters, result = _read(paths, options, unread_files(baseline or Path(), entries), secrets)
+    printer = TablePrinter(options["verbose"])
     if options["list_only"]:
-        print_list(clusters, result, printer)
+        print_list(*secrets.mask((clusters, result)), printer)
         return 0
-    judgements = [*_search(clusters, secrets, options), *result.judgements]
+    judgements = [*_search(clusters, options), *result.judgements]
     judgements, unused = accept(judgements, baseline or Path(), entries)
     judgements.sort(key=lambda j: (list(EXIT).index(j.verdict), j.place.file, j.place.line))
-    result, code = evolve(result, judgements=judgements), _exit_code(judgements, options["fail_on"])
+    code = _exit_code(judgements, options["fail_on"])
+    # Every format, file name and diagram is made from this.
+    result = secrets.mask(evolve(result, judgements=judgements))
     if folder:
-        result, code = _write(folder, result, code, secrets)
+        result, code = _write(folder, result, code)
     if form == "text":
         print_audit(result, printer)
     else:
@@ -141,8 +145,8 @@ def audit(
 
 
 def _read(
-    paths: Sequence[str], options: dict[str, Any], accepted: set[str]
-) -> tuple[list[Prepared], Audit, Secrets]:
+    paths: Sequence[str], options: dict[str, Any], accepted: set[str], secrets: Secrets
+) -> tuple[list[Prepared], Audit]:
     """Return the clusters, and an audit that has only the files that could not be read."""
     settings = split_assignments(options["settings"])
     # A plug-in's output is not part of the report.
@@ -153,17 +157,15 @@ def _read(
             exclude=options["exclude"],
             rendering=options["render"],
             progress=lambda files: status.show(f"{counted(files, 'file')} read"),
+            secrets=secrets,
         ).read(paths)
         clusters = prepare_all(inventory, settings, accepted)
-    clean = inventory.secrets.clean
-    problems = [unread(clean(problem)) for problem in dict.fromkeys(inventory.found.problems)]
-    skipped = [clean(problem) for problem in dict.fromkeys(inventory.skipped)]
-    return clusters, Audit(problems, inventory.files, skipped), inventory.secrets
+    problems = [unread(problem) for problem in dict.fromkeys(inventory.found.problems)]
+    skipped = list(dict.fromkeys(inventory.skipped))
+    return clusters, Audit(problems, inventory.files, skipped)
 
 
-def _search(
-    clusters: Sequence[Prepared], secrets: Secrets, options: dict[str, Any]
-) -> list[Judgement]:
+def _search(clusters: Sequence[Prepared], options: dict[str, Any]) -> list[Judgement]:
     limits = Limits(seconds=options["time_limit"], memory=resident() + int(obtainable() * SHARE))
     request = SearchRequest(limits=limits, cache=not options["no_cache"])
     total = counted(len(clusters), "cluster")
@@ -172,12 +174,11 @@ def _search(
             clusters,
             Searcher(request, options["jobs"] or cores(), status.refresh),
             Policy(options["deep"], options["require"]),
-            secrets,
             lambda done, name: status.show(f"{done} of {total} checked; now: {name}"),
         )
 
 
-def _write(folder: OutputFolder, result: Audit, code: int, secrets: Secrets) -> tuple[Audit, int]:
+def _write(folder: OutputFolder, result: Audit, code: int) -> tuple[Audit, int]:
     """Fill the output folder. A failure to write does not lose the verdicts."""
     try:
         folder.clear()
@@ -185,7 +186,7 @@ def _write(folder: OutputFolder, result: Audit, code: int, secrets: Secrets) -> 
         for name, write in REPORTS.values():
             folder.write(name, write(code, result))
         index = folder.unused_stem("index", [".html"])
-        folder.write(f"{index}.html", to_html(result, folder.pages, secrets, folder.stageable))
+        folder.write(f"{index}.html", to_html(result, folder.pages, folder.stageable))
     except (TraceError, OSError) as error:
         Failure(UsageError.exit_code, str(error)).tell()
         return result, code or UsageError.exit_code

@@ -52,11 +52,11 @@ def print_audit(audit: Audit, printer: TablePrinter) -> None:
 def print_list(clusters: Sequence[Prepared], audit: Audit, printer: TablePrinter) -> None:
     """Print the clusters with their deciding values, for `--list`."""
     for prepared in clusters:
-        judgement = describe(prepared, printer.secrets)
+        judgement = describe(prepared)
         printer.line(("  ".join(filter(None, _row(judgement))), "bold"), indent=0, wrap=False)
         for check in prepared.checks:
             if heading := check.spec.single or check.spec.subject:
-                printer.line(printer.secrets.redact(heading))
+                printer.line(heading)
             if not check.spec.single:
                 printer.settings(check)
         for diagnostic in judgement.diagnostics:

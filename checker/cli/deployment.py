@@ -1,5 +1,6 @@
 """`splitbrain check MODEL --config`: a cluster's failure table, or one search with its settings."""
 
+import os
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import redirect_stdout
@@ -16,7 +17,7 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.registry import Model, find_with_settings
 from splitbrain.cli.answers import unspecified
 from splitbrain.cli.json_report import summary
-from splitbrain.cli.output import print_json
+from splitbrain.cli.output import mask_errors, print_json
 from splitbrain.cli.pictures import Pictures, write_pictures
 from splitbrain.cli.selection import Selection, split_assignments
 from splitbrain.cli.status import Status
@@ -50,32 +51,43 @@ def select_search(
 ) -> Selection:
     """Return one search over the real cluster, with a case for each of its tables."""
     prepared, secrets = _prepare(model, config, nodes, settings)
-    first, *others = (_selection(check, secrets, plan) for check in prepared.checks)
+    first, *others = (_selection(check, plan) for check in prepared.checks)
     assert first.configuration is not None
-    warnings = (*first.configuration.warnings, *(str(secrets.clean(w)) for w in prepared.warnings))
+    warnings = (*first.configuration.warnings, *map(str, prepared.warnings))
     open_values = first.cases[0].values
     cases = [
         evolve(case, values={**open_values, **case.values}) for o in others for case in o.cases
     ]
-    configuration = evolve(first.configuration, warnings=warnings)
-    return first._replace(configuration=configuration, cases=(*first.cases, *cases))
+    configuration, origins = secrets.mask(
+        (evolve(first.configuration, warnings=warnings), first.origins)
+    )
+    return Selection(
+        first.plan,
+        configuration,
+        origins,
+        (*first.cases, *cases),
+        lambda finding: secrets.mask(first.reason(finding)),
+    )
 
 
 def _prepare(
     model: Model, config: Sequence[str], nodes: int | None, settings: Sequence[str]
 ) -> tuple[Prepared, Secrets]:
     size = [("nodes", str(nodes))] if nodes else []
-    return prepare_named(model, config, [*size, *split_assignments(settings)])
+    secrets = Secrets(os.environ)
+    mask_errors(secrets.redact)
+    with redirect_stdout(sys.stderr):
+        return prepare_named(model, config, [*size, *split_assignments(settings)], secrets), secrets
 
 
-def _selection(check: Check, secrets: Secrets, plan: Planner) -> Selection:
-    configuration = configuration_of(check, secrets)
+def _selection(check: Check, plan: Planner) -> Selection:
+    configuration = configuration_of(check)
     origins = {knob: str(origin) for knob, origin in configuration.origins.items()}
     for choice in configuration.open:
         origins[choice.knob] = f"one of {', '.join(choice.values.values())}: {choice.why}"
     knobs = {"nodes": 1, **configuration.knobs} if check.spec.single else configuration.knobs
     cases = cases_of(configuration, knobs, partial(plan, check.model))
-    reason = partial(reason_for, check, secrets=secrets)
+    reason = partial(reason_for, check)
     return Selection(cases[0].plan, configuration, origins, cases, reason)
 
 
@@ -87,7 +99,7 @@ def check_deployment(
         model, settings = find_with_settings(options["model"], options["settings"])
         prepared, secrets = _prepare(model, options["config"], options["nodes"], settings)
         with Searcher(request, request.workers, status.refresh) as searcher:
-            judgement = judge(prepared, searcher, policy, secrets)
+            judgement = secrets.mask(judge(prepared, searcher, policy))
         table = next(t for t in judgement.tables if str(t.verdict) == judgement.verdict)
         traced = [finding for finding in table.findings if finding.trace]
         error = next((f for f in traced if f.diagnostic.severity == "error"), None)
@@ -97,12 +109,12 @@ def check_deployment(
             report = _representative(table, shown, request)
             hosts = host_names(table.check, [*map(str, report.system.ids)])
             pictures = write_pictures(report, output.files, output.inline_traces, hosts)
-            data = _json(judgement, table, report, pictures, secrets) | {"hosts": hosts}
+            data = _json(judgement, table, report, pictures) | {"hosts": hosts}
     code = pictures.exit_code(judgement.exit_code)
     if output.json:
         print_json(code, {"command": "check", **data})
     else:
-        printer = TablePrinter(secrets, output.verbose)
+        printer = TablePrinter(output.verbose)
         printer.judgement(judgement, provenance=True)
         if error:
             printer.counterexample(error)
@@ -129,10 +141,10 @@ def _bare_plan(model: Model, knobs: Mapping[str, Any]) -> Plan:
 
 
 def _json(
-    judgement: Judgement, table: FailureTable, report: Report, pictures: Pictures, secrets: Secrets
+    judgement: Judgement, table: FailureTable, report: Report, pictures: Pictures
 ) -> dict[str, Any]:
     """Return the keys of one search, the real cluster's settings, and the table."""
-    selection, choices = _selection(table.check, secrets, _bare_plan), table.check.spec.unspecified
+    selection, choices = _selection(table.check, _bare_plan), table.check.spec.unspecified
     data = summary(report, selection, pictures)
     for result in (result for case in table.cases for result in case.results):
         data["coverage"] = {**dict.fromkeys(result.coverage, 0), **data["coverage"]}

@@ -3,6 +3,7 @@
 import gc
 import os
 import sys
+from contextlib import redirect_stderr
 from itertools import pairwise
 from time import monotonic
 
@@ -11,7 +12,7 @@ import click
 from splitbrain.checks.registry import blamed
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.failure import Failure, failure_of
-from splitbrain.cli.output import failure, guard_streams, print_json, reader_left
+from splitbrain.cli.output import failure, guard_streams, masked, print_json, reader_left
 from splitbrain.errors import UsageError
 
 #: The exit code where nobody reads on while there is more to come, as of a process that SIGPIPE ends.
@@ -77,6 +78,12 @@ def main() -> None:
 
 def run(args: list[str]) -> int:
     """Run the command; the exit code."""
+    # A command that reads deployments replaces stderr with a stream that masks their secrets.
+    with redirect_stderr(sys.stderr):
+        return _run(args)
+
+
+def _run(args: list[str]) -> int:
     # From here on the limit of `check` on time counts: to import what it needs takes a while.
     begun = monotonic()
     try:
@@ -100,6 +107,7 @@ def run(args: list[str]) -> int:
 
             print_exc()
         failed = failure_of(error)
+        failed = failed._replace(message=masked(failed.message))
         failed.tell()
         if _json_wanted(args):
             print_json(failed.exit_code, {"error": failed.data()})

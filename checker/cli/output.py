@@ -3,6 +3,7 @@
 import io
 import os
 import sys
+from collections.abc import Callable
 from typing import Any, TextIO
 
 import click
@@ -59,6 +60,42 @@ def _raw(stream: TextIO) -> Any:
     """What a text stream ends in: the file itself, under a buffer unless Python runs unbuffered."""
     buffer = getattr(stream, "buffer", None)
     return getattr(buffer, "raw", buffer)
+
+
+class _MaskedStream(io.TextIOBase):
+    """A text stream that masks secrets."""
+
+    def __init__(self, stream: TextIO, redact: Callable[[str], str]) -> None:
+        self.stream, self.redact = stream, redact
+
+    def write(self, text: str, /) -> int:
+        self.stream.write(self.redact(text))
+        return len(text)
+
+    def flush(self) -> None:
+        if not self.stream.closed:
+            self.stream.flush()
+
+    def isatty(self) -> bool:
+        return self.stream.isatty()
+
+    def fileno(self) -> int:
+        return self.stream.fileno()
+
+    @property
+    def encoding(self) -> str:  # type: ignore[override]
+        return self.stream.encoding
+
+
+def mask_errors(redact: Callable[[str], str]) -> None:
+    """Mask secrets in errors, tracebacks and all else on stderr, until the command has ended."""
+    stream = sys.stderr.stream if isinstance(sys.stderr, _MaskedStream) else sys.stderr
+    sys.stderr = _MaskedStream(stream, redact)
+
+
+def masked(message: str) -> str:
+    """Return an error message as stderr shows it."""
+    return sys.stderr.redact(message) if isinstance(sys.stderr, _MaskedStream) else message
 
 
 def failure() -> OSError | None:

@@ -10,7 +10,6 @@ from rich.text import Text
 from splitbrain.audit.judgement import Judgement
 from splitbrain.cli.output import counted
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.validation import unmodelled
 from splitbrain.failures.cells import HEADINGS, rows
 from splitbrain.failures.jobs import option_text
@@ -36,7 +35,6 @@ _MAX_PROBLEMS = 3
 class TablePrinter:
     """Prints to stdout. No text is interpreted as markup."""
 
-    secrets: Secrets = field(factory=Secrets)
     verbose: bool = False
     console: Console = field(factory=open_console)
 
@@ -114,13 +112,11 @@ class TablePrinter:
 
     def settings(self, check: Check) -> None:
         """Print each parameter with its origin, and the settings that are not modelled."""
-        spec, redact = check.spec, self.secrets.redact
+        spec = check.spec
         names = {knob.name: knob.setting for knob in check.model.knobs()}
         values = [(n, option_text(v.value), str(v.origin)) for n, v in spec.parameters.items()]
         values += [(c.knob, " | ".join(c.values.values()), c.why) for c in spec.unspecified]
-        self.grid(
-            [(names.get(n) or n, value, redact(origin)) for n, value, origin in values if value]
-        )
+        self.grid([(names.get(n) or n, value, origin) for n, value, origin in values if value])
         reasons: dict[str, list[str]] = {}
         for entry in unmodelled(check.target.cluster, check.target.system.schema):
             reasons.setdefault(entry.why, []).append(entry.setting.name)
@@ -129,7 +125,7 @@ class TablePrinter:
             self.line((f"not modelled: {count}; --verbose lists them", "dim"))
             return
         for reason, ignored in reasons.items():
-            self.line((redact(f"not modelled: {', '.join(ignored)}: {reason}"), "dim"))
+            self.line((f"not modelled: {', '.join(ignored)}: {reason}", "dim"))
 
     def counterexample(self, finding: Finding) -> None:
         """Print the steps that lead to a finding, and the command that finds them."""
@@ -138,5 +134,5 @@ class TablePrinter:
         self.console.print()
         steps = counted(trace.length, "step")
         self.line(f"counterexample to {trace.property} in {cell.scenario}: {steps}", indent=0)
-        self.console.print(Steps(with_roles(rename(trace, finding.hosts))))
+        self.console.print(Steps(with_roles(rename(trace, finding.lane_names))))
         self.line(f"rerun: {cell.job.command}", indent=0, wrap=False)

@@ -13,11 +13,16 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, unknown
 from splitbrain.configuration.grouping import group
 from splitbrain.configuration.inventory import Inventory
-from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.system import CheckSpec, SystemSpec
 from splitbrain.errors import SplitbrainError, UsageError
 from splitbrain.failures.evaluation import Evaluator, Policy
-from splitbrain.failures.preparation import Prepared, Target, parse_option, prepare
+from splitbrain.failures.preparation import (
+    Prepared,
+    Target,
+    parse_option,
+    prepare,
+    without_secret_parameters,
+)
 from splitbrain.failures.searcher import Searcher
 from splitbrain.failures.single_search import default_check, uses_reader
 from splitbrain.failures.table import FailureTable, build_table
@@ -44,7 +49,11 @@ def prepare_all(
         rows += (prepared for prepared in clusters if prepared.checks or prepared.problems)
         found.problems += _guessed_apart([c for c in groups if not system.is_cluster(c)], system)
     rows, found.problems = one_row_each(rows, found.problems, inventory.systems, accepted)
-    return [row for prepared in _with_lone_servers(rows, inventory) for row in _split(prepared)]
+    rows = [
+        without_secret_parameters(row, inventory.secrets)
+        for row in _with_lone_servers(rows, inventory)
+    ]
+    return [row for prepared in rows for row in _split(prepared)]
 
 
 def _guessed_apart(groups: Sequence[Cluster], system: SystemSpec) -> Iterator[Diagnostic]:
@@ -102,9 +111,9 @@ def _given(
     return given
 
 
-def describe(prepared: Prepared, secrets: Secrets) -> Judgement:
+def describe(prepared: Prepared) -> Judgement:
     """Return what is known about a cluster before any search."""
-    cluster, problems = prepared.target.cluster, [*map(secrets.clean, prepared.problems)]
+    cluster, problems = prepared.target.cluster, prepared.problems
     judgement = Judgement(
         prepared.target.system.product(cluster) or prepared.target.system.title,
         cluster.name,
@@ -114,8 +123,8 @@ def describe(prepared: Prepared, secrets: Secrets) -> Judgement:
         nodes=str(prepared.target.system.size(cluster) or ""),
         wrapping=(cluster.servers or cluster.nodes)[0].workload.wrapping,
         files=tuple(dict.fromkeys((*cluster.files, *(p.location.file for p in problems)))),
-        diagnostics=(*problems, *map(secrets.clean, prepared.warnings)),
-        notes=tuple(map(secrets.redact, cluster.notes)),
+        diagnostics=(*problems, *prepared.warnings),
+        notes=cluster.notes,
         aliases=frozenset(node.workload.name for node in cluster.nodes),
     )
     if problems:
@@ -128,7 +137,7 @@ def describe(prepared: Prepared, secrets: Secrets) -> Judgement:
         cluster=first.spec.name or cluster.name,
         place=first.spec.place,
         nodes=nodes or judgement.nodes,
-        counted=secrets.redact(counted),
+        counted=counted,
     )
 
 
@@ -143,16 +152,16 @@ def _size(spec: CheckSpec) -> tuple[str, str]:
     return str(size), str(nodes.origin) if nodes else ""
 
 
-def judge(prepared: Prepared, searcher: Searcher, policy: Policy, secrets: Secrets) -> Judgement:
+def judge(prepared: Prepared, searcher: Searcher, policy: Policy) -> Judgement:
     """Fill the failure tables of one cluster."""
-    judgement = describe(prepared, secrets)
+    judgement = describe(prepared)
     if prepared.problems:
         return judgement
     searcher.start_cluster(policy.deep)
     tables = tuple(
-        default_check(check, searcher.request, secrets)
+        default_check(check, searcher.request)
         if uses_reader(check)
-        else build_table(Evaluator(check, searcher, policy), secrets)
+        else build_table(Evaluator(check, searcher, policy))
         for check in prepared.checks
     )
     verdict = min((str(table.verdict) for table in tables), key=list(EXIT).index)
@@ -177,7 +186,6 @@ def judge_all(
     clusters: Sequence[Prepared],
     searcher: Searcher,
     policy: Policy,
-    secrets: Secrets,
     progress: Callable[[int, str], None],
 ) -> list[Judgement]:
     """Judge each cluster. One that fails gets no verdict; after Ctrl-C the rest is undetermined."""
@@ -187,16 +195,16 @@ def judge_all(
             for prepared in clusters:
                 progress(len(judgements), prepared.target.cluster.name)
                 try:
-                    judgements.append(judge(prepared, searcher, policy, secrets))
+                    judgements.append(judge(prepared, searcher, policy))
                 except SplitbrainError as error:
                     place = prepared.target.cluster.place
                     problem = Diagnostic("cluster/check-failed", "error", place, str(error))
-                    failed = describe(evolve(prepared, problems=(problem,)), secrets)
+                    failed = describe(evolve(prepared, problems=(problem,)))
                     judgements.append(evolve(failed, failure=error.exit_code))
     except KeyboardInterrupt:
         judgements += [
             evolve(
-                describe(rest, secrets),
+                describe(rest),
                 verdict="undetermined",
                 answer="interrupted",
                 failure=INTERRUPTED,

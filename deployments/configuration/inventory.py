@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from attrs import define, field
+from attrs import Factory, define, field
 
 from splitbrain.configuration import provisioning
 from splitbrain.configuration.cluster import Node
@@ -40,6 +40,7 @@ class Inventory:
 
     expected: the system that every named file must concern (`check --config`); None in an audit.
     rendering: run Helm and kustomize. progress: called with the number of files read.
+    secrets: receives those of the files.
     skipped: unreadable files that show no sign of a supported system.
     walked: all files in the named folders, each with its folder.
     """
@@ -50,9 +51,9 @@ class Inventory:
     exclude: Sequence[str] = ()
     rendering: bool = False
     progress: Callable[[int], None] = lambda count: None
+    secrets: Secrets = Factory(lambda self: Secrets(self.environ), takes_self=True)
     found: Found = field(factory=Found, init=False)
     skipped: list[Diagnostic] = field(factory=list, init=False)
-    secrets: Secrets = field(factory=Secrets, init=False)
     files: int = field(default=0, init=False)
     _auxiliary: list[Source] = field(factory=list, init=False)
     walked: dict[Path, Path] = field(factory=dict, init=False)

@@ -1,21 +1,37 @@
-"""Removes passwords from every message about the user's files."""
+"""Finds the secrets in the input, and masks them in a result before it is written."""
 
+import os
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
+from copy import copy
+from itertools import groupby
+from typing import Any, TypeVar
 
-from attrs import define, evolve, field
+import attrs
+from attrs import define, field
 
-from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Setting
 
+T = TypeVar("T")
+
 MASK = "***"
-_NAME = r"(?:pass(?:words?|wd|phrase)?|pwd|secret|token|(?:master|primary)auth|[._-]key|encrypt)"
-_HINT = re.compile(r"pass|pwd|secret|token|auth|key|encrypt")
+_NAME = (
+    r"(?:pass(?:words?|wd|phrase)?|pwd|secret|(?<!initial.cluster.)token|(?:master|primary)auth"
+    r"|(?:[._-]|api)key|encrypt|credentials?)"
+)
+_HINT = re.compile(r"pass|pwd|secret|token|auth|key|encrypt|credential")
 _VALUE = r"(?:\"([^\"\n]+)\"|'([^'\n]+)'|[\"']?([^\s\"']+))"
 #: `name: value`, `name=value`, `name value` and `auth-pass MASTER value`.
 _ASSIGNMENT = re.compile(
     rf"(?:auth-pass[ \t]+\S+[ \t]+|{_NAME}(?:[\"']?[ \t]*[:=][ \t]*|[ \t]+)){_VALUE}", re.IGNORECASE
 )
+#: Names of secret environment variables, and of those that only say where a secret is.
+_VARIABLE = re.compile(
+    r"(?i)pass|(?<!^)(?<!old)pwd|secret|(?<!initial.cluster.)token|key|cred|auth(?!or)|private|webhook"
+    r"|(?<![a-z])(?:pw|pat|psk|jwt|dsn|salt|cookie)(?![a-z])"
+)
+_POINTER = re.compile(r"(?i)_(?:file|path|dir|sock)$")
 _USER_INFO = re.compile(r"://([^\s/:@,]{0,200}):((?:(?!://)\S){1,500})@")
 #: A plain word in a sentence, as in "enter the password again", names no secret.
 _PROSE = re.compile(r"(?<![\w.-])[A-Za-z](?!asterauth|rimaryauth)[a-z]+[ \t]+(?![ \t:=])")
@@ -28,50 +44,165 @@ _VOCABULARY = re.compile(
     r"|cluster|node|server|client|host|user|default|password|secret|token|file|name|value|data|test"
     r"|topic|quorum|image|time|local|example|with|from|that|this|which|read|write)s?"
 )
+#: A value that does not occur in a longer name by chance.
+_DISTINCTIVE = re.compile(r"(?=.*\d)(?=.*[A-Za-z]).{8,}")
+#: Readers split values at these characters, and messages escape them.
+_SEPARATORS = re.compile(r"[\s,;:=/@.\"'\\\[\]]+")
+#: This many consecutive characters of a secret are masked, so that a shortened value is too.
+_FRAGMENT = 12
+#: The fields of a result that hold splitbrain's own identifiers and models, or that no report shows.
+_UNMASKED = frozenset(
+    {"verdict", "severity", "rule", "scenario", "question", "kind", "knob", "knobs", "changes"}
+    | {"system", "model", "substitute", "rules", "job", "trace", "result", "results"}
+    | {"context", "process", "image"}
+)
+
+
+def is_secret_name(name: str) -> bool:
+    """Whether a setting is named like a password."""
+    return bool(re.search(f"{_NAME}$", name, re.IGNORECASE))
 
 
 @define
 class Secrets:
-    """The secret values that occur in the input."""
+    """The secret values in the files and in `environ`, the variables of the user or the CI job."""
 
-    _values: set[str] = field(factory=set)
+    environ: Mapping[str, str] = field(factory=dict, repr=False)
+    _values: set[str] = field(factory=set, init=False, repr=False)
+    #: The secret variables that no file has named yet, and the values of the others.
+    _unnamed: dict[str, list[str]] = field(factory=dict, init=False, repr=False)
+    _named: set[str] = field(factory=set, init=False, repr=False)
+    #: Lower-case parts of `_named`, which are masked wherever they occur.
+    _fragments: set[str] = field(factory=set, init=False, repr=False)
+
+    def __attrs_post_init__(self) -> None:
+        for name, value in self.environ.items():
+            whole = [value] if _VARIABLE.search(name) and not _POINTER.search(name) else []
+            if values := [*whole, *_url_passwords(value)]:
+                self._unnamed[name] = values
+                self._add(*values)
 
     def scan(self, text: str) -> None:
-        """Note the secrets in a text, which need not be well-formed."""
+        """Note the secrets in a text, which need not be well-formed, and the variables it names."""
         candidates = [line for line in text.splitlines() if _HINT.search(line.lower())]
         for line in (_COMMENT.sub("", line) for line in candidates):
             for match in _ASSIGNMENT.finditer(line):
                 if not _PROSE.match(line, match.start()) or match.group() == line.strip():
                     self._add(match[match.lastindex or 0])
-        for match in _USER_INFO.finditer(text):
-            for part in (match[2], *match[2].split("@")):
-                self._add(part)
+        self._add(*_url_passwords(text))
+        for name in [name for name in self._unnamed if name in text]:
+            for value in self._unnamed.pop(name):
+                self._named.update(filter(_is_distinct, [value.strip()]))
+                self._fragments.update(filter(_is_distinct, _fragments(value.lower())))
 
     def collect(self, settings: Iterable[Setting]) -> None:
         """Note the secrets among resolved settings and variables."""
         for setting in settings:
-            if setting.value and re.search(f"{_NAME}$", setting.name, re.IGNORECASE):
+            if setting.value and is_secret_name(setting.name):
                 self._add(setting.value if isinstance(setting.value, str) else setting.value[-1])
 
-    def _add(self, value: str) -> None:
-        if not _NOT_SECRET.fullmatch(value):
-            self._values.add(value)
+    def _add(self, *values: str) -> None:
+        self._values.update(value for value in values if not _NOT_SECRET.fullmatch(value))
+
+    def is_from_environment(self, text: str) -> bool:
+        """Whether a text is the value of a secret variable that the files name."""
+        return text in self._named
 
     def redact(self, text: str) -> str:
-        """Mask each secret, except where it is part of a longer name or a path."""
+        """Mask the secrets in a text."""
         text = _USER_INFO.sub(rf"://\1:{MASK}@", text)
-        for value in sorted((v for v in self._values if v in text), key=lambda v: (-len(v), v)):
-            before = r"(?<=[\"'=])" if _VOCABULARY.fullmatch(value) else r"(?<![\w./-])"
-            text = re.sub(rf"{before}{re.escape(value)}(?![\w/-]|\.\w)", MASK, text)
-        return text
+        hidden = {
+            position
+            for pattern in self._patterns(text)
+            for match in re.finditer(pattern, text)
+            for position in range(*match.span())
+        }
+        if not hidden:
+            return text
+        runs = groupby(range(len(text)), hidden.__contains__)
+        return "".join(MASK if secret else "".join(text[at] for at in run) for secret, run in runs)
 
-    def clean(self, diagnostic: Diagnostic) -> Diagnostic:
-        """Return a diagnostic without secrets."""
-        message, fix = self.redact(diagnostic.message), self.redact(diagnostic.fix)
-        return evolve(diagnostic, message=message, fix=fix)
+    def _patterns(self, text: str) -> Iterator[str]:
+        lower = text.lower()
+        yield from (f"(?i){re.escape(part)}" for part in self._fragments if part in lower)
+        for value in (value for value in self._values if value.lower() in lower):
+            if _DISTINCTIVE.fullmatch(value):
+                yield f"(?i){re.escape(value)}"
+            else:
+                before = r"(?<=[\"'=])" if _VOCABULARY.fullmatch(value) else r"(?<![\w./-])"
+                yield rf"{before}{re.escape(value)}(?![\w/-]|\.\w)"
 
-    def quote(self, line: str) -> str:
-        """Return a line of a file for display, without its comment and cut at any secret's name."""
-        line = _COMMENT.sub("", line)
-        name = re.search(rf"{_NAME}|\s-[ap]\s", line, re.IGNORECASE)
-        return self.redact(f"{line[: name.end()]} {MASK}" if name else line)
+    def mask(self, result: T) -> T:
+        """Return a result without secrets in any of its texts, however deeply they are nested.
+
+        Reports are made from the masked result, so no format's escaping, wrapping or shortening can
+        hide a secret from the search.
+        """
+        masked: T = _Masking(self).visit(result)
+        return masked
+
+
+@define
+class _Masking:
+    """Copies the parts of a result that have a secret, and shares all others."""
+
+    secrets: Secrets
+    #: By id. Each entry keeps its original alive, so that the id is not used again.
+    _visited: dict[int, tuple[Any, Any]] = field(factory=dict)
+
+    def visit(self, value: Any) -> Any:
+        if id(value) not in self._visited:
+            self._visited[id(value)] = value, value
+            self._visited[id(value)] = value, self._masked(value)
+        return self._visited[id(value)][1]
+
+    def _masked(self, value: Any) -> Any:
+        if isinstance(value, str):
+            text = self.secrets.redact(value)
+            return value if text == value else text
+        if isinstance(value, Mapping):
+            changes = self._changes(value.items())
+            return {**value, **changes} if changes else value
+        if type(value) in (tuple, list, set, frozenset):
+            changes = self._changes(enumerate(value))
+            items = (changes.get(index, item) for index, item in enumerate(value))
+            return type(value)(items) if changes else value
+        if attrs.has(type(value)):
+            names = (f.name for f in attrs.fields(type(value)) if _is_masked(value, f.name))
+            changes = self._changes((name, getattr(value, name)) for name in names)
+            value = copy(value) if changes else value
+            for name, masked in changes.items():
+                object.__setattr__(value, name, masked)
+        return value
+
+    def _changes(self, entries: Iterable[tuple[Any, Any]]) -> dict[Any, Any]:
+        return {key: new for key, old in entries if (new := self.visit(old)) is not old}
+
+
+def _is_masked(owner: object, name: str) -> bool:
+    """Whether a field can show a secret. The paths of existing files stay, so that links work."""
+    value = getattr(owner, name)
+    if name == "file":
+        return not os.path.exists(value)
+    if name == "files":  # Paths, or a node's access to the whole tree.
+        return isinstance(value, tuple) and not all(map(os.path.exists, value))
+    is_parameter = isinstance(owner, Value) and name == "value"
+    return not (is_parameter or name in _UNMASKED)
+
+
+def _url_passwords(text: str) -> list[str]:
+    return [
+        part for match in _USER_INFO.finditer(text) for part in (match[2], *match[2].split("@"))
+    ]
+
+
+def _fragments(value: str) -> Iterator[str]:
+    yield from _SEPARATORS.split(value)
+    if re.fullmatch(r"[0-9]{1,18}", value):
+        yield from (f"{int(value)}", f"{int(value):,}")
+    starts = range(max(len(value) - _FRAGMENT, 0) + 1)
+    yield from (value[start : start + _FRAGMENT] for start in starts)
+
+
+def _is_distinct(text: str) -> bool:
+    return not (_NOT_SECRET.fullmatch(text) or _VOCABULARY.fullmatch(text))

@@ -13,15 +13,24 @@ from splitbrain.configuration.grouping import cluster_of
 from splitbrain.configuration.inventory import Inventory
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.errors import ConfigurationError, UsageError
-from splitbrain.failures.preparation import Prepared, Target, parse_option, prepare
+from splitbrain.failures.preparation import (
+    Prepared,
+    Target,
+    parse_option,
+    prepare,
+    without_secret_parameters,
+)
 from splitbrain.failures.systems import installed_systems, system_of
 from splitbrain.traces.characters import printable
 
 
 def prepare_named(
-    model: Model, names: Sequence[str], options: Sequence[tuple[str, str]] = ()
-) -> tuple[Prepared, Secrets]:
-    """Return at least one check. Raises ConfigurationError, or UsageError for a wrong option."""
+    model: Model, names: Sequence[str], options: Sequence[tuple[str, str]], secrets: Secrets
+) -> Prepared:
+    """Return at least one check. Raises ConfigurationError, or UsageError for a wrong option.
+
+    secrets: receives those of the files.
+    """
     installed = installed_systems()
     system, name = system_of(model, installed)
     target = Target(system, Cluster((), model=name), substitute=model)
@@ -31,23 +40,25 @@ def prepare_named(
             raise UsageError(f"{repeated} is given twice")
         target = evolve(target, given={**target.given, **value})
     others = [other for other in installed if other.title != system.title]
-    inventory = Inventory([system, *others], os.environ, expected=system).read(names)
+    inventory = Inventory([system, *others], os.environ, expected=system, secrets=secrets).read(
+        names
+    )
     nodes = inventory.nodes(system)
     cluster = cluster_of(system, nodes, name)
     unread = [problem for problem in inventory.skipped if problem.location.file in names]
     problems = [*inventory.found.problems, *unread] or _variants(cluster)
     if nodes and not problems:
-        prepared = prepare(evolve(target, cluster=cluster))
+        prepared = without_secret_parameters(prepare(evolve(target, cluster=cluster)), secrets)
         for check in prepared.checks:
             if model.name != name and check.model is not model:
                 raise ConfigurationError(
                     f"{check.spec.place}: this cluster needs {check.model.name}, not {model.name}"
                 )
         if prepared.checks:
-            return prepared, inventory.secrets
+            return prepared
         problems = list(prepared.problems)
     problems = problems or [_no_cluster(inventory, system.title, names[0])]
-    raise ConfigurationError("\n".join(str(inventory.secrets.clean(p)) for p in problems[:5]))
+    raise ConfigurationError("\n".join(map(str, problems[:5])))
 
 
 def _variants(cluster: Cluster) -> list[Diagnostic]:

@@ -11,9 +11,10 @@ from attrs import evolve, field, frozen
 from splitbrain.checks.registry import Model, find_installed
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
-from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose, unknown
 from splitbrain.configuration.reachability import no_volume
 from splitbrain.configuration.schema import Value
+from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec
 from splitbrain.configuration.validation import blockers, unknown_names
@@ -95,6 +96,19 @@ def prepare(target: Target) -> Prepared:
     except ConfigurationError as error:
         return Prepared(target, problems=(diagnose(error, cluster.place),))
     return Prepared(target, checks, warnings=tuple(unknown_names(cluster, system.schema)))
+
+
+def without_secret_parameters(prepared: Prepared, secrets: Secrets) -> Prepared:
+    """Refuse a model parameter that is a secret: traces and commands need its real value."""
+    for spec in (check.spec for check in prepared.checks):
+        for name, parameter in spec.parameters.items():
+            if parameter.origin.kind in ("read", "derived") and secrets.is_from_environment(
+                str(parameter.value)
+            ):
+                message = f"{name} has the value of a secret variable, which a report would show"
+                problem = unknown(spec.location(name), message, "Use a variable of another name.")
+                return Prepared(prepared.target, problems=(problem,))
+    return prepared
 
 
 def _with_guesses(target: Target, specs: Sequence[CheckSpec]) -> Target:

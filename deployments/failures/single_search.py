@@ -9,7 +9,6 @@ from splitbrain.checks.plan import Plan, requested_environment, select_propertie
 from splitbrain.checks.recording import record
 from splitbrain.configuration.conclusions import Configuration
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.validation import unmodelled
 from splitbrain.errors import ModelError
 from splitbrain.failures.evaluation import explain
@@ -26,7 +25,7 @@ def uses_reader(check: Check) -> bool:
     return isinstance(check.spec.context, Configuration)
 
 
-def configuration_of(check: Check, secrets: Secrets) -> Configuration:
+def configuration_of(check: Check) -> Configuration:
     """Describe a check as the knobs of its model, with their origins."""
     spec, target = check.spec, check.target
     origins = {name: parameter.origin for name, parameter in spec.parameters.items()}
@@ -45,25 +44,24 @@ def configuration_of(check: Check, secrets: Secrets) -> Configuration:
     return evolve(
         base,
         knobs=check.knobs(check.values),
-        origins={name: evolve(o, text=secrets.redact(o.text)) for name, o in origins.items()},
+        origins=origins,
         open=tuple(c for c in spec.unspecified if c.knob not in check.rules.facts),
-        warnings=tuple(map(secrets.redact, base.warnings)),
-        doubt=secrets.redact(target.cluster.doubt),
+        doubt=target.cluster.doubt,
     )
 
 
-def reason_for(check: Check, result: CaseResult, secrets: Secrets) -> str:
+def reason_for(check: Check, result: CaseResult) -> str:
     """Explain the verdict of one search."""
     if uses_reader(check) or result.verdict is not Verdict.VIOLATED:
-        return secrets.redact(result.reason(configuration_of(check, secrets)))
+        return result.reason(configuration_of(check))
     values = check.complete({**check.values, **result.case.values})
     trace = record(result.report, result.report.decisive[0])
-    return str(secrets.clean(explain(check, values, trace)))
+    return str(explain(check, values, trace))
 
 
-def default_check(check: Check, request: SearchRequest, secrets: Secrets) -> FailureTable:
+def default_check(check: Check, request: SearchRequest) -> FailureTable:
     """Check the model's default properties in its default environment; the table has no cells."""
-    configuration, place = configuration_of(check, secrets), check.spec.place
+    configuration, place = configuration_of(check), check.spec.place
 
     def plan(values: Mapping[str, Any]) -> Plan:
         protocol = check.model.build(values)
@@ -77,7 +75,7 @@ def default_check(check: Check, request: SearchRequest, secrets: Secrets) -> Fai
         if exploration.failure:
             raise ModelError(exploration.failure.message)
     shown = swept.shown
-    reason = reason_for(check, shown, secrets)
+    reason = reason_for(check, shown)
     findings = [
         Finding(Diagnostic("cluster/warning", "warning", place, warning))
         for warning in configuration.warnings

@@ -121,7 +121,8 @@ class Finding:
     def hosts(self, configuration: Configuration) -> dict[str, str]:
         """What the files call the processes of the run that is shown; {} where they do not say."""
         names, ids = configuration.hosts, self.report.system.ids
-        return dict(zip(map(str, ids), names, strict=True)) if len(ids) == len(names) else {}
+        distinct = len(ids) == len(names) == len({*names})
+        return dict(zip(map(str, ids), names, strict=True)) if distinct else {}
 
 
 @attrs.frozen

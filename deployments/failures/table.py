@@ -9,7 +9,6 @@ from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.reachability import UNREACHABLE
 from splitbrain.configuration.scenarios import QUESTIONS
-from splitbrain.configuration.secrets import Secrets
 from splitbrain.failures.cells import (
     STATUSES,
     Cell,
@@ -35,10 +34,15 @@ class Finding:
     trace: Trace | None = None
     hosts: Mapping[str, str] = field(factory=dict)
 
+    @property
+    def lane_names(self) -> Mapping[str, str]:
+        """The hosts, unless masking has made two of their names equal."""
+        return self.hosts if len({*self.hosts.values()}) == len(self.hosts) else {}
+
 
 @frozen
 class FailureTable:
-    """Everything that is reported about one check, without secrets.
+    """Everything that is reported about one check.
 
     answer: how the verdict depends on unspecified values, or that this is a single node.
     """
@@ -78,10 +82,10 @@ class FailureTable:
         return STUCK if stuck else EXIT[self.verdict]
 
 
-def build_table(evaluator: Evaluator, secrets: Secrets) -> FailureTable:
+def build_table(evaluator: Evaluator) -> FailureTable:
     """Return the table of a check. If its input rests on a guess, nothing in it holds."""
-    table = _searched(evaluator, secrets)
-    if not (reason := secrets.redact(evaluator.check.target.cluster.doubt)):
+    table = _searched(evaluator)
+    if not (reason := evaluator.check.target.cluster.doubt):
         return table
     cases = tuple(evolve(case, cells=_withdrawn(case.cells, reason)) for case in table.cases)
     table = evolve(table, cells=_withdrawn(table.cells, reason), cases=cases)
@@ -103,13 +107,13 @@ def _withdrawn(
     )
 
 
-def _searched(evaluator: Evaluator, secrets: Secrets) -> FailureTable:
+def _searched(evaluator: Evaluator) -> FailureTable:
     """Search every case of a check, and look for a fix if one has an error."""
     check = evaluator.check
     spec, choices = check.spec, check.spec.unspecified
-    warnings = [Finding(secrets.clean(diagnostic)) for diagnostic in spec.diagnostics]
+    warnings = [Finding(diagnostic) for diagnostic in spec.diagnostics]
     if spec.single:
-        return _single_node(evaluator, secrets.redact(spec.single), warnings)
+        return _single_node(evaluator, spec.single, warnings)
     searched = tuple(evaluator.evaluate(values) for values in check.cases())
     obstacle = next(
         (d for d in spec.diagnostics if d.rule == UNREACHABLE and d.severity == "error"), None
@@ -118,11 +122,9 @@ def _searched(evaluator: Evaluator, secrets: Secrets) -> FailureTable:
     verdicts = Verdicts(choices, [(case.values, verdict_of(case.cells)) for case in cases])
     violated = [case for case in searched if verdict_of(case.cells) is Verdict.VIOLATED]
     fix = find_fix(evaluator, violated[0]) if violated else None
-    if fix:
-        fix = evolve(fix, edits=tuple(evolve(e, text=secrets.redact(e.text)) for e in fix.edits))
     if fix and obstacle:
         fix = evolve(fix, condition=f"once the nodes reach each other, {fix.condition}")
-    findings = list(_findings(check, violated[:1] or cases, secrets))
+    findings = list(_findings(check, violated[:1] or cases))
     explained = {finding.diagnostic.rule for finding in findings}
     findings += [warning for warning in warnings if warning.diagnostic.rule not in explained]
     origins = (parameter.origin for parameter in spec.parameters.values())
@@ -131,11 +133,11 @@ def _searched(evaluator: Evaluator, secrets: Secrets) -> FailureTable:
     return FailureTable(
         check,
         verdicts.verdict,
-        secrets.redact("; ".join(answer)),
+        "; ".join(answer),
         tuple(_merged_cells(choices, cases)),
         tuple(findings),
         fix,
-        tuple(dict.fromkeys(map(secrets.redact, assumed))),
+        tuple(dict.fromkeys(assumed)),
         cases,
     )
 
@@ -168,7 +170,7 @@ def _merged_cells(choices: tuple[Choice, ...], cases: Sequence[Evaluation]) -> I
         yield worst
 
 
-def _findings(check: Check, cases: Sequence[Evaluation], secrets: Secrets) -> Iterator[Finding]:
+def _findings(check: Check, cases: Sequence[Evaluation]) -> Iterator[Finding]:
     """Yield one finding for each rule, line and severity: errors first, then by column."""
     grouped: dict[object, list[Cell]] = {}
     by_text: dict[object, object] = {}
@@ -183,6 +185,4 @@ def _findings(check: Check, cases: Sequence[Evaluation], secrets: Secrets) -> It
     for first, *others in grouped.values():
         assert first.finding and first.result and first.result.trace
         trace = first.result.trace
-        yield Finding(
-            secrets.clean(first.finding), (first, *others), trace, host_names(check, trace.lanes)
-        )
+        yield Finding(first.finding, (first, *others), trace, host_names(check, trace.lanes))

@@ -1,7 +1,6 @@
 """A cluster gets one row of the right size, whatever else in the tree refers to it."""
 
 from splitbrain.audit.checking import describe
-from splitbrain.configuration.secrets import Secrets
 from tests.support.systems import audited, write
 
 SETTINGS = "dataDir=/data\nclientPort=2181\ninitLimit=5\nsyncLimit=2\nforceSync=no\n"
@@ -58,7 +57,7 @@ def test_a_port_that_cannot_exist_adds_no_eureka_server(tmp_path):
         + ",".join(f"http://localhost:{peer}/eureka" for peer in peers)
         for port, peers in lists.items()
     }
-    assert describe(only_row(tmp_path, files), Secrets()).nodes == "3"
+    assert describe(only_row(tmp_path, files)).nodes == "3"
 
 
 def test_a_playbook_computes_server_ids(tmp_path):

@@ -41,12 +41,17 @@ def audited(*paths, **options):
 def configured(model, *paths, **settings):
     """The `Prepared` of `check MODEL --config PATH --set NAME=VALUE`. Raises ConfigurationError."""
     options = [(name, str(value)) for name, value in settings.items()]
-    return prepare_named(find(model), [str(path) for path in paths], options)[0]
+    secrets = Secrets()
+    try:
+        return prepare_named(find(model), [str(path) for path in paths], options, secrets)
+    except ConfigurationError as error:
+        error.args = (secrets.redact(str(error)),)  # As the command line prints it.
+        raise
 
 
 def judged(prepared, **policy):
     """The `Judgement` of a `Prepared`. The whole test run shares the results of equal searches."""
-    return judge(prepared, Searcher(), Policy(**policy), Secrets())
+    return judge(prepared, Searcher(), Policy(**policy))
 
 
 def read_documents(names, reader, environ):

@@ -5,7 +5,6 @@ import json
 import pytest
 
 from splitbrain.audit.checking import describe, prepare_all
-from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.settings import Guess
 from tests.support.systems import audited, inventory, write
 
@@ -22,7 +21,7 @@ def rows_in(folder, files):
 
 def size(row):
     assert not row.problems
-    return describe(row, Secrets()).nodes
+    return describe(row).nodes
 
 
 @pytest.mark.parametrize(("count", "guessed"), [(1, True), (2, True), (6, False), (9, True)])

@@ -3,7 +3,6 @@
 import pytest
 
 from splitbrain.audit.checking import describe
-from splitbrain.configuration.secrets import Secrets
 from tests.support.systems import audited, inventory, write
 
 AGENT = "agent -server -bootstrap-expect=3 -retry-join=a"
@@ -82,7 +81,7 @@ def test_an_unknown_image_with_the_files_of_a_server_is_a_guess(tmp_path):
 )
 def test_agents_of_unknown_roles_are_not_counted(tmp_path, services, size):
     cluster = only(tmp_path, {"compose.yaml": f"services: {{{services}}}"})
-    assert describe(cluster, Secrets()).nodes == size
+    assert describe(cluster).nodes == size
 
 
 @pytest.mark.sampled(2)
@@ -264,7 +263,7 @@ def test_fewer_servers_than_expected_are_not_the_size(tmp_path):
     service = f"{{image: consul, scale: 2, command: {AGENT}, env_file: absent}}"
     cluster = only(tmp_path, {"compose.yaml": f"services:\n  a: {service}"})
     assert cluster.problems
-    assert not describe(cluster, Secrets()).nodes
+    assert not describe(cluster).nodes
 
 
 @pytest.mark.parametrize(

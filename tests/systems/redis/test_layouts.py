@@ -3,7 +3,6 @@
 import pytest
 
 from splitbrain.audit.checking import describe
-from splitbrain.configuration.secrets import Secrets
 from tests.support.systems import audited, write
 from tests.systems.redis.deployments import assert_values, checks_in, problems_in
 from tests.systems.redis.services import COPY, compose
@@ -19,7 +18,7 @@ WATCHED = compose(
 
 
 def sizes(folder, files):
-    return sorted(describe(row, Secrets()).nodes for row in audited(write(folder, files)))
+    return sorted(describe(row).nodes for row in audited(write(folder, files)))
 
 
 def test_the_size_counts_replicas(tmp_path):
