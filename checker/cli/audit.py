@@ -24,6 +24,7 @@ from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.configuration.inventory import Inventory
+from splitbrain.configuration.limits import READ_SECONDS, ReadLimits
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.errors import UsageError
 from splitbrain.failures.evaluation import Policy
@@ -100,7 +101,8 @@ FAIL_ON = {
 @click.option(
     "--time-limit",
     type=Seconds(),
-    help=f"For each cluster.  [default: {SECONDS:g}; with --deep {DEEP_SECONDS:g}]",
+    help=f"For the searches of each cluster [default: {SECONDS:g}; with --deep {DEEP_SECONDS:g}],"
+    f" and for reading each deployment [default: {READ_SECONDS:g}].",
 )
 @click.option(
     "--jobs", type=click.IntRange(1), metavar="N", help="Parallel searches.  [default: all cores]"
@@ -158,6 +160,7 @@ def _read(
             rendering=options["render"],
             progress=lambda files: status.show(f"{counted(files, 'file')} read"),
             secrets=secrets,
+            limits=ReadLimits.of(options["time_limit"]),
         ).read(paths)
         clusters = prepare_all(inventory, settings, accepted)
     problems = [unread(problem) for problem in dict.fromkeys(inventory.found.problems)]

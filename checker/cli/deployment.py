@@ -7,6 +7,7 @@ from contextlib import redirect_stdout
 from functools import partial
 from typing import Any
 
+import click
 from attrs import evolve, frozen
 
 from splitbrain.audit.checking import judge
@@ -76,8 +77,12 @@ def _prepare(
     size = [("nodes", str(nodes))] if nodes else []
     secrets = Secrets(os.environ)
     mask_errors(secrets.redact)
+    context = click.get_current_context(silent=True)
+    seconds = context.params.get("seconds") if context else None
     with redirect_stdout(sys.stderr):
-        return prepare_named(model, config, [*size, *split_assignments(settings)], secrets), secrets
+        return prepare_named(
+            model, config, [*size, *split_assignments(settings)], secrets, seconds
+        ), secrets
 
 
 def _selection(check: Check, plan: Planner) -> Selection:

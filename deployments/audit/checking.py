@@ -21,6 +21,7 @@ from splitbrain.failures.preparation import (
     Target,
     parse_option,
     prepare,
+    prepare_within,
     without_secret_parameters,
 )
 from splitbrain.failures.searcher import Searcher
@@ -44,7 +45,9 @@ def prepare_all(
     for system in systems:
         groups = list(group(system, inventory.nodes(system)))
         clusters = (
-            prepare(Target(system, c, given[system])) for c in groups if system.is_cluster(c)
+            prepare_within(Target(system, c, given[system]), inventory.limits)
+            for c in groups
+            if system.is_cluster(c)
         )
         rows += (prepared for prepared in clusters if prepared.checks or prepared.problems)
         found.problems += _guessed_apart([c for c in groups if not system.is_cluster(c)], system)

@@ -6,6 +6,7 @@ RULES = {
     "input/contradiction": "Nodes disagree on a setting that the model cannot vary by node.",
     "input/misspelt-setting": "A name is a near miss of a deciding setting, which is unset.",
     "input/unknown-setting": "A setting is unknown to splitbrain and was not checked.",
+    "input/limit": "Reading a deployment exceeded the limit on time or memory.",
     "input/chart": "A Helm chart was not rendered.",
     "network/unreachable": "An address or a cluster id keeps nodes from working together.",
     "network/virtual-ip": "Nodes reach each other through a load balancer's address.",

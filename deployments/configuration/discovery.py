@@ -22,6 +22,7 @@ from splitbrain.configuration.diagnostics import unknown
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.grouping import membership
 from splitbrain.configuration.host_scripts import side_by_side
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.outcome import with_samples
 from splitbrain.configuration.relevance import LAUNCHERS, PROJECTS, concerns
 from splitbrain.configuration.resolution import Resolver
@@ -42,9 +43,9 @@ class Discovery(Resolver):
 
     def is_relevant(self, source: Source) -> bool:
         """Whether a text can matter without another file referring to it."""
-        return any(test(source) for test in (*PROJECTS, provisioning.format_of)) or any(
-            self._mentioned(source)
-        )
+        tests = (*PROJECTS, provisioning.format_of)
+        with reading(source.place()):
+            return any(test(source) for test in tests) or any(self._mentioned(source))
 
     def search(self, sources: Sequence[Source], merge: bool = False) -> Found:
         """Return all nodes. `merge` treats Compose files as `docker compose -f A -f B` does."""
@@ -116,6 +117,10 @@ class Discovery(Resolver):
         return evolve(found, nodes=side_by_side(found.nodes))
 
     def _file(self, source: Source) -> Found:
+        with reading(source.place()):
+            return self._deployed_by(source)
+
+    def _deployed_by(self, source: Source) -> Found:
         members = self._listed_members(source)
         if deployment := self._scripts.take(source):
             members.add(self.resolve(deployment))
@@ -161,9 +166,10 @@ class Discovery(Resolver):
         for release in helm.of_kustomizations(sources, self.workspace):
             found.add(charts.read_release(release, self.systems, self.workspace))
         for source in sources:
-            commands = helm.of_commands(source) if provisioning.format_of(source) else ()
-            for release in (*helm.of_helmfile(source), *commands):
-                found.add(charts.read_release(release, self.systems, self.workspace))
+            with reading(source.place()):
+                commands = helm.of_commands(source) if provisioning.format_of(source) else ()
+                for release in (*helm.of_helmfile(source), *commands):
+                    found.add(charts.read_release(release, self.systems, self.workspace))
         modules = [source for source in sources if source.file.endswith(".tf")]
         if any("helm_release" in source.text for source in modules):
             from splitbrain.configuration.deployment.terraform.releases import releases
@@ -174,8 +180,9 @@ class Discovery(Resolver):
             # Values are used; the scripts of machines may still need a check of their own.
             self.workspace.used |= {f for f in workspace.used if re.search(r"\.ya?ml|values", f)}
         for readme in (source for source in self._commands if source.file.endswith(PROSE)):
-            for release in helm.of_commands(readme):
-                found.add(charts.read_documented(release, self.systems, self.workspace))
+            with reading(readme.place()):
+                for release in helm.of_commands(readme):
+                    found.add(charts.read_documented(release, self.systems, self.workspace))
         return found
 
 

@@ -11,6 +11,7 @@ from attrs import define, evolve, field
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.deployment import docker_run, makefile, scripts, systemd
 from splitbrain.configuration.deployment.container import Command, Deployment, Programs
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.walking import variant_of
@@ -56,10 +57,11 @@ class HostScripts:
         deployment = Deployment()
         # A copy of a system's own start script deploys nothing.
         commands = (source.basename,), (source.basename, "start")
-        if makefile.is_makefile(source):
-            deployment = makefile.load(source, self.workspace, self.programs)
-        elif not any(self.programs.is_server(words, "") for words in commands):
-            deployment = scripts.load(source, self.workspace, self.programs, systemd.installed)
+        with reading(source.place()):
+            if makefile.is_makefile(source):
+                deployment = makefile.load(source, self.workspace, self.programs)
+            elif not any(self.programs.is_server(words, "") for words in commands):
+                deployment = scripts.load(source, self.workspace, self.programs, systemd.installed)
         if re.match(r"tests?\b", source.basename):
             # The files that a test leaves behind are not those of the deployment.
             deployment.problems = [entry for entry in deployment.problems if entry[0] is source]

@@ -24,6 +24,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, unknown
 from splitbrain.configuration.discovery import Discovery
 from splitbrain.configuration.formats.expressions import FAILURES
 from splitbrain.configuration.found import Found
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.shell.text import LimitError
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
@@ -52,7 +53,8 @@ def search(sources: Sequence[Source], discovery: Discovery) -> tuple[Found, set[
         projects.append((own, [partial(resources.machines, root, v) for v in variants(root)]))
     found, covered = Found(), set[str]()
     for own, evaluations in projects:
-        results = [_evaluate(variant, own, discovery) for variant in evaluations]
+        with reading(own[0].place()):
+            results = [_evaluate(variant, own, discovery) for variant in evaluations]
         for system in discovery.systems:
             nodes = [[n for s, n in result.nodes if s is system] for result, _ in results]
             found.nodes += ((system, node) for node in machines.without_partial(nodes))

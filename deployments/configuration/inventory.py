@@ -18,6 +18,7 @@ from splitbrain.configuration.documents import parse_named
 from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.leftovers import leftovers
+from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.overlooked import report_overlooked
 from splitbrain.configuration.provisioning import format_of
 from splitbrain.configuration.relevance import concerns, is_deployment
@@ -40,7 +41,7 @@ class Inventory:
 
     expected: the system that every named file must concern (`check --config`); None in an audit.
     rendering: run Helm and kustomize. progress: called with the number of files read.
-    secrets: receives those of the files.
+    secrets: receives those of the files. limits: what reading one deployment may take.
     skipped: unreadable files that show no sign of a supported system.
     walked: all files in the named folders, each with its folder.
     """
@@ -52,19 +53,46 @@ class Inventory:
     rendering: bool = False
     progress: Callable[[int], None] = lambda count: None
     secrets: Secrets = Factory(lambda self: Secrets(self.environ), takes_self=True)
+    limits: ReadLimits = field(factory=ReadLimits)
     found: Found = field(factory=Found, init=False)
     skipped: list[Diagnostic] = field(factory=list, init=False)
     files: int = field(default=0, init=False)
     _auxiliary: list[Source] = field(factory=list, init=False)
     walked: dict[Path, Path] = field(factory=dict, init=False)
     _seen: set[str] = field(factory=set, init=False)
+    #: The named files, which are read once because they may be pipes.
+    _given: dict[str, Source | InputError] = field(factory=dict, init=False)
+    _refused: dict[str, Diagnostic] = field(factory=dict, init=False)
 
     def read(self, names: Sequence[str]) -> "Inventory":
-        """Read files, folders, `-`, or NAME=value. Raises UsageError if a path does not exist."""
+        """Read files, folders, `-`, or NAME=value. Raises UsageError if a path does not exist.
+
+        Deployments share state, which one that is stopped at a limit leaves half updated. Reading
+        therefore starts again, and treats that deployment's file as unreadable.
+        """
+        while True:
+            try:
+                with self.limits.enforced():
+                    self._read(names)
+                return self
+            except LimitExceeded as stop:
+                problem = stop.diagnostic
+            if (file := os.path.abspath(problem.location.file)) in self._refused:
+                raise InputError(problem.location, problem.message, problem.fix)
+            self._refused[file] = problem
+            self.found, self.files = Found(problems=[*self._refused.values()]), 0
+            for state in (self.skipped, self.walked, self._auxiliary, self._seen):
+                state.clear()
+
+    def _read(self, names: Sequence[str]) -> None:
         paths = [name for name in names if os.path.exists(name)]
         roots = _roots(paths)
         workspace = Workspace(
-            next(iter(roots), None), self.environ, other_roots=roots[1:], walked=self.walked
+            next(iter(roots), None),
+            self.environ,
+            other_roots=roots[1:],
+            walked=self.walked,
+            refused=self._refused,
         )
         discovery = Discovery(self.systems, workspace, self.skipped)
         named = [self._named(name) for name in names if not os.path.isdir(name)]
@@ -101,15 +129,15 @@ class Inventory:
             for folder in folders:
                 self._unrecognised(folder, self.expected, discovery)
         for source in dict.fromkeys((*everything, *self._auxiliary, *workspace.sources)):
-            self.secrets.scan(source.text)
-            self.found.nodes += discovery.references(source)
+            with reading(source.place()):
+                self.secrets.scan(source.text)
+                self.found.nodes += discovery.references(source)
         for _, node in self.found.nodes:
             self.secrets.collect(node.document.settings.values())
             self.secrets.collect(node.process.environment.values() if node.process else ())
         rest = {path: root for path, root in self.walked.items() if str(path) not in workspace.used}
         report_overlooked(rest, self.systems, self.found)
         self.found.drop_repeated_problems(self.systems)
-        return self
 
     def _playbooks(
         self, sources: Sequence[Source], discovery: Discovery, provisioned: set[str]
@@ -127,7 +155,8 @@ class Inventory:
         found, covered = playbooks.search(plays, discovery, provisioned)
         if playbooks.only_roles(plays, sources):
             for role in roles:
-                covered |= playbooks.search_role(role, discovery, found)
+                with reading(role.place()):
+                    covered |= playbooks.search_role(role, discovery, found)
         self.found.add(found)
         return covered
 
@@ -161,11 +190,18 @@ class Inventory:
         if not self._is_new(name):
             return None
         extension = Path(self.expected.files[0]).suffix if self.expected else ""
-        try:
-            return read_source(os.path.normpath(name), extension)
-        except InputError as error:
-            self.found.problems.append(error.diagnostic)
+        if name not in self._given:
+            try:
+                self._given[name] = read_source(os.path.normpath(name), extension)
+            except InputError as error:
+                self._given[name] = error
+        if isinstance(source := self._given[name], InputError):
+            self.found.problems.append(source.diagnostic)
             return None
+        return None if self._is_refused(source.file) else source
+
+    def _is_refused(self, file: str | Path) -> bool:
+        return os.path.abspath(printable(str(file))) in self._refused
 
     def _is_new(self, path: str | Path) -> bool:
         self._seen.add(os.path.abspath(path))
@@ -192,7 +228,8 @@ class Inventory:
     def _settings(self, source: Source, discovery: Discovery) -> Found:
         """Read a named file as settings, even if it would not be recognised in a folder."""
         system, place = self.expected, source.place()
-        found = discovery.settings(source, [system] if system else self.systems)
+        with reading(place):
+            found = discovery.settings(source, [system] if system else self.systems)
         if found.problems or any(_has_settings(*entry) for entry in found.nodes):
             return found
         if any(system in (None, owner) for owner, _ in discovery.references(source)):
@@ -231,7 +268,9 @@ class Inventory:
         self.walked |= dict.fromkeys(walk.seen, folder)
         for path in walk.auxiliary:
             with suppress(InputError):
-                if workspace.find(path, Place(printable(str(path)), 1)):
+                if workspace.find(path, Place(printable(str(path)), 1)) and not self._is_refused(
+                    path
+                ):
                     self._auxiliary += filter(discovery.is_relevant, [read_file(path)])
         for chart in walk.charts:
             self._chart(chart, discovery)
@@ -243,6 +282,8 @@ class Inventory:
 
     def _file(self, path: Path, workspace: Workspace) -> Source | None:
         place, sample = Place(printable(str(path)), 1), ""
+        if self._is_refused(path):
+            return None
         try:
             if not (workspace.find(path, place) if path.is_symlink() else path.is_file()):
                 return None

@@ -10,6 +10,7 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.grouping import group, membership
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.provisioning import UNREAD_FIX
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import SystemSpec
@@ -77,16 +78,17 @@ def _overlooked(
             continue
         text = lower_text(path)
         is_code = bool(_INFRASTRUCTURE.search(text))
-        for system in [*wanted]:
-            line = 0 if name in read[system] else _signed_line(system, text)
-            if not line and name not in read[system] and is_code:
-                line = _naming_line(system, text, found) if _PROGRAM.search(name) else 0
-            if not (line or read[system]):
-                line = _deploying_line(system, path.relative_to(root).as_posix(), text)
-            if line and (is_code or not is_reported(system)):
-                wanted.remove(system)
-                message = f"this file configures a cluster of {system.title}, and was not read"
-                yield system, unknown(Place(name, line), message, UNREAD_FIX), is_code
+        with reading(Place(name, 1)):
+            for system in [*wanted]:
+                line = 0 if name in read[system] else _signed_line(system, text)
+                if not line and name not in read[system] and is_code:
+                    line = _naming_line(system, text, found) if _PROGRAM.search(name) else 0
+                if not (line or read[system]):
+                    line = _deploying_line(system, path.relative_to(root).as_posix(), text)
+                if line and (is_code or not is_reported(system)):
+                    wanted.remove(system)
+                    message = f"this file configures a cluster of {system.title}, and was not read"
+                    yield system, unknown(Place(name, line), message, UNREAD_FIX), is_code
 
 
 def _is_reported(system: SystemSpec, found: Found) -> bool:

@@ -33,6 +33,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, 
 from splitbrain.configuration.discovery import Discovery
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.grouping import membership
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.outcome import outcome
 from splitbrain.configuration.settings import Guess, Setting, Workload
 from splitbrain.configuration.shell.text import LimitError
@@ -55,11 +56,11 @@ def search(
     failures: list[Diagnostic] = []
     deployed = defaultdict(list)
     runs = list(_runs(playbooks, discovery, provisioned))
-    budget = Budget()
     for index, run in enumerate(runs):
         failures += () if run.hosts else run.problems
-        run, result = _on_platforms(run, budget, discovery)
-        result = _without_needless_guesses(run, result, budget, discovery)
+        with reading(run.project.place):
+            run, result = _on_platforms(run, discovery)
+            result = _without_needless_guesses(run, result, discovery)
         runs[index] = run
         found.problems += result.problems
         covered.update(_covered(run, result, discovery.systems) if result.nodes else ())
@@ -161,7 +162,7 @@ def _runs(
     playbooks: Sequence[Source], discovery: Discovery, provisioned: set[str]
 ) -> Iterator[Run]:
     """Run each playbook that no other imports on each of its inventories."""
-    programs, budget = Assembler(discovery.systems, discovery.workspace).programs, Budget()
+    programs = Assembler(discovery.systems, discovery.workspace).programs
     imported = {
         os.path.normpath(Path(source.file).parent / name)
         for source in playbooks
@@ -171,26 +172,27 @@ def _runs(
     for source in (s for s in playbooks if os.path.normpath(s.file) not in imported):
         if _is_scaffold(Path(source.file)):
             continue
-        project = Project(discovery.workspace, source.place(), budget)
+        project = Project(discovery.workspace, source.place(), Budget())
         try:
-            static = inventories(project)
-            real = [inventory for inventory in static if not inventory.is_example]
-            for inventory in (
-                real or for_playbook(generated(), project) or static or elsewhere(project)
-            ):
-                if source.file in provisioned and _is_run_by_vagrant(
-                    Path(source.file), inventory.path, project
+            with reading(source.place()):
+                static = inventories(project)
+                real = [inventory for inventory in static if not inventory.is_example]
+                for inventory in (
+                    real or for_playbook(generated(), project) or static or elsewhere(project)
                 ):
-                    continue
-                run = Run(
-                    evolve(project),
-                    inventory,
-                    programs,
-                    lambda text: any(system.mentioned(text) for system in discovery.systems),
-                )
-                run.playbook(Path(source.file))
-                yield run
-            require_static(project)
+                    if source.file in provisioned and _is_run_by_vagrant(
+                        Path(source.file), inventory.path, project
+                    ):
+                        continue
+                    run = Run(
+                        evolve(project),
+                        inventory,
+                        programs,
+                        lambda text: any(system.mentioned(text) for system in discovery.systems),
+                    )
+                    run.playbook(Path(source.file))
+                    yield run
+                require_static(project)
         except InputError as error:
             yield _failed(project, programs, error.diagnostic)
         except (LimitError, RecursionError):
@@ -219,7 +221,7 @@ def _failed(project: Project, programs: Programs, problem: Diagnostic) -> Run:
     return Run(project, Inventory(path), programs, problems={problem: project.read(path).text})
 
 
-def _on_platforms(run: Run, budget: Budget, discovery: Discovery) -> tuple[Run, Found]:
+def _on_platforms(run: Run, discovery: Discovery) -> tuple[Run, Found]:
     """If a run gives no verdict, take one that all of the playbook's operating systems agree with."""
     general = run, _of_run(run, discovery)
     candidates = [*platforms(run.project, run.is_relevant)]
@@ -227,7 +229,7 @@ def _on_platforms(run: Run, budget: Budget, discovery: Discovery) -> tuple[Run, 
         return general
     supported, outcomes, doubtful = [], [], False
     for facts, named in candidates:
-        project = evolve(run.project, budget=budget)
+        project = evolve(run.project, budget=Budget())
         variant = Run(project, run.inventory, run.programs, run.is_relevant, facts)
         try:
             variant.playbook(Path(project.place.file))
@@ -250,9 +252,7 @@ def _on_platforms(run: Run, budget: Budget, discovery: Discovery) -> tuple[Run, 
     return supported[0], _of_run(supported[0], discovery)
 
 
-def _without_needless_guesses(
-    run: Run, found: Found, budget: Budget, discovery: Discovery
-) -> Found:
+def _without_needless_guesses(run: Run, found: Found, discovery: Discovery) -> Found:
     """Drop the guesses that conditional tasks write their files, if the result needs none of them.
 
     It may need a condition without which no server is deployed: that of its only unit.
@@ -265,7 +265,7 @@ def _without_needless_guesses(
     files = (item for host in run.hosts.values() for item in host.state.files.changes.items())
     packaged = any(file and file.is_stock and path.endswith(".service") for path, file in files)
     trusted = [place for place, own in run.guessed.items() if starts <= own and not packaged][:1]
-    project = evolve(run.project, budget=budget)
+    project = evolve(run.project, budget=Budget())
     strict = Run(project, run.inventory, run.programs, run.is_relevant, run.platform, trusted)
     try:
         strict.playbook(Path(project.place.file))

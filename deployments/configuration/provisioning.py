@@ -14,6 +14,7 @@ from splitbrain.configuration.deployment import helm, scripts
 from splitbrain.configuration.deployment.container import Resource
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.found import Found
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.traces.characters import printable
@@ -123,16 +124,16 @@ def unread(
         on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
         configured = _provides(own, {*Cluster(on_hosts).files, *failed})
         for source in (source for source in own if source.file not in reported):
-            for sign in _signs(system, source, formats[source], folders):
-                weak = sign.format in (_SCRIPT, _VARIABLES)
-                if (sign.installs and configured) or (weak and (nodes or failed)):
-                    continue
-                configured |= sign.installs
-                message = (
-                    f"this {sign.format} deploys {system.title} with settings that were not read"
-                )
-                yield unknown(sign.place, message, UNREAD_FIX)
-                break
+            with reading(source.place()):
+                for sign in _signs(system, source, formats[source], folders):
+                    weak = sign.format in (_SCRIPT, _VARIABLES)
+                    if (sign.installs and configured) or (weak and (nodes or failed)):
+                        continue
+                    configured |= sign.installs
+                    what = f"this {sign.format} deploys {system.title}"
+                    message = f"{what} with settings that were not read"
+                    yield unknown(sign.place, message, UNREAD_FIX)
+                    break
 
 
 def _provides(sources: Sequence[Source], files: set[str]) -> bool:

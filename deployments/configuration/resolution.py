@@ -25,6 +25,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place, diagnose, un
 from splitbrain.configuration.documents import parse_settings
 from splitbrain.configuration.found import Found
 from splitbrain.configuration.host_scripts import HostScripts
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.private_images import with_only_build
 from splitbrain.configuration.process import Files, Process
 from splitbrain.configuration.relevance import PROJECTS, concerns, is_deployment
@@ -138,16 +139,18 @@ class Resolver:
                         mounted[source.place()] = None if nodes else (source, workload)
         found.nodes = without_bystanders(found.nodes)
         for process in deployment.processes:
-            found.nodes += assembler.nodes(process)
+            with reading(process.workload.place):
+                found.nodes += assembler.nodes(process)
         found.nodes += self._resources(deployment.resources)
         found.add(self._other_resources(deployment.resources))
         for source, workload in (*deployment.texts, *filter(None, mounted.values())):
             if self._scripts.is_used(source, self.workspace.used):
                 continue
-            if any(test(source) for test in PROJECTS):
-                found.add(self._generated(source, workload))
-            elif not (is_deployment(source) or is_loaded(source, found)):
-                found.add(self.settings(source, self._mentioned(source), workload))
+            with reading(source.place()):
+                if any(test(source) for test in PROJECTS):
+                    found.add(self._generated(source, workload))
+                elif not (is_deployment(source) or is_loaded(source, found)):
+                    found.add(self.settings(source, self._mentioned(source), workload))
         for source, problem in deployment.problems:
             relevant = any(concerns(system, source) for system in self.systems)
             (found.problems if relevant else self.skipped).append(problem)
@@ -184,17 +187,24 @@ class Resolver:
         self, container: Container, assembler: Assembler
     ) -> list[tuple[SystemSpec, Node]]:
         used, self.workspace.used = self.workspace.used, set()
-        processes = startup.start(container, self.workspace, assembler.programs)
-        nodes = [
-            node for process in processes for node in assembler.nodes(process, container.one_shot)
-        ]
-        nodes = _without_restarts(nodes)
-        if not (processes or container.one_shot):
-            nodes += self._not_started(container.workload)
-        # If a built image cannot be followed, its name may still identify the system.
-        for process in processes if container.build and not nodes else ():
-            if container.image and (process.unknown or self._may_launch(container.image, process)):
-                nodes += assembler.nodes(evolve(process, image=container.image), container.one_shot)
+        with reading(container.workload.place):
+            processes = startup.start(container, self.workspace, assembler.programs)
+            nodes = [
+                node
+                for process in processes
+                for node in assembler.nodes(process, container.one_shot)
+            ]
+            nodes = _without_restarts(nodes)
+            if not (processes or container.one_shot):
+                nodes += self._not_started(container.workload)
+            # If a built image cannot be followed, its name may still identify the system.
+            for process in processes if container.build and not nodes else ():
+                if container.image and (
+                    process.unknown or self._may_launch(container.image, process)
+                ):
+                    nodes += assembler.nodes(
+                        evolve(process, image=container.image), container.one_shot
+                    )
         # A settings file that only an unrecognised container uses is still checked on its own.
         if nodes:
             used |= self.workspace.used
@@ -223,8 +233,9 @@ class Resolver:
         """Read Helm releases, and report the resources of unknown operators."""
         found = Found()
         for resource in resources:
-            for release in helm.of_resource(resource):
-                found.add(charts.read_release(release, self.systems, self.workspace))
+            with reading(resource.workload.place):
+                for release in helm.of_resource(resource):
+                    found.add(charts.read_release(release, self.systems, self.workspace))
             for system in (system for system in self.systems if resource.kind not in system.kinds):
                 found.problems += list(
                     provisioning.unknown_operator(resource, system)
@@ -239,7 +250,8 @@ class Resolver:
             workload = resource.workload
             for system in (system for system in self.systems if resource.kind in system.kinds):
                 try:
-                    nodes = list(system.resource(resource, scopes[workload.scope]))
+                    with reading(workload.place):
+                        nodes = list(system.resource(resource, scopes[workload.scope]))
                 except ConfigurationError as error:
                     problem = diagnose(error, workload.place)
                     nodes = [Node(workload, Document(workload.place.file, {}), unknown=(problem,))]

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from attrs import define, field, frozen
 
-from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, UnknownValueError
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.sources import MOST_BYTES, Source, read_source
 from splitbrain.errors import UsageError
@@ -35,6 +35,7 @@ class Workspace:
     generated: the files that scripts write into the tree, and the folders above them.
     by_name: the paths of the relevant files, by base name.
     walked: all files in the named folders, each with its folder.
+    refused: by absolute path, the problem of each file that has exceeded a limit.
     texts: the cache of `text`, which copies of the workspace share.
     """
 
@@ -45,6 +46,7 @@ class Workspace:
     generated: dict[Path, Source | list[str]] = field(factory=dict)
     by_name: dict[str, list[Path]] = field(factory=dict)
     walked: Mapping[Path, Path] = field(factory=dict)
+    refused: Mapping[str, Diagnostic] = field(factory=dict)
     texts: _Texts = field(factory=_Texts, eq=False, repr=False)
     _cache: dict[Path, Source] = field(factory=dict, init=False)
 
@@ -107,6 +109,8 @@ class Workspace:
     def read(self, path: Path) -> Source:
         """Return a file that `find` has located, and mark it as used. Raises InputError."""
         self.used.add(printable(str(path)))
+        if problem := self.refused.get(os.path.abspath(printable(str(path)))):
+            raise UnknownValueError(problem.location, problem.message, problem.fix)
         if path not in self._cache:
             self._cache[path] = read_file(path)
         return self._cache[path]

@@ -11,13 +11,14 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.grouping import cluster_of
 from splitbrain.configuration.inventory import Inventory
+from splitbrain.configuration.limits import ReadLimits
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.failures.preparation import (
     Prepared,
     Target,
     parse_option,
-    prepare,
+    prepare_within,
     without_secret_parameters,
 )
 from splitbrain.failures.systems import installed_systems, system_of
@@ -25,7 +26,11 @@ from splitbrain.traces.characters import printable
 
 
 def prepare_named(
-    model: Model, names: Sequence[str], options: Sequence[tuple[str, str]], secrets: Secrets
+    model: Model,
+    names: Sequence[str],
+    options: Sequence[tuple[str, str]],
+    secrets: Secrets,
+    time_limit: float | None = None,
 ) -> Prepared:
     """Return at least one check. Raises ConfigurationError, or UsageError for a wrong option.
 
@@ -40,15 +45,21 @@ def prepare_named(
             raise UsageError(f"{repeated} is given twice")
         target = evolve(target, given={**target.given, **value})
     others = [other for other in installed if other.title != system.title]
-    inventory = Inventory([system, *others], os.environ, expected=system, secrets=secrets).read(
-        names
-    )
+    inventory = Inventory(
+        [system, *others],
+        os.environ,
+        expected=system,
+        secrets=secrets,
+        limits=ReadLimits.of(time_limit),
+    ).read(names)
     nodes = inventory.nodes(system)
     cluster = cluster_of(system, nodes, name)
     unread = [problem for problem in inventory.skipped if problem.location.file in names]
     problems = [*inventory.found.problems, *unread] or _variants(cluster)
     if nodes and not problems:
-        prepared = without_secret_parameters(prepare(evolve(target, cluster=cluster)), secrets)
+        prepared = without_secret_parameters(
+            prepare_within(evolve(target, cluster=cluster), inventory.limits), secrets
+        )
         for check in prepared.checks:
             if model.name != name and check.model is not model:
                 raise ConfigurationError(

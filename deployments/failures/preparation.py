@@ -12,6 +12,7 @@ from splitbrain.checks.registry import Model, find_installed
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose, unknown
+from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.reachability import no_volume
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.secrets import Secrets
@@ -96,6 +97,15 @@ def prepare(target: Target) -> Prepared:
     except ConfigurationError as error:
         return Prepared(target, problems=(diagnose(error, cluster.place),))
     return Prepared(target, checks, warnings=tuple(unknown_names(cluster, system.schema)))
+
+
+def prepare_within(target: Target, limits: ReadLimits) -> Prepared:
+    """Prepare a cluster, which gets no verdict if that exceeds the limits."""
+    try:
+        with limits.enforced(), reading(target.cluster.place):
+            return prepare(target)
+    except LimitExceeded as stop:
+        return Prepared(target, problems=(stop.diagnostic,))
 
 
 def without_secret_parameters(prepared: Prepared, secrets: Secrets) -> Prepared:

@@ -17,6 +17,7 @@ from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.distributions import general_image
 from splitbrain.configuration.formats.tree import load
 from splitbrain.configuration.images import split_reference
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
@@ -64,9 +65,10 @@ class Builds:
             elif "build-push-action" in source.text and path.parent.name == "workflows":
                 with suppress(InputError):
                     self._workflow(source, path.parent.parent.parent)
-            for match in _BUILD.finditer(source.text) if " build " in source.text else ():
-                with suppress(InputError):
-                    self._command(source, match)
+            with reading(source.place()):
+                for match in _BUILD.finditer(source.text) if " build " in source.text else ():
+                    with suppress(InputError):
+                        self._command(source, match)
 
     def _workflow(self, source: Source, root: Path) -> None:
         """Record the builds of a GitHub Actions workflow."""

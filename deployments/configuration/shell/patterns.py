@@ -1,15 +1,14 @@
-"""Glob patterns and POSIX regular expressions, matched within a time limit."""
+"""Glob patterns and POSIX regular expressions."""
 
 import re
 from collections.abc import Iterator
 
 import regex
 
-from splitbrain.configuration.shell.text import UNKNOWN, LimitError, UndecidableError
+from splitbrain.configuration.shell.text import UNKNOWN, UndecidableError
 
 Match = regex.Match[str]
 BRACKET = r"\[[!^]?+\]?+(?:\[:\w+:\]|[^\]])*+\]"
-_SECONDS = 1
 
 
 def escape(text: str) -> str:
@@ -63,14 +62,12 @@ def find_all(pattern: str, text: str, *, partial: bool = False) -> Iterator[Matc
     if size > 10_000:
         raise UndecidableError
     try:
-        for match in regex.finditer(pattern, text, flags, partial=partial, timeout=_SECONDS):
+        for match in regex.finditer(pattern, text, flags, partial=partial):
             if match.end() != end:
                 yield match
             end = match.end()
     except regex.error:
         raise UndecidableError from None
-    except TimeoutError:
-        raise LimitError from None
 
 
 def search(pattern: str, text: str) -> Match | None:

@@ -18,7 +18,7 @@ from splitbrain.configuration.shell.text import (
     placeholder,
 )
 
-#: The most tasks and expressions that are evaluated in one tree.
+#: The most tasks and expressions that are evaluated in one playbook.
 MAX_STEPS = 1_000_000
 #: Operands of the wrong type and unsupported operations surface as these.
 FAILURES = (

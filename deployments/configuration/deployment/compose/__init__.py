@@ -18,6 +18,7 @@ from splitbrain.configuration.deployment.compose.services import containers_of
 from splitbrain.configuration.deployment.container import Command, Deployment
 from splitbrain.configuration.deployment.declarations import MAX_CONTAINERS
 from splitbrain.configuration.diagnostics import Place, unknown
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
@@ -115,7 +116,8 @@ def _add(
 
     quote: where a README gives counts, which are a guess.
     """
-    containers = containers_of(project, workspace)
+    with reading(project.sources[0].place()):
+        containers = containers_of(project, workspace)
     guesses = {
         name: [Guess(f"the services are scaled as at {quote}")]
         for name, service in project.services.items()

@@ -11,6 +11,7 @@ from attrs import define, evolve, field
 from splitbrain.configuration.deployment.compose.project import Context, Loader, Project, context_of
 from splitbrain.configuration.deployment.declarations import collecting, path_of, read_reference
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.traces.characters import printable
@@ -63,7 +64,8 @@ class _Selection:
 
     def load(self, sources: Sequence[Source], context: Context | None = None) -> Project:
         loader, file = Loader(self.workspace), path_of(sources[0])
-        project = loader.load(sources, context or self.context(file.parent))
+        with reading(sources[0].place()):
+            project = loader.load(sources, context or self.context(file.parent))
         for path in loader.included:
             self.includers[path].add(file)
         for path, name in loader.extended:

@@ -26,6 +26,7 @@ from splitbrain.configuration.deployment.kubernetes.sets import (
 from splitbrain.configuration.deployment.kubernetes.workloads import container_count, containers_of
 from splitbrain.configuration.diagnostics import InputError, unknown
 from splitbrain.configuration.formats.tree import Tree
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
@@ -55,14 +56,15 @@ def load(
     deployment = Deployment()
     for source in roots(sources):
         builder = Builder(workspace)
-        built = ManifestSet(
-            str(path_of(source)), builder.build(source), (f"built from {source.file}",)
-        )
+        with reading(source.place()):
+            items = builder.build(source)
+        built = ManifestSet(str(path_of(source)), items, (f"built from {source.file}",))
         deployment.problems += builder.problems
         _add(deployment, [built], Index(built.objects, flat=True))
     objects: list[Object] = []
     for source in without_kustomized(sources, workspace):
-        found, errors = read_objects(source)
+        with reading(source.place()):
+            found, errors = read_objects(source)
         # kubectl applies documents in order, so the last definition in a file wins.
         objects += {item.identity if item.name else item: item for item in found}.values()
         deployment.problems += ((source, error) for error in errors[:1])
@@ -105,8 +107,9 @@ def _add(deployment: Deployment, sets: Iterable[ManifestSet], index: Index) -> N
             )
             if item.kind in TEMPLATES:
                 namespaces = {item.namespace} if item.namespace else implied
-                containers = containers_of(item, workload, index, namespaces, group.unknown)
-                _add_workload(deployment, item, containers)
+                with reading(workload.place):
+                    containers = containers_of(item, workload, index, namespaces, group.unknown)
+                    _add_workload(deployment, item, containers)
             elif item.kind != "Secret":
                 deployment.resources.append(
                     Resource(item.kind, workload, item.tree, item.unknown + group.unknown)

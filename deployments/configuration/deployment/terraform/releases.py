@@ -13,6 +13,7 @@ from splitbrain.configuration.deployment.terraform.root import declared, modules
 from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.expressions import FAILURES, certain, is_unknown, to_text
 from splitbrain.configuration.formats.tree import Tree, load
+from splitbrain.configuration.limits import reading
 from splitbrain.configuration.shell.text import (
     UNKNOWN,
     LimitError,
@@ -35,9 +36,10 @@ def releases(sources: Sequence[Source], workspace: Workspace) -> Iterator[Releas
     evaluated = set()
     for root in roots(sources):
         with suppress(InputError, LimitError, RecursionError, *FAILURES):
-            choices = [declared(root, variant, workspace) for variant in variants(root)]
-            instances = [x for choice in choices for x in choice if x.kind == "helm_release"]
-            found += [*map(_release, instances)]
+            with reading(root.place()):
+                choices = [declared(root, variant, workspace) for variant in variants(root)]
+                instances = [x for choice in choices for x in choice if x.kind == "helm_release"]
+                found += [*map(_release, instances)]
             evaluated |= modules_of(root, sources)
     yield from (release for n, release in enumerate(found) if release not in found[:n])
     for source in (source for source in sources if source.file not in evaluated):
