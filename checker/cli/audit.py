@@ -23,6 +23,7 @@ from splitbrain.cli.search_options import SHARE, Seconds, cores
 from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
+from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.inventory import Inventory
 from splitbrain.configuration.limits import READ_SECONDS, ReadLimits
 from splitbrain.configuration.secrets import Secrets
@@ -165,7 +166,10 @@ def _read(
         clusters = prepare_all(inventory, settings, accepted)
     problems = [unread(problem) for problem in dict.fromkeys(inventory.found.problems)]
     skipped = list(dict.fromkeys(inventory.skipped))
-    return clusters, Audit(problems, inventory.files, skipped)
+    omitted: dict[str, list[Place]] = {}
+    for path, reason in inventory.omitted.items():
+        omitted.setdefault(reason, []).append(Place(printable(str(path)), 1))
+    return clusters, Audit(problems, inventory.files, skipped, omitted)
 
 
 def _search(clusters: Sequence[Prepared], options: dict[str, Any]) -> list[Judgement]:

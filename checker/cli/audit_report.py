@@ -98,6 +98,8 @@ def _print_unread(audit: Audit, printer: TablePrinter) -> None:
         problem = judgement.diagnostics[0]
         accepted = f" (accepted: {judgement.accepted})" if judgement.accepted else ""
         printer.line(("no verdict", "yellow"), f"  {problem} [{problem.rule}]{accepted}", indent=0)
+    for sentence in audit.omissions(None) if printer.verbose else audit.omissions():
+        printer.line((sentence, "dim"), indent=0)
     for problem in audit.skipped if printer.verbose else ():
         printer.line((f"skipped: {problem}", "dim"), indent=0)
     if audit.skipped and not printer.verbose:

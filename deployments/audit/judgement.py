@@ -1,8 +1,8 @@
 """The result for one cluster, as every report format needs it."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.checks.check import STUCK
 from splitbrain.configuration.diagnostics import Diagnostic, Place
@@ -12,6 +12,7 @@ from splitbrain.failures.table import FailureTable, Finding
 NO_VERDICT = "no verdict"
 #: The exit code of each verdict, worst first.
 EXIT = {"violated": 12, "vacuous": 21, "undetermined": 20, NO_VERDICT: 10, "holds": 0}
+_MAX_OMITTED = 10
 
 
 @frozen
@@ -91,11 +92,23 @@ class Judgement:
 
 @frozen
 class Audit:
-    """The result of an audit. `skipped` files are unreadable but show no sign of a cluster."""
+    """The result of an audit.
+
+    skipped: files that are unreadable but show no sign of a cluster.
+    omitted: the paths that were not searched, by reason.
+    """
 
     judgements: Sequence[Judgement]
     files: int = 0
     skipped: Sequence[Diagnostic] = ()
+    omitted: Mapping[str, Sequence[Place]] = field(factory=dict)
+
+    def omissions(self, most: int | None = _MAX_OMITTED) -> Iterator[str]:
+        """Yield a sentence for each reason why paths were not searched, with `most` of them."""
+        for reason, places in self.omitted.items():
+            shown = [place.file for place in places[:most]]
+            more = f" and {len(places) - len(shown):,} more" * (len(shown) < len(places))
+            yield f"not searched ({reason}): {', '.join(shown)}{more}"
 
     @property
     def clusters(self) -> list[Judgement]:

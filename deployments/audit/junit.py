@@ -6,7 +6,17 @@ from splitbrain.checks.junit import Case, junit_xml
 
 def to_junit(audit: Audit) -> str:
     """Return a test case for each cluster. One that is accepted or has no verdict is skipped."""
-    return junit_xml("splitbrain audit", [_case(judgement) for judgement in audit.judgements])
+    cases = [_case(judgement) for judgement in audit.judgements]
+    if omissions := "; ".join(audit.omissions()):
+        cases.append(
+            Case(
+                classname="splitbrain audit",
+                name="unsearched paths",
+                status="skipped",
+                message=omissions,
+            )
+        )
+    return junit_xml("splitbrain audit", cases)
 
 
 def _case(judgement: Judgement) -> Case:

@@ -28,6 +28,7 @@ def to_markdown(audit: Audit) -> str:
     )
     headings = ("verdict", "cluster", "nodes", "where")
     lines += _table(headings, clusters) if audit.clusters else ["No cluster was found.", ""]
+    lines += [f"{_text(sentence)}\n" for sentence in audit.omissions()]
     lines += [line for judgement in audit.judgements for line in _details(judgement)]
     text = "\n".join(lines).rstrip()
     if len(text) > LONGEST:

@@ -3,14 +3,13 @@
 import os
 import re
 from collections.abc import Iterable, Sequence
-from hashlib import sha256
 from itertools import count
 from pathlib import Path
 
 from attrs import define, evolve, field
 
 from splitbrain.audit.judgement import Judgement
-from splitbrain.configuration.walking import OUTPUT_MANIFEST, read_lines
+from splitbrain.configuration.walking import OUTPUT_MANIFEST, manifest_entry, read_lines
 from splitbrain.errors import UsageError
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.naming import rename
@@ -42,7 +41,7 @@ class OutputFolder:
         listed = set(read_lines(self.path / OUTPUT_MANIFEST))
         names = {line.partition(" ")[2] for line in listed}
         for file in self.path.iterdir():
-            if file.name in names and file.is_file() and _entry(file) in listed:
+            if file.name in names and file.is_file() and manifest_entry(file) in listed:
                 file.unlink()
         write_whole(self.path / OUTPUT_MANIFEST, b"")
 
@@ -93,8 +92,4 @@ class OutputFolder:
 
     def _record(self, file: Path) -> None:
         with (self.path / OUTPUT_MANIFEST).open("a", encoding="utf-8") as manifest:
-            manifest.write(f"{_entry(file)}\n")
-
-
-def _entry(file: Path) -> str:
-    return f"{sha256(file.read_bytes()).hexdigest()} {file.name}"
+            manifest.write(f"{manifest_entry(file)}\n")

@@ -21,7 +21,14 @@ def to_plain(audit: Audit) -> dict[str, Any]:
             for j in audit.judgements
             if not j.system
         ],
-        "skipped": [{"file": skip.location.file, "why": skip.text} for skip in audit.skipped],
+        "skipped": [
+            *({"file": skip.location.file, "why": skip.text} for skip in audit.skipped),
+            *(
+                {"file": place.file, "why": f"not searched: {reason}"}
+                for reason, places in audit.omitted.items()
+                for place in places
+            ),
+        ],
     }
 
 

@@ -40,13 +40,10 @@ def to_sarif(audit: Audit, version: str) -> dict[str, Any]:
     ]
     driver = {"name": "splitbrain", "semanticVersion": version, "rules": rules}
     results = [_result(j, diagnostic, ids.index(diagnostic.rule)) for j, diagnostic in found]
-    return {
-        "$schema": SCHEMA,
-        "version": "2.1.0",
-        "runs": [
-            {"tool": {"driver": driver}, "columnKind": "unicodeCodePoints", "results": results}
-        ],
-    }
+    run = {"tool": {"driver": driver}, "columnKind": "unicodeCodePoints", "results": results}
+    if notes := [{"level": "note", "message": _message(text)} for text in audit.omissions()]:
+        run["invocations"] = [{"executionSuccessful": True, "toolExecutionNotifications": notes}]
+    return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}
 
 
 def _diagnostics(judgement: Judgement) -> Iterator[Diagnostic]:

@@ -43,6 +43,7 @@ class Inventory:
     rendering: run Helm and kustomize. progress: called with the number of files read.
     secrets: receives those of the files. limits: what reading one deployment may take.
     skipped: unreadable files that show no sign of a supported system.
+    omitted: the paths that were not searched although the user did not exclude them, with reasons.
     walked: all files in the named folders, each with its folder.
     """
 
@@ -56,6 +57,7 @@ class Inventory:
     limits: ReadLimits = field(factory=ReadLimits)
     found: Found = field(factory=Found, init=False)
     skipped: list[Diagnostic] = field(factory=list, init=False)
+    omitted: dict[Path, str] = field(factory=dict, init=False)
     files: int = field(default=0, init=False)
     _auxiliary: list[Source] = field(factory=list, init=False)
     walked: dict[Path, Path] = field(factory=dict, init=False)
@@ -81,7 +83,7 @@ class Inventory:
                 raise InputError(problem.location, problem.message, problem.fix)
             self._refused[file] = problem
             self.found, self.files = Found(problems=[*self._refused.values()]), 0
-            for state in (self.skipped, self.walked, self._auxiliary, self._seen):
+            for state in (self.skipped, self.omitted, self.walked, self._auxiliary, self._seen):
                 state.clear()
 
     def _read(self, names: Sequence[str]) -> None:
@@ -138,6 +140,8 @@ class Inventory:
         rest = {path: root for path, root in self.walked.items() if str(path) not in workspace.used}
         report_overlooked(rest, self.systems, self.found)
         self.found.drop_repeated_problems(self.systems)
+        read = {os.path.abspath(file) for file in (*workspace.used, *(s.file for s in named if s))}
+        self.omitted = {p: why for p, why in self.omitted.items() if os.path.abspath(p) not in read}
 
     def _playbooks(
         self, sources: Sequence[Source], discovery: Discovery, provisioned: set[str]
@@ -265,6 +269,7 @@ class Inventory:
         texts = (self._file(path, workspace) for path in paths if self._is_new(path))
         sources = [source for source in texts if source and discovery.is_relevant(source)]
         self.found.problems += walk.unvisited
+        self.omitted |= walk.omitted
         self.walked |= dict.fromkeys(walk.seen, folder)
         for path in walk.auxiliary:
             with suppress(InputError):
@@ -308,6 +313,8 @@ class Inventory:
         fix = f"Run: splitbrain audit --render {shlex.quote(printable(str(folder)))}"
         problem = Diagnostic("input/chart", "error", place, "this Helm chart was not rendered", fix)
         self._unread(_chart_summary(folder), problem)
+        if problem not in self.found.problems:
+            self.omitted[folder] = "a Helm chart, which needs --render"
 
     def _render(self, folder: Path, discovery: Discovery) -> None:
         try:
@@ -316,7 +323,9 @@ class Inventory:
             self.found.problems.append(error.diagnostic)
         else:
             self.secrets.scan(source.text)
-            self.found.add(discovery.search([source]))
+            self.found.add(found := discovery.search([source]))
+            if not found:
+                self.omitted[folder] = "it renders no supported system with its defaults"
 
 
 def _has_settings(system: SystemSpec, node: Node) -> bool:

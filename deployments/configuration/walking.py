@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from fnmatch import translate
+from hashlib import file_digest
 from pathlib import Path
 
 from attrs import define, evolve, field, frozen
@@ -15,19 +16,18 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.traces.characters import printable
 
-#: Folders of third-party code, of version control and of editors' backups.
+#: Folders that are not searched, with the reason.
 SKIPPED_FOLDERS = {
-    *(".git", ".hg", ".svn", "node_modules", "vendor", "__pycache__", ".venv", "venv", ".tox"),
-    *(
-        ".terraform",
-        ".mypy_cache",
-        ".pytest_cache",
-        ".ruff_cache",
-        ".history",
-        ".ipynb_checkpoints",
-        "Godeps",
-        "bower_components",
-        "site-packages",
+    **dict.fromkeys(
+        ("node_modules", "vendor", "Godeps", "bower_components", "site-packages", ".terraform"),
+        "third-party code",
+    ),
+    **dict.fromkeys(
+        (
+            *(".hg", ".svn", ".venv", "venv", ".tox", ".history", ".ipynb_checkpoints"),
+            *("__pycache__", ".mypy_cache", ".pytest_cache", ".ruff_cache"),
+        ),
+        "files of development tools",
     ),
 }
 #: The folders of a vendored release that hold its own code, tests and documentation.
@@ -50,6 +50,12 @@ PROSE = (".md", ".adoc", ".rst")
 MAX_FILES = 100_000
 #: Lists the files that `audit --out` wrote into its folder.
 OUTPUT_MANIFEST = ".splitbrain-output"
+_REPORT = re.compile(r"audit\.(?:json|xml|sarif|md)|.+\.(?:html|svg|trace)")
+#: The entries of a chart's folder that stand or fall with the chart, and its further values.
+_CHART_ENTRY = re.compile(r"templates|crds|(?:Chart|requirements|values)\.yaml|(?i:readme).*")
+_VALUES = re.compile(r".*values.*\.(?:ya?ml|json)")
+#: A template's use of a file of its chart, with the first component of the path.
+_FILES = re.compile(r'\.Files\.(?:Get|Glob|Lines)\w*[ (]+(?:printf +)?"(?:\./)?([^/"]+)')
 #: Words in a path that mark a variant of a deployment, as opposed to one of its hosts.
 _VARIANT = re.compile(
     r"(?<![a-z])(dev|prod|test|stag|qa|uat|sample|example|template|bak|bk|orig|dist)"
@@ -63,7 +69,9 @@ _Ignores = tuple[tuple[str, GitIgnoreSpec], ...]
 class Walk:
     """A walk that honours `.gitignore` files and `exclude` patterns of the same syntax.
 
-    charts: Helm charts, which are not entered. unvisited: folders that could not be listed.
+    charts: Helm charts. Their templates and values are not listed, but other files beside them are.
+    unvisited: folders that could not be listed.
+    omitted: the folders and candidate files that the tree itself keeps out, each with the reason.
     auxiliary: files that are only searched for signs of a cluster, such as source code.
     seen: all files that are not ignored, whatever their names.
     """
@@ -72,6 +80,7 @@ class Walk:
     exclude: Sequence[str] = ()
     charts: list[Path] = field(factory=list)
     unvisited: list[Diagnostic] = field(factory=list)
+    omitted: dict[Path, str] = field(factory=dict)
     auxiliary: list[Path] = field(factory=list)
     seen: list[Path] = field(factory=list)
 
@@ -86,24 +95,32 @@ class Walk:
         readmes = (f"[Rr][Ee][Aa][Dd][Mm][Ee]{extension}" for extension in PROSE)
         auxiliary = _globs((*readmes, *provisioning.FILES, *references))
         markers = [system.distribution.marker for system in self.systems if system.distribution]
-        count = 0
+        count, charts = 0, dict[str, _Chart]()
         for here, folders, names in os.walk(root, onerror=self._unlisted):
             absolute = os.path.abspath(here)
             git = inherited.pop(here).enter(absolute)
-            if "Chart.yaml" in names:
-                self.charts.append(Path(here))
-                folders.clear()
-                continue
-            folders[:] = [
-                name
-                for name in sorted(set(folders) - SKIPPED_FOLDERS)
-                if not git.skips(f"{absolute}/{name}/", excluded)
-                if not _is_derived(here, name, markers)
-            ]
-            inherited |= {os.path.join(here, name): git for name in folders}
-            for name in sorted(set(names) - written_files(Path(here))):
-                if git.skips(f"{absolute}/{name}", excluded):
+            chart = self._chart(Path(here), names, charts.pop(here, None))
+            written, subfolders, kept = _written_files(Path(here), names), set(folders), set()
+            for name in sorted({*folders, *names} - {".git"}):
+                path, is_folder = Path(here, name), name in subfolders
+                entry = f"{absolute}/{name}{'/' * is_folder}"
+                if _is_ignored(entry, excluded) or (chart and chart.is_standard(path)):
                     continue
+                reason = _unsearched_folder(path, root, markers) if is_folder else ""
+                if name in written:
+                    path, reason = path.parent, "the reports of an earlier audit"
+                elif not reason and git.skips(entry):
+                    reason = "listed in .gitignore"
+                elif not reason and chart and chart.is_input(path, is_folder):
+                    reason = "input of a Helm chart"
+                if not reason:
+                    kept.add(name)
+                elif is_folder or name in written or _is_candidate(name) or settings.match(name):
+                    self.omitted[path] = reason
+            folders[:] = sorted(kept.intersection(folders))
+            inherited |= {os.path.join(here, name): git for name in folders}
+            charts |= {os.path.join(here, name): chart for name in folders if chart}
+            for name in sorted(kept.intersection(names)):
                 self.seen.append(path := Path(here, name))
                 if not (_is_candidate(name) or settings.match(name)):
                     self.auxiliary += [path] if auxiliary.match(name) else []
@@ -114,9 +131,45 @@ class Walk:
                     self.unvisited.append(unknown(Place(printable(str(root)), 1), problem))
                     return
 
+    def _chart(self, folder: Path, names: Sequence[str], outer: "_Chart | None") -> "_Chart | None":
+        """Return the innermost chart that a folder is in. Helm renders a subchart with its parent."""
+        if "Chart.yaml" not in names:
+            return outer
+        if not (outer and folder.parent == outer.folder / "charts"):
+            self.charts.append(folder)
+        lines = (line for path in (folder / "templates").rglob("*") for line in _own_lines(path))
+        return _Chart(folder, frozenset(name for line in lines for name in _FILES.findall(line)))
+
     def _unlisted(self, error: OSError) -> None:
         place = Place(printable(str(error.filename)), 1)
         self.unvisited.append(unknown(place, f"cannot list the folder: {error.strerror}"))
+
+
+@frozen
+class _Chart:
+    """A Helm chart. used: the entries of its folder that its templates read."""
+
+    folder: Path
+    used: frozenset[str]
+
+    def is_standard(self, path: Path) -> bool:
+        return path.parent == self.folder and bool(_CHART_ENTRY.fullmatch(path.name))
+
+    def is_input(self, path: Path, is_folder: bool) -> bool:
+        is_values = not is_folder and _VALUES.fullmatch(path.name)
+        return bool(is_values) or (path.parent == self.folder and path.name in self.used)
+
+
+def _unsearched_folder(path: Path, root: Path, markers: Sequence[str]) -> str:
+    """Return why a folder is not searched, or ""."""
+    if path.name in SKIPPED_FOLDERS:
+        return SKIPPED_FOLDERS[path.name]
+    if path.is_symlink():
+        inside = Path(os.path.realpath(path)).is_relative_to(os.path.realpath(root))
+        return "" if inside else "a link to a folder elsewhere"
+    return "build output or a vendored release" * _is_derived(
+        os.path.join(".", path.parent), path.name, markers
+    )
 
 
 def _is_derived(parent: str, name: str, markers: Sequence[str]) -> bool:
@@ -144,9 +197,26 @@ def variant_of(path: str) -> tuple[str, ...]:
     return tuple(_VARIANT.findall(path.lower()))
 
 
-def written_files(folder: Path) -> set[str]:
-    """Return the names of the files that an earlier audit wrote into a folder."""
-    return {line.partition(" ")[2] for line in read_lines(folder / OUTPUT_MANIFEST)}
+def manifest_entry(file: Path) -> str:
+    """Return the line of `OUTPUT_MANIFEST` for a file."""
+    with file.open("rb") as stream:
+        return f"{file_digest(stream, 'sha256').hexdigest()} {file.name}"
+
+
+def _written_files(folder: Path, names: Sequence[str]) -> set[str]:
+    """Return the names of the unedited reports that an earlier audit wrote into a folder."""
+    listed = set(_own_lines(folder / OUTPUT_MANIFEST)) if OUTPUT_MANIFEST in names else set()
+    written = set()
+    for name in filter(_REPORT.fullmatch, {line.partition(" ")[2] for line in listed} & {*names}):
+        with suppress(OSError):
+            if (folder / name).is_file() and manifest_entry(folder / name) in listed:
+                written.add(name)
+    return written
+
+
+def _own_lines(path: Path) -> list[str]:
+    """Return the lines of a file that is no link. Git, too, follows no linked `.gitignore`."""
+    return [] if path.is_symlink() else read_lines(path)
 
 
 def read_lines(path: Path) -> list[str]:
@@ -180,14 +250,12 @@ class _GitRules:
         rules = self
         if os.path.exists(f"{folder}/.git"):
             rules = _GitRules((), folder, _read_index(Path(folder, ".git")))
-        lines = read_lines(Path(folder, ".gitignore"))
+        lines = _own_lines(Path(folder, ".gitignore"))
         return (
             evolve(rules, ignores=(*rules.ignores, (folder, _patterns(lines)))) if lines else rules
         )
 
-    def skips(self, path: str, excluded: _Ignores = ()) -> bool:
-        if _is_ignored(path, excluded):
-            return True
+    def skips(self, path: str) -> bool:
         return _is_ignored(path, self.ignores) and not self._may_be_tracked(path)
 
     def _may_be_tracked(self, path: str) -> bool:
