@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable
 
 from attrs import frozen
 
+from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting
@@ -54,6 +55,13 @@ class ImageSpec:
         """Whether a repository belongs to this family."""
         name = re.sub(r"^(?:[^/]*[.:][^/]*/|localhost/)?(?:(?:docker/)?library/)?", "", repository)
         return bool(re.fullmatch(self.repository, name))
+
+
+def require_folder(process: Process, variable: str, folder: str) -> None:
+    """Raise UnknownValueError if a variable moves the folder from which an image takes settings."""
+    given = process.environment.get(variable)
+    if given and given.text.rstrip("/") not in ("", folder):
+        raise UnknownValueError(given.place, f"a {variable} other than {folder} is not supported")
 
 
 #: Ends the guess about an image whose start script is not known.

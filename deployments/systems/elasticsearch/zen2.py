@@ -53,7 +53,7 @@ def validate(node: Node) -> None:
             raise InputError(
                 setting.place, f"{name} was removed in version 8, so the node does not start"
             )
-    parses_arrays = node.workload.release >= ((2, 12) if is_opensearch(node) else (8, 2))
+    parses_arrays = node.workload.release >= ((3,) if is_opensearch(node) else (8, 2))
     for name in () if parses_arrays else (names.INITIAL, names.HOSTS):
         for setting in filter(is_array_text, SCHEMA.all(node, name)):
             message = f"older releases take the brackets in {setting.name} as part of the names"

@@ -172,11 +172,23 @@ def _file(process: Process, path: Setting) -> dict[str, Setting]:
     return dict(document.settings)
 
 
+def _bitnami_directory(process: Process, variable: Setting | None) -> Setting:
+    """etcd-env.sh overwrites ETCD_DATA_DIR. In the images before it, the variable is a default."""
+    release = process.workload.release
+    is_oldest = release <= (3, 3, 15) or release == (3, 4, 0)
+    path = "/opt/bitnami/etcd/data" if is_oldest else "/bitnami/etcd/data"
+    if not variable or release >= (3, 4, 16):
+        return Setting("data-dir", path, process.workload.place, form="image")
+    if is_oldest or (3, 4) <= release <= (3, 4, 12) or variable.text.rstrip("/") == path:
+        return variable
+    message = f"some builds of this image overwrite ETCD_DATA_DIR with {path}"
+    raise UnknownValueError(variable.place, message, f"Remove it, and mount the volume at {path}.")
+
+
 def _bitnami(process: Process, variables: dict[str, Setting], direct: bool) -> dict[str, Setting]:
     """Apply etcd-env.sh and, unless the command names etcd itself, setup.sh and run.sh."""
     place = process.workload.place
-    settings = {"data-dir": Setting("data-dir", "/bitnami/etcd/data", place, form="image")}
-    settings |= variables
+    settings = variables | {"data-dir": _bitnami_directory(process, variables.get("data-dir"))}
     for name, variable in variables.items():
         target = SCHEMA.spec(name.removesuffix("-file")) if name.endswith("-file") else None
         if name.startswith("cfg-") or name == "conf-file" or (target and not target.ignored):

@@ -8,7 +8,7 @@ from itertools import pairwise, product
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
-from splitbrain.configuration.images import ImageSpec, tag_version
+from splitbrain.configuration.images import ImageSpec, require_folder, tag_version
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.shell.filesystem import FileSystem
@@ -179,6 +179,7 @@ def _bitnami(process: Process, provided: Document | None) -> Iterator[Setting]:
     if any(name.endswith(".sh") for name in process.files.list("/docker-entrypoint-initdb.d")):
         message = "the scripts in /docker-entrypoint-initdb.d may change any setting"
         raise UnknownValueError(process.workload.place, message)
+    require_folder(process, "KAFKA_MOUNTED_CONF_DIR", "/bitnami/kafka/config")
     # A mounted file turns the variables off.
     if provided is None:
         yield _built_in(process, LOG_DIRS, "/bitnami/kafka/data")

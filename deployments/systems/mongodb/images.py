@@ -9,7 +9,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.distributions import ABRIDGED, Distribution
 from splitbrain.configuration.formats.javascript_values import Value
-from splitbrain.configuration.images import ImageSpec, split_reference
+from splitbrain.configuration.images import ImageSpec, require_folder, split_reference
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Setting, require_variables
 from splitbrain.configuration.system import CommandLine
@@ -43,6 +43,7 @@ def _flags(words: Sequence[Setting]) -> Iterator[Setting]:
 
 def _bitnami(process: Process, provided: Document | None) -> Iterator[Setting]:
     """The start script edits only the image's own configuration file."""
+    require_folder(process, "MONGODB_MOUNTED_CONF_DIR", "/bitnami/mongodb/conf")
     given = {name: setting for name, setting in process.environment.items() if setting.text}
     if not provided:
         yield Setting(PATH, "/bitnami/mongodb/data/db", process.workload.place, form="image")

@@ -157,8 +157,12 @@ def _bitnami_sentinel(process: Process, provided: Document | None) -> Iterator[S
 
 
 def _stack(process: Process, provided: Document | None) -> Iterator[Setting]:
+    """The start script's options override the file, and REDIS_ARGS overrides those."""
     if not server_program(process):
-        yield from _Script(process).flags("ARGS")
+        script = _Script(process)
+        yield script.line("dir", script.get("DATA_DIR") or "/data")
+        yield script.line("protected-mode", "no")
+        yield from script.flags("ARGS")
 
 
 def _valkey(process: Process, provided: Document | None) -> Iterator[Setting]:

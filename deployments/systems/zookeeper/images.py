@@ -12,7 +12,7 @@ from attrs import evolve
 from splitbrain.configuration.deployment.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.distributions import BaseImage, Distribution, abridged
-from splitbrain.configuration.images import ImageSpec, tag_version
+from splitbrain.configuration.images import ImageSpec, require_folder, tag_version
 from splitbrain.configuration.java import split_options
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Document, Guess, Setting, integer, require_variables
@@ -60,8 +60,7 @@ def _entries(process: Process, name: str, separators: str = "") -> list[Setting]
 
 def _official(process: Process, file: Document | None) -> Iterator[Setting]:
     place = process.workload.place
-    if (variable := _variable(process, "ZOO_CONF_DIR")) and variable.text.rstrip("/") != "/conf":
-        raise UnknownValueError(variable.place, "a ZOO_CONF_DIR other than /conf is not supported")
+    require_folder(process, "ZOO_CONF_DIR", "/conf")
     yield from _built_in(place, myid="1")
     yield from _renamed(process, "ZOO_", {"MY_ID": MYID})
     if file is not None:
@@ -175,7 +174,9 @@ def _wonderland(process: Process, file: Document | None) -> Iterator[Setting]:
 
 def _sample(process: Process, file: Document | None) -> list[Setting]:
     """For an image that runs the sample file of a distribution, and reads no variables."""
-    return [] if file else _built_in(process.workload.place, dataDir="/opt/zookeeper-3.4.13/data")
+    version = "3.4.6" if process.workload.release == (3, 4, 6) else "3.4.13"
+    directory = f"/opt/zookeeper-{version}/data"
+    return [] if file else _built_in(process.workload.place, dataDir=directory)
 
 
 def generated(place: Place, hosts: Sequence[str], directory: str) -> list[Setting]:
