@@ -1,7 +1,7 @@
 """Describes the events of a model from the source of its handlers, for people who read the model.
 
 Nothing here takes part in a check. What a handler sends is read from its source: every message that it,
-or what it calls, can make. A message that is made and then dropped is listed as well.
+or what it calls, can make or pass on. A message that is made and then dropped is listed as well.
 """
 
 import ast
@@ -12,6 +12,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.forwarding import forwarded
 from splitbrain.checks.source import named_in, reachable, text_of, tree_of
 from splitbrain.spec.protocol import Handler, Protocol, handlers
 
@@ -107,7 +108,7 @@ def _sends(
     protocol: type[Protocol], handler: Handler, messages: tuple[type, ...]
 ) -> tuple[str, ...]:
     """Name the messages that a handler can make, in the order in which the model handles them."""
-    made: set[type] = set()
+    made = forwarded(protocol, handler, messages)
     for function, node in reachable(protocol, getattr(protocol, handler.name)):
         for value, called in named_in(protocol, function, node):
             if isinstance(value, type):
