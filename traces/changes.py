@@ -1,6 +1,8 @@
 """What a step changes in the state of a process, in as few words as tell it."""
 
 from collections.abc import Iterator, Mapping
+from difflib import SequenceMatcher
+from itertools import takewhile
 from typing import Any
 
 from splitbrain.traces.plain import NOTHING, is_record, short
@@ -82,21 +84,34 @@ def _difference(old: Any, new: Any) -> str:
         joined = [item for item in after if item not in before]
         if len(left) == len(before) and joined and left:
             return ""  # another set altogether
-    else:
-        before, after = _sequence(old), _sequence(new)
-        if before is None or after is None or len(before) == len(after):
-            return ""  # of equally many items, the places matter
-        alike = 0
-        while alike < min(len(before), len(after)) and before[alike] == after[alike]:
-            alike += 1
-        left, joined = before[alike:], after[alike:]
-        if left and joined and not alike:
-            return ""
-    added = "added" if "#set" in _keys(new) else "appended"
-    parts = (
-        (sign, ", ".join(map(short, items))) for sign, items in (("removed", left), (added, joined))
-    )
-    return ", ".join(f"{sign} {items}" for sign, items in parts if items)
+        parts = (("removed", left), ("added", joined))
+        return ", ".join(f"{verb} {', '.join(map(short, items))}" for verb, items in parts if items)
+    before, after = _sequence(old), _sequence(new)
+    if before is None or after is None or len(before) == len(after):
+        return ""  # of equally many items, the places matter
+    return _edits([*map(short, before)], [*map(short, after)])
+
+
+def _edits(before: list[str], after: list[str]) -> str:
+    """The removals and insertions between two sequences; empty if an item moves or none stays."""
+    # A common prefix is kept even if a longer match exists: a log is truncated at its end.
+    kept = len([*takewhile(lambda pair: pair[0] == pair[1], zip(before, after, strict=False))])
+    before, after = before[kept:], after[kept:]
+    removed: list[str] = []
+    added: list[str] = []
+    parts = []
+    for tag, low, high, start, end in SequenceMatcher(None, before, after, False).get_opcodes():
+        if tag == "equal":
+            kept += high - low
+            continue
+        removed += before[low:high]
+        added += after[start:end]
+        if items := ", ".join(after[start:end]):
+            place = f"inserted {items} before {after[end]}" if after[end:] else f"appended {items}"
+            parts.append(place)
+    if {*removed} & {*added} or (removed and added and not kept):
+        return ""
+    return ", ".join([f"removed {', '.join(removed)}"] * bool(removed) + parts)
 
 
 def _sequence(data: Any) -> list[Any] | None:

@@ -5,6 +5,7 @@ under "#meta", which other tools skip. Records keep the order of their fields.
 """
 
 import json
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, get_args
@@ -12,6 +13,7 @@ from typing import Any, get_args
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import LARGEST, read_text, too_large
 from splitbrain.traces.itf_reader import Node, read_trap
+from splitbrain.traces.plain import plain
 from splitbrain.traces.trace import Action, Ending, Envelope, State, Step, Trace
 
 #: The version of `#meta.splitbrain` and of the variables. A file without one has version 1.
@@ -63,7 +65,7 @@ def load(text: str, name: str = "the trace") -> Trace:
     if len(text) > LARGEST:
         raise too_large(name)
     try:
-        document = json.loads(text)
+        document = json.loads(text, object_hook=_small_integer)
     except json.JSONDecodeError as error:
         raise TraceError(f"{name}: not JSON: {error}") from None
     except ValueError:
@@ -78,6 +80,14 @@ def load(text: str, name: str = "the trace") -> Trace:
 def read(path: Path | str) -> Trace:
     """The trace in an ITF file."""
     return load(read_text(path), str(path))
+
+
+def _small_integer(value: dict[str, Any]) -> Any:
+    """Decode a small `#bigint`. Other tools write every integer in that form."""
+    digits = value.get("#bigint")
+    if len(value) == 1 and isinstance(digits, str) and re.fullmatch("-?[0-9]{1,16}", digits):
+        return plain(int(digits))
+    return value
 
 
 def _deeper(document: Any, most: int) -> bool:
