@@ -10,6 +10,7 @@ from splitbrain.traces.characters import printable
 from splitbrain.traces.layout import (
     GUTTER,
     HEADER,
+    LINK,
     MARGIN,
     TAG_LINE,
     TAG_PADDING,
@@ -49,6 +50,7 @@ from splitbrain.traces.trap import trap_lines
 _STUB = 46.0
 _LOST_STUB = 30.0
 _CROSS = 4.5
+_LINK_CROSS = 18.0
 
 
 def draw(trace: Trace) -> Picture:
@@ -78,6 +80,7 @@ class _Artist:
     def finish(self) -> Picture:
         self._lifelines()
         self._partitions()
+        self._links()
         self.lines += trap_lines(self.story, self.layout)
         self._reads()
         for number, flight in enumerate(self.story.flights):
@@ -191,7 +194,6 @@ class _Artist:
         looks: dict[str, tuple[float, Dash]] = {
             "full": (4.5, "solid"),
             "one-way": (4.5, "dashed"),
-            "partial": (1.8, "dashed"),
         }
         for partition in self.story.partitions:
             for wall in partition.walls:
@@ -199,6 +201,22 @@ class _Artist:
                 width, dash = looks[wall.kind]
                 points = ((x, self._from(partition.first)), (x, self._after(partition.last)))
                 self.lines.append(Line("wall", points, RED, width, dash))
+
+    def _links(self) -> None:
+        """A cut link is a line between its ends, and a labelled bar in the margin while it lasts."""
+        for link, bar in zip(self.story.links, self.layout.bars, strict=True):
+            ends = {lane: self.layout.columns[lane].x for lane in (*link.sources, *link.targets)}
+            points = ((min(ends.values()), bar.y), (max(ends.values()), bar.y))
+            dash: Dash = "solid" if link.mutual else "dashed"
+            self.lines.append(Line("link", points, RED, 1.8, dash))
+            self._cross(points[0][0] + _LINK_CROSS, bar.y, role="cut")
+            self._cross(points[1][0] - _LINK_CROSS, bar.y, role="cut")
+            for lane, x in ends.items():
+                fill = RED if lane in link.sources else WHITE
+                self.shapes.append(Shape("link", "box", x, bar.y, 8, 8, fill, RED, 1.6))
+            points = ((bar.x, bar.y), (bar.x, self._after(link.last)))
+            self.lines.append(Line("bar", points, RED, 3.0, dash))
+            self._tag(bar.lines, bar.x - tag_width(bar.lines) / 2, bar.y - LINK / 2 - 2)
 
     def _reads(self) -> None:
         sent = {(way.envelope.src, way.sent) for way in self.story.flights}
@@ -308,24 +326,22 @@ class _Artist:
         for row, tags in self.layout.tags.items():
             y = self.layout.rows[row].top
             for banner, lines in tags:
-                width, height = tag_width(lines), tag_height(lines)
-                left = self._tag_left(banner, width)
-                calm = banner.kind == "heal"
-                middle = (left + width / 2, y + height / 2)
-                fill, stroke = (WHITE, GREY) if calm else (PALE_RED, RED)
-                self.shapes.append(Shape("tag", "box", *middle, width, height, fill, stroke))
-                for number, line in enumerate(lines):
-                    top = y + TAG_PADDING / 2 + number * TAG_LINE
-                    box = (left + 2, top, width - 4, TAG_LINE)
-                    color = CODE if calm else RED
-                    self.labels.append(
-                        Label("tag", line, *box, 9.5, color, bold=True, centred=True)
-                    )
-                y += height + 4
+                left = self._tag_left(banner, tag_width(lines))
+                self._tag(lines, left, y, calm=banner.kind == "heal")
+                y += tag_height(lines) + 4
+
+    def _tag(self, lines: tuple[str, ...], left: float, y: float, calm: bool = False) -> None:
+        width, height = tag_width(lines), tag_height(lines)
+        middle = (left + width / 2, y + height / 2)
+        fill, stroke, color = (WHITE, GREY, CODE) if calm else (PALE_RED, RED, RED)
+        self.shapes.append(Shape("tag", "box", *middle, width, height, fill, stroke))
+        for number, line in enumerate(lines):
+            box = (left + 2, y + TAG_PADDING / 2 + number * TAG_LINE, width - 4, TAG_LINE)
+            self.labels.append(Label("tag", line, *box, 9.5, color, bold=True, centred=True))
 
     def _tag_left(self, banner: Banner, width: float) -> float:
         """A tag stands on its wall, or beside the message that it speaks of."""
-        low, high = MARGIN + GUTTER, self.layout.width - MARGIN - width
+        low, high = MARGIN + GUTTER, self.layout.right - width
         if banner.kind == "trap":
             # Right of the last lane no message flies.
             return high
@@ -336,12 +352,15 @@ class _Artist:
             ):
                 x = self.layout.channel_x(number, flight)
                 return x + 9 if x + 9 <= high else max(low, x - 9 - width)
-        wanted = self.layout.width / 2
+        wanted = self.layout.right / 2
         for partition in self.story.partitions:
-            if banner.kind == "cut" and partition.first == banner.row:
+            row = partition.first if banner.kind == "cut" else partition.last + 1
+            if banner.kind in ("cut", "heal") and row == banner.row and partition.walls:
                 wanted = self.layout.walls[partition.walls[0].gap]
-            if banner.kind == "heal" and partition.last == banner.row - 1:
-                wanted = self.layout.walls[partition.walls[0].gap]
+        for link in self.story.links:
+            if banner.kind == "cut" and link.first == banner.row:
+                ends = (self.layout.columns[side[0]].x for side in (link.sources, link.targets))
+                wanted = sum(ends) / 2
         return min(max(low, wanted - width / 2), high)
 
     def _texts(self) -> None:

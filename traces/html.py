@@ -50,7 +50,7 @@ def _template() -> "Template":
 def _step(trace: Trace, content: Story, picture: Picture, row: int) -> dict[str, Any]:
     action, state = trace.steps[row].action, trace.steps[row].state
     return {
-        "title": action_text(action, content.lanes) if action else "initial state",
+        "title": action_text(action, content.lanes, state.blocked) if action else "initial state",
         "x": next((x for lane, x in picture.columns if action and lane == action.process), 0),
         "note": action.note if action and action.process else "",
         "partition": label(content.lanes, frozenset(state.blocked)) if state.blocked else "",

@@ -5,7 +5,7 @@ message that waits does so in a channel beside its sender's column, on the sende
 wall. So nothing that is drawn crosses the text of a lane, by construction.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 
 from attrs import frozen
 
@@ -24,6 +24,9 @@ TEXT_LIMIT = 190.0
 TAG_LIMIT = 190.0
 TAG_LINE = 12.5
 TAG_PADDING = 6.0
+#: The height of the line that joins the ends of a cut link, with its marks.
+LINK = 12.0
+_LINK_LIMIT = 80.0
 _LEAST_PAGE = 500.0
 _LEFT = 16.0
 _WALL = 18.0
@@ -67,12 +70,22 @@ class Row:
 
 
 @frozen
+class Bar:
+    """A cut link: its label and duration at `x` in the right margin, and its ends at height `y`."""
+
+    x: float
+    y: float
+    lines: tuple[str, ...]
+
+
+@frozen
 class Layout:
     """Positions in points.
 
     channels: for each waiting flight (by its number) the number of its channel.
     walls: gap between lanes -> x; ring: the height of the rings around those who break the
         property; foot: the end of the lifelines.
+    bars: one for each link of the story; right: where their margin begins.
     """
 
     columns: dict[str, Column]
@@ -81,6 +94,8 @@ class Layout:
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]]
     channels: dict[int, int]
     walls: dict[int, float]
+    bars: tuple[Bar, ...]
+    right: float
     width: float
     ring: float
     foot: float
@@ -159,7 +174,15 @@ def lay_out(story: Story, top: float) -> Layout:
         if place in walled:
             walls[place] = x + _WALL / 2
             x += _WALL
-    rows = _rows(story, blocks, tags, top + HEADER)
+    edge = max(x, _LEAST_PAGE - MARGIN)
+    labels = [lettering.wrapped(link.label, _LINK_LIMIT, 9.5, bold=True) for link in story.links]
+    rows, heights = _rows(story, blocks, tags, labels, top + HEADER)
+    pitch = max(map(tag_width, labels), default=0.0) + 6
+    slots = _slots([("", link.first, link.last + 1) for link in story.links])
+    bars = tuple(
+        Bar(edge + pitch * (slot + 0.5) + 3, y, lines)
+        for slot, y, lines in zip(slots, heights, labels, strict=True)
+    )
     # A tag in the last row would lie under a ring at its height.
     only_tags = all(row < len(rows) - 1 for _, row in blocks)
     ring = rows[-1].bottom + 14 if only_tags and len(rows) - 1 in tags else rows[-1].dot
@@ -170,7 +193,9 @@ def lay_out(story: Story, top: float) -> Layout:
         tags=tags,
         channels=channels,
         walls=walls,
-        width=max(x + MARGIN, _LEAST_PAGE),
+        bars=bars,
+        right=edge,
+        width=edge + pitch * (max(slots, default=-1) + 1) + MARGIN,
         ring=ring,
         foot=max(rows[-1].bottom, ring) + 22,
     )
@@ -197,20 +222,23 @@ def _to_itself(flight: Flight) -> bool:
 
 def _channels(flights: tuple[Flight, ...], right: list[bool]) -> dict[int, int]:
     """For each waiting flight the lowest channel on its side that is free all the while."""
-    channels: dict[int, int] = {}
-    taken: dict[tuple[str, bool, int], list[tuple[int, int]]] = {}
-    for number, flight in enumerate(flights):
-        if not waits(flight) or flight.ended is None:
-            continue
-        channel = 0
-        while True:
-            spans = taken.setdefault((flight.envelope.src, right[number], channel), [])
-            if all(flight.ended < first or last < flight.sent for first, last in spans):
-                break
-            channel += 1
-        spans.append((flight.sent, flight.ended))
-        channels[number] = channel
-    return channels
+    spans = {
+        number: ((flight.envelope.src, right[number]), flight.sent, flight.ended)
+        for number, flight in enumerate(flights)
+        if flight.ended is not None and waits(flight)
+    }
+    return dict(zip(spans, _slots(spans.values()), strict=True))
+
+
+def _slots(spans: Iterable[tuple[Hashable, int, int]]) -> list[int]:
+    """The lowest free slot for each (group, first row, last row), given in order of the first row."""
+    slots = []
+    groups: dict[Hashable, dict[int, int]] = {}
+    for group, first, last in spans:
+        ends = groups.setdefault(group, {})
+        slots.append(next((slot for slot, end in ends.items() if end < first), len(ends)))
+        ends[slots[-1]] = last
+    return slots
 
 
 def _used(
@@ -233,15 +261,17 @@ def _rows(
     story: Story,
     blocks: dict[tuple[str, int], tuple[TextLine, ...]],
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]],
+    labels: list[tuple[str, ...]],
     y: float,
-) -> tuple[Row, ...]:
+) -> tuple[tuple[Row, ...], list[float]]:
+    """The rows, and the height of each cut link. labels: those of the links."""
     busy = {way.sent for way in story.flights if way.fate != "again"}
     busy |= {way.ended - 1 for way in story.flights if way.ended and way.fate == "delivered"}
     busy |= {read.row - 1 for read in story.reads}
     heights: dict[int, float] = {}
     for (_, row), block in blocks.items():
         heights[row] = max(heights.get(row, 0.0), sum(line.height for line in block))
-    rows = []
+    rows, links = [], []
     y += _QUIET_GAP
     for row in range(story.rows):
         start = y
@@ -250,6 +280,10 @@ def _rows(
             height = tag_height(lines)
             dot = dot if number else y + height / 2
             y += height + 4
+        for link, lines in zip(story.links, labels, strict=True):
+            if link.first == row:
+                links.append(y + LINK / 2)
+                y += tag_height(lines)
         text = y
         if row in heights:
             # Below a tag there is room for the ring around the dot.
@@ -259,7 +293,7 @@ def _rows(
         y = max(y, dot + 2)
         rows.append(Row(start, dot, text, y))
         y += _GAP if row in busy else _QUIET_GAP
-    return tuple(rows)
+    return tuple(rows), links
 
 
 def tag_height(lines: Iterable[str]) -> float:

@@ -1,19 +1,19 @@
-"""Partitions as walls between lanes, and the order of lanes in which the walls tell the truth.
+"""Partitions as walls between lanes and as cut links, and the order of lanes that suits them.
 
-A wall between two neighbouring lanes says that nobody left of it reaches anybody right of it. That
-is so for every wall that is "full" (or, in one direction, "one-way"); where no order of the lanes
-allows it, the wall is "partial" and only its label says which pairs are cut.
+A wall between two neighbouring lanes says that no process on one side reaches any on the other, in
+both directions or in one. Blocked pairs that no wall covers are drawn as links.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
-from itertools import groupby, permutations
+from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
+from itertools import groupby, permutations, product
 from typing import Literal
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 Pair = tuple[str, str]
-Kind = Literal["full", "one-way", "partial"]
+Kind = Literal["full", "one-way"]
 
 #: Up to here all orders of the lanes are tried.
 _MOST_LANES_TO_REORDER = 7
@@ -21,10 +21,11 @@ _MOST_LANES_TO_REORDER = 7
 
 @frozen
 class Wall:
-    """A wall right of lane number `gap`."""
+    """A wall right of lane number `gap`, and the pairs that it stands for."""
 
     gap: int
     kind: Kind
+    pairs: frozenset[Pair]
 
 
 @frozen
@@ -37,46 +38,56 @@ class Partition:
     walls: tuple[Wall, ...]
 
 
+@frozen
+class Link:
+    """The links from `sources` to `targets`, and back if `mutual`, cut from row `first` to `last`."""
+
+    sources: tuple[str, ...]
+    targets: tuple[str, ...]
+    mutual: bool
+    first: int = 0
+    last: int = 0
+
+    @property
+    def pairs(self) -> frozenset[Pair]:
+        """The blocked pairs."""
+        back = product(self.targets, self.sources) if self.mutual else ()
+        return frozenset((*product(self.sources, self.targets), *back))
+
+    @property
+    def label(self) -> str:
+        """`n1 ↔ n3 n4`, or `n1 → n3`."""
+        return f"{' '.join(self.sources)} {'↔' if self.mutual else '→'} {' '.join(self.targets)}"
+
+
 def order_lanes(lanes: tuple[str, ...], cuts: Iterable[frozenset[Pair]]) -> tuple[str, ...]:
-    """The lanes in the order with the most honest and fewest walls; as given, if as good."""
-    distinct = sorted({cut for cut in cuts if cut}, key=sorted)
+    """The order of lanes in which the fewest walls cover the most pairs; as given, if as good."""
+    distinct = frozenset(cut for cut in cuts if cut)
     if not distinct or len(lanes) > _MOST_LANES_TO_REORDER:
         return lanes
+    return _best_order(lanes, distinct)
 
-    def badness(candidate: tuple[str, ...]) -> tuple[int, int, list[int]]:
-        walls = [wall for cut in distinct for wall in walls_of(candidate, cut)]
-        partial = sum(wall.kind == "partial" for wall in walls)
-        return partial, len(walls), [lanes.index(lane) for lane in candidate]
+
+@lru_cache(maxsize=64)
+def _best_order(lanes: tuple[str, ...], cuts: frozenset[frozenset[Pair]]) -> tuple[str, ...]:
+    def badness(candidate: tuple[str, ...]) -> tuple[int, int]:
+        walls = {cut: walls_of(candidate, cut) for cut in cuts}
+        uncovered = sum(len(cut.difference(*(w.pairs for w in walls[cut]))) for cut in cuts)
+        return uncovered, sum(map(len, walls.values()))
 
     return min(permutations(lanes), key=badness)
 
 
 def walls_of(lanes: Sequence[str], cut: frozenset[Pair]) -> tuple[Wall, ...]:
-    """Where the walls of one cut stand among `lanes`."""
-    walls: dict[int, Kind] = {}
-    left = set(cut)
+    """The gaps between lanes across which a cut blocks everything in at least one direction."""
+    walls = []
     for gap in range(len(lanes) - 1):
-        rightward = {(one, other) for one in lanes[: gap + 1] for other in lanes[gap + 1 :]}
-        leftward = {(other, one) for one, other in rightward}
-        if rightward | leftward <= cut:
-            walls[gap] = "full"
-            left -= rightward | leftward
-        elif rightward <= cut and not leftward & cut:
-            walls[gap] = "one-way"
-            left -= rightward
-        elif leftward <= cut and not rightward & cut:
-            walls[gap] = "one-way"
-            left -= leftward
-    while left:
-        between: dict[int, set[Pair]] = defaultdict(set)
-        for pair in left:
-            low, high = sorted(lanes.index(lane) for lane in pair)
-            for gap in range(low, high):
-                between[gap].add(pair)
-        best = max(sorted(between), key=lambda gap: len(between[gap]))
-        walls.setdefault(best, "partial")
-        left -= between[best]
-    return tuple(Wall(gap, kind) for gap, kind in sorted(walls.items()))
+        sides = lanes[: gap + 1], lanes[gap + 1 :]
+        closed = [way for way in (sides, sides[::-1]) if all(p in cut for p in product(*way))]
+        if closed:
+            pairs = frozenset(pair for one, other in closed for pair in product(one, other))
+            walls.append(Wall(gap, "full" if len(closed) == 2 else "one-way", pairs))
+    return tuple(walls)
 
 
 def partitions(lanes: tuple[str, ...], blocked: Sequence[frozenset[Pair]]) -> tuple[Partition, ...]:
@@ -89,26 +100,47 @@ def partitions(lanes: tuple[str, ...], blocked: Sequence[frozenset[Pair]]) -> tu
     return tuple(found)
 
 
-def label(lanes: Sequence[str], cut: frozenset[Pair]) -> str:
-    """A cut in words: `n1 | n2 n3`, `n1 → n2 blocked`, `n1 ↔ n3 blocked; n2 sees both`."""
-    islands = _islands(lanes, cut)
-    if set(_across(islands)) == cut:
-        return " | ".join(" ".join(island) for island in islands)
+def cut_links(lanes: tuple[str, ...], blocked: Sequence[frozenset[Pair]]) -> tuple[Link, ...]:
+    """The blocked pairs that no wall covers. Each link lasts until it heals."""
+    links: list[Link] = []
+    for cut, run in groupby(enumerate(blocked), key=lambda row: row[1]):
+        rows = [row for row, _ in run]
+        left = cut.difference(*(wall.pairs for wall in walls_of(lanes, cut)))
+        for index, link in enumerate(links):
+            if link.last == rows[0] - 1 and link.pairs <= cut:
+                links[index] = evolve(link, last=rows[-1])
+                left -= link.pairs
+        links += (evolve(link, first=rows[0], last=rows[-1]) for link in _links(lanes, left))
+    return tuple(links)
+
+
+def _links(lanes: Sequence[str], cut: frozenset[Pair]) -> Iterator[Link]:
+    """The pairs in as few groups as is readable."""
     mutual = frozenset(pair for pair in cut if pair[::-1] in cut)
     bundles = _bundles(lanes, mutual)
     if any((reached, group) not in bundles for group, reached in bundles):
         # Groups that overlap: lane by lane, each pair once.
         forward = (pair for pair in mutual if lanes.index(pair[0]) < lanes.index(pair[1]))
         bundles = _bundles(lanes, frozenset(forward))
-    parts = []
     for group, reached in bundles:
         if lanes.index(group[0]) < lanes.index(reached[0]):
-            parts.append(f"{' '.join(group)} ↔ {' '.join(reached)}")
+            yield Link(group, reached, mutual=True)
     for group, reached in _bundles(lanes, cut - mutual):
-        parts.append(f"{' '.join(group)} → {' '.join(reached)}")
-    words = ", ".join(parts) + " blocked"
+        yield Link(group, reached, mutual=False)
+
+
+def label(lanes: Sequence[str], cut: frozenset[Pair], whole: bool = True) -> str:
+    """A cut in words: `n1 | n2 n3`, `n1 → n2 blocked`, `n1 ↔ n3 blocked; n2 sees both`.
+
+    whole: whether no other pair is blocked. If some are, the label does not say who sees both.
+    """
+    islands = _islands(lanes, cut)
+    if set(_across(islands)) == cut:
+        return " | ".join(" ".join(island) for island in islands)
+    links = [*_links(lanes, cut)]
+    words = ", ".join(link.label for link in links) + " blocked"
     between = [lane for lane in lanes if not any(lane in pair for pair in cut)]
-    if len(parts) == 1 and "↔" in words and between:
+    if whole and len(links) == 1 and links[0].mutual and between:
         words += f"; {' '.join(between)} {'sees' if len(between) == 1 else 'see'} both"
     return words
 

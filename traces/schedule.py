@@ -24,7 +24,7 @@ reach, and `loop`, the step after which all is as it is again after the last one
 import builtins
 import re
 import tomllib
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping, Sequence, Sized
 from itertools import count
 from pathlib import Path
 from typing import Any
@@ -72,9 +72,9 @@ class Schedule:
         return len(self.steps)
 
 
-def event_line(action: Action, lanes: tuple[str, ...]) -> str:
-    """An event as a schedule writes it, whatever came of it."""
-    text = action_text(action, lanes)
+def event_line(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> str:
+    """An event as a schedule writes it, whatever came of it. blocked: as for `action_text`."""
+    text = action_text(action, lanes, blocked)
     return one_line(f"{text}: {action.note}" if action.process and action.note else text)
 
 
@@ -143,7 +143,7 @@ def dump(trace: Trace) -> str:
             head["bounds"] = list(trace.trap.bounds)
     start, *steps = trace.steps
     lines = [
-        with_choice(event_line(step.action, trace.lanes), step.choice)
+        with_choice(event_line(step.action, trace.lanes, step.state.blocked), step.choice)
         for step in steps
         if step.action is not None
     ]

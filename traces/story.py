@@ -5,7 +5,7 @@ layout, the table and any other renderer only decide how they look.
 """
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sized
 from itertools import groupby
 from typing import Any, Literal
 
@@ -15,7 +15,7 @@ from splitbrain.traces.changes import changes, known, value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.messages import Fate, Flight, flights
 from splitbrain.traces.naming import with_roles
-from splitbrain.traces.partitions import Pair, Partition, order_lanes, partitions
+from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
 from splitbrain.traces.partitions import label as cut_label
 from splitbrain.traces.plain import short
 from splitbrain.traces.trace import Action, Ending, Envelope, State, Trace, Trap
@@ -105,6 +105,7 @@ class Story:
     banners: tuple[Banner, ...]
     flights: tuple[Flight, ...]
     partitions: tuple[Partition, ...]
+    links: tuple[Link, ...]
     bands: tuple[Span, ...]
     down: tuple[Span, ...]
     paused: tuple[Span, ...]
@@ -168,6 +169,7 @@ def story(trace: Trace) -> Story:
         banners=_banners(trace, lanes, blocked),
         flights=tuple(w for w in ways if {w.envelope.src, w.envelope.dst} <= set(lanes)),
         partitions=partitions(lanes, blocked),
+        links=cut_links(lanes, blocked),
         bands=_spans(lanes, states, lambda state, lane: state.leads.get(lane)),
         down=_spans(lanes, states, lambda state, lane: "down" if lane in state.down else None),
         paused=_spans(
@@ -327,8 +329,11 @@ def _said(action: Action, message: str) -> str:
     return message[len(action.name) :] if name and name[0] == action.name else message
 
 
-def action_text(action: Action, lanes: tuple[str, ...]) -> str:
-    """An action in one line: `n1 Join ← n2 (round 1)`, `partition: n1 | n2 n3`."""
+def action_text(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> str:
+    """An action in one line: `n1 Join ← n2 (round 1)`, `partition: n1 | n2 n3`.
+
+    blocked: all pairs that are blocked after it.
+    """
     if action.process is not None:
         text = f"{action.process} {_title(action)}"
         if action.envelope is not None:
@@ -336,7 +341,8 @@ def action_text(action: Action, lanes: tuple[str, ...]) -> str:
             text += f"{source} {_said(action, short(action.envelope.message))}"
         return text.rstrip()
     if action.kind == "cut":
-        return f"partition: {cut_label(lanes, frozenset(action.pairs))}"
+        whole = len(blocked) <= len(action.pairs)
+        return f"partition: {cut_label(lanes, frozenset(action.pairs), whole)}"
     return "healed" if action.kind == "heal" else world_text(action)
 
 

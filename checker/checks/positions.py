@@ -62,7 +62,8 @@ class Step:
     @property
     def label(self) -> str:
         """The line of the step in a `.trace` file. No two enabled steps have the same."""
-        return with_choice(self.origin.recorder.line(self.action), self.origin.choice(self))
+        line = self.origin.recorder.line(self.action, self.state.world.blocked)
+        return with_choice(line, self.origin.choice(self))
 
     @property
     def changes_state(self) -> bool:

@@ -1,7 +1,7 @@
 """From a run of the engine to a trace as plain data, and back: replay on the model of its name."""
 
 import json
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence, Sized
 from itertools import takewhile, zip_longest
 from typing import Any
 
@@ -259,9 +259,9 @@ class Recorder:
                 parts.append(f"{IN_FLIGHT}{sent or 'nothing'}")
             yield "; ".join(parts), start
 
-    def line(self, action: Action) -> str:
-        """The event of an action, as a schedule writes it."""
-        return event_line(self.action(action), self.lanes)
+    def line(self, action: Action, blocked: Sized = ()) -> str:
+        """The event of an action, as a schedule writes it. blocked: the pairs blocked after it."""
+        return event_line(self.action(action), self.lanes, blocked)
 
     def outcomes(self, moves: Iterable[Move]) -> list[tuple[str, Move]]:
         """The different outcomes of one event, each with what tells it from the others.

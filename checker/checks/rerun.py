@@ -84,9 +84,9 @@ def _assumed(schedule: Schedule, plan: Plan) -> tuple[str, ...]:
 
 def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:
     """Point out the first step that reads differently: a changed rule often shows there first."""
-    for number, ((action, _), line) in enumerate(zip(run[1:], lines, strict=False), 1):
-        now = recorder.line(action)
-        if line != now and not line.startswith(f"{now} ["):
+    for number, ((action, state), line) in enumerate(zip(run[1:], lines, strict=False), 1):
+        now = recorder.line(action, state.world.blocked)
+        if line != now and not line.startswith((f"{now} [", f"{now}; ")):
             return f" (step {number} now reads: {now})"
     return ""
 

@@ -73,7 +73,7 @@ class _Builder:
                 self._graph.add_edge(
                     number,
                     self._enter(after, node["depth"] + 1),
-                    label=action_text(written, tuple(self._graph.graph["processes"])),
+                    label=action_text(written, self._recorder.lanes, after.world.blocked),
                     **{
                         name: value
                         for name, value in _data(written).items()

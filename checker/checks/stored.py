@@ -44,6 +44,9 @@ def named_steps(position: Position, line: str) -> list[Step]:
     for step in _candidates(position, line):
         if line.startswith(f"{step.process} " if step.process else "") and step.label == line:
             return [step]
+        # Earlier releases described every cut as if it were the first.
+        if step.kind == "cut" and recorder.line(step.action) == line:
+            return [step]
     actions = [(recorder.action(step.action), step) for step in position.steps]
     events = [(a, step) for a, step in actions if is_event(line, a, recorder.lanes)] or [
         (a, step) for a, step in actions if is_event(line, a, recorder.lanes, new_fields=True)

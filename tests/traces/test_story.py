@@ -131,7 +131,7 @@ def test_lanes_stay_where_no_order_helps() -> None:
     cut = frozenset(both_ways("n1", "n3"))
     lanes = order_lanes(("n1", "n2", "n3"), [cut])
     assert lanes == ("n1", "n2", "n3")
-    assert [wall.kind for wall in walls_of(lanes, cut)] == ["partial"]
+    assert walls_of(lanes, cut) == ()
 
 
 def test_a_cut_of_one_direction_is_a_one_way_wall() -> None:
