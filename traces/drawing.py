@@ -3,7 +3,7 @@
 from itertools import pairwise
 from math import hypot
 
-from attrs import define, field
+from attrs import define, evolve, field
 
 from splitbrain.traces import lettering
 from splitbrain.traces.characters import printable
@@ -22,6 +22,7 @@ from splitbrain.traces.layout import (
     tag_width,
 )
 from splitbrain.traces.messages import Flight
+from splitbrain.traces.naming import with_roles
 from splitbrain.traces.picture import (
     BLUE,
     BROWN,
@@ -43,7 +44,7 @@ from splitbrain.traces.picture import (
     Point,
     Shape,
 )
-from splitbrain.traces.story import Banner, Span, Story, story
+from splitbrain.traces.story import Banner, Span, Story, state_spans, story
 from splitbrain.traces.trace import Trace
 from splitbrain.traces.trap import trap_lines
 
@@ -55,27 +56,40 @@ _LINK_CROSS = 18.0
 
 def draw(trace: Trace) -> Picture:
     """The picture of a trace."""
-    return _Artist.of(story(trace)).finish()
+    trace = with_roles(trace)
+    diagram = Diagram(story(trace))
+    spans = state_spans(trace, diagram.story.lanes)
+    return evolve(diagram.picture(), hovers=tuple(map(diagram.hover, spans)))
+
+
+class Diagram:
+    """A story that is laid out, and can be drawn whole or in part."""
+
+    def __init__(self, told: Story) -> None:
+        self.story = told
+        self.layout = lay_out(told, lambda width: _bottom(_head(told, width)))
+        self._head = _head(told, self.layout.width)
+
+    def picture(self, rows: range | None = None) -> Picture:
+        """The whole page, with at least all that lies in these rows."""
+        return _Artist(self.story, self.layout, self._head, rows or range(self.story.rows)).finish()
+
+    def hover(self, state: Span) -> Hover:
+        """The part of a lifeline that shows a state of its process."""
+        return _Artist(self.story, self.layout, self._head, range(0)).hover(state)
 
 
 @define
 class _Artist:
-    """Collects the parts of one picture."""
+    """Collects the parts of one picture. visible: the rows whose text and messages are drawn."""
 
     story: Story
     layout: Layout
     head: tuple[Label, ...]
+    visible: range
     lines: list[Line] = field(factory=list)
     shapes: list[Shape] = field(factory=list)
     labels: list[Label] = field(factory=list)
-
-    @classmethod
-    def of(cls, told: Story) -> "_Artist":
-        # The page must be as wide as its columns before the head can be wrapped to it.
-        width = lay_out(told, 0.0).width
-        head = _head(told, width)
-        bottom = max(label.y + label.height for label in head)
-        return cls(told, lay_out(told, bottom + 14), head)
 
     def finish(self) -> Picture:
         self._lifelines()
@@ -84,7 +98,9 @@ class _Artist:
         self.lines += trap_lines(self.story, self.layout)
         self._reads()
         for number, flight in enumerate(self.story.flights):
-            self._flight(number, flight)
+            last = flight.ended or flight.sent
+            if flight.sent < self.visible.stop and last + 1 >= self.visible.start:
+                self._flight(number, flight)
         self._headers()
         self._marks()
         self._tags()
@@ -97,8 +113,7 @@ class _Artist:
             lines=tuple(self.lines),
             shapes=tuple(self.shapes),
             labels=(*self.head, *self.labels),
-            title=printable(f"{self.story.title}: {self.story.property}"),
-            hovers=tuple(map(self._hover, self.story.states)),
+            title=printable(": ".join(filter(None, (self.story.title, self.story.property)))),
             rows=tuple(pairwise(borders)),
             columns=tuple((lane, column.x) for lane, column in self.layout.columns.items()),
         )
@@ -118,7 +133,7 @@ class _Artist:
         return self._head_bottom() + HEADER
 
     def _head_bottom(self) -> float:
-        return max(label.y + label.height for label in self.head) + 14
+        return _bottom(self.head)
 
     def _lifelines(self) -> None:
         for band in self.story.bands:
@@ -145,7 +160,7 @@ class _Artist:
                 color, width = (GREY, 1.2) if dash == "solid" else (INK, 1.8)
                 self.lines.append(Line("lifeline", points, color, width, dash))
 
-    def _hover(self, state: Span) -> Hover:
+    def hover(self, state: Span) -> Hover:
         """The lifeline tells all fields of the process for as long as they stay as they are."""
         top, bottom = self._from(state.first), self._after(state.last)
         when = f"after step {state.first}" if state.first else "at the start"
@@ -301,7 +316,7 @@ class _Artist:
     # -- marks and text -----------------------------------------------------------------------
 
     def _marks(self) -> None:
-        for cell in self.story.cells:
+        for cell in (cell for cell in self.story.cells if cell.row in self.visible):
             x, row = self.layout.columns[cell.lane].x, self.layout.rows[cell.row]
             y = row.dot if cell.row else self._top() + 8
             if cell.sent and cell.mark is not None:
@@ -365,13 +380,13 @@ class _Artist:
 
     def _texts(self) -> None:
         for number, row in enumerate(self.layout.rows):
-            if number:
+            if number and number in self.visible:
                 box = (MARGIN, row.dot - 7, GUTTER - 8, 14)
                 self.labels.append(Label("step", str(number), *box, 9, GREY, centred=True))
         for (lane, number), block in self.layout.blocks.items():
             x = self.layout.columns[lane].x + TEXT_OFFSET
             y = self.layout.rows[number].text
-            for line in block:
+            for line in block if number in self.visible else ():
                 if line.pill:
                     middle = (x + line.width / 2, y + line.height / 2)
                     size = (line.width, line.height - 1.5)
@@ -420,6 +435,10 @@ class _Artist:
             )
         )
         return y
+
+
+def _bottom(head: tuple[Label, ...]) -> float:
+    return max(label.y + label.height for label in head) + 14
 
 
 def _head(told: Story, width: float) -> tuple[Label, ...]:

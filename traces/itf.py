@@ -121,6 +121,8 @@ def _state(index: int, step: Step) -> dict[str, Any]:
         meta["action"] = _action(step.action)
     if step.choice:
         meta["choice"] = step.choice
+    if step.unseen:
+        meta["unseen"] = [list(pair) for pair in step.unseen]
     state = step.state
     return {
         "#meta": meta,
@@ -214,12 +216,20 @@ def _read_step(node: Node, index: int, lanes: tuple[str, ...]) -> Step:
         leads={key: value.string() for key, value in node.at("leads").mapping(lanes)},
         extra=node.at("extra").record(),
     )
-    choice = meta.maybe("choice")
+    choice, unseen = meta.maybe("choice"), meta.maybe("unseen")
     return Step(
         None if action is None else _read_action(action, lanes),
         state,
         "" if choice is None else choice.string(),
+        () if unseen is None else tuple(_read_field(item, lanes) for item in unseen.items()),
     )
+
+
+def _read_field(node: Node, lanes: tuple[str, ...]) -> tuple[str, str]:
+    parts = node.items()
+    if len(parts) != 2:
+        raise node.wrong("must be a pair of a process and a field")
+    return parts[0].name(lanes), parts[1].string()
 
 
 def _read_action(node: Node, lanes: tuple[str, ...]) -> Action:

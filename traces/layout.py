@@ -5,7 +5,8 @@ message that waits does so in a channel beside its sender's column, on the sende
 wall. So nothing that is drawn crosses the text of a lane, by construction.
 """
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from functools import lru_cache
 
 from attrs import frozen
 
@@ -109,6 +110,7 @@ class Layout:
         return column.x - _LEFT - offset
 
 
+@lru_cache(maxsize=4096)
 def text_block(cell: Cell) -> tuple[TextLine, ...]:
     """The lines of a cell, top to bottom."""
     lines: list[TextLine] = []
@@ -124,7 +126,7 @@ def text_block(cell: Cell) -> tuple[TextLine, ...]:
     add("title", cell.title, 11, INK, bold=True)
     add("received", cell.received, 9.5, BLUE)
     add("note", cell.note, 9.5, BROWN, italic=True)
-    for change in cell.changes:
+    for change in cell.shown:
         add("change", change, 9, CODE, mono=True)
     add("leads", cell.leads, 9.5, WHITE, bold=True, pill=True)
     for sent in cell.sent:
@@ -142,8 +144,8 @@ def tag_width(lines: tuple[str, ...]) -> float:
     return max((lettering.width(line, 9.5, bold=True) for line in lines), default=0.0) + 14
 
 
-def lay_out(story: Story, top: float) -> Layout:
-    """Positions for `story` on a page whose head ends at `top`."""
+def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
+    """Positions for `story`. top: where the head of the page ends, given the page's width."""
     blocks = {(cell.lane, cell.row): text_block(cell) for cell in story.cells}
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]] = {}
     for banner in (*_border(story), *story.banners):
@@ -176,9 +178,10 @@ def lay_out(story: Story, top: float) -> Layout:
             x += _WALL
     edge = max(x, _LEAST_PAGE - MARGIN)
     labels = [lettering.wrapped(link.label, _LINK_LIMIT, 9.5, bold=True) for link in story.links]
-    rows, heights = _rows(story, blocks, tags, labels, top + HEADER)
     pitch = max(map(tag_width, labels), default=0.0) + 6
     slots = _slots([("", link.first, link.last + 1) for link in story.links])
+    width = edge + pitch * (max(slots, default=-1) + 1) + MARGIN
+    rows, heights = _rows(story, blocks, tags, labels, top(width) + HEADER)
     bars = tuple(
         Bar(edge + pitch * (slot + 0.5) + 3, y, lines)
         for slot, y, lines in zip(slots, heights, labels, strict=True)
@@ -195,7 +198,7 @@ def lay_out(story: Story, top: float) -> Layout:
         walls=walls,
         bars=bars,
         right=edge,
-        width=edge + pitch * (max(slots, default=-1) + 1) + MARGIN,
+        width=width,
         ring=ring,
         foot=max(rows[-1].bottom, ring) + 22,
     )

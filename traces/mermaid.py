@@ -27,8 +27,9 @@ def to_mermaid(trace: Trace) -> str:
         lines += _step(content, ids, row)
     if content.repeated():
         lines.append("end")
-    verdict = f"{content.property}: {content.ends}"
-    lines.append(everyone + _text(verdict, content.reason, content.ending()))
+    if content.property:
+        verdict = f"{content.property}: {content.ends}"
+        lines.append(everyone + _text(verdict, content.reason, content.ending()))
     return "sequenceDiagram\n" + "".join(f"    {line}\n" for line in lines)
 
 
@@ -43,7 +44,7 @@ def _step(content: Story, ids: Mapping[str, str], row: int) -> Iterator[str]:
             yield f"{ids[read.lane]}-->>{ids[read.reader]}: state"
     for cell in content.cells:
         if cell.row == row:
-            text = _text(f"{row}. {cell.title}", cell.note, *cell.changes, cell.leads)
+            text = _text(f"{row}. {cell.title}", cell.note, *cell.shown, cell.leads)
             yield f"Note over {ids[cell.lane]}: {text}"
 
 

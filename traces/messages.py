@@ -6,14 +6,12 @@ queue a delivery takes the message away, in a set that keeps messages it may be 
 Equal messages between the same two processes are matched oldest first.
 """
 
-import json
-from collections import Counter
 from itertools import count
 from typing import Literal
 
 from attrs import define, evolve, frozen
 
-from splitbrain.traces.trace import Envelope, Step
+from splitbrain.traces.trace import Envelope, State, Step
 
 Fate = Literal["delivered", "lost", "discarded", "in flight", "again"]
 
@@ -38,87 +36,82 @@ class Flight:
 
 @define
 class _Waiting:
-    """A message in flight; `number` counts the sends of a run. envelope: as states have it, also where
-    they do not tell who has sent it."""
+    """A message in flight; `number` counts the sends of a run."""
 
     number: int
     flight: Flight
-    envelope: Envelope
     delivered_before: bool = False
-
-
-def key(envelope: Envelope) -> str:
-    """Equal for equal envelopes, whatever the order of the message's fields."""
-    return json.dumps([envelope.src, envelope.dst, envelope.message], sort_keys=True)
 
 
 def flights(steps: tuple[Step, ...]) -> tuple[Flight, ...]:
     """The ways of all messages of a run, in the order in which they were sent."""
-    waiting: list[_Waiting] = []
-    done: list[_Waiting] = []
-    numbers = count()
+    network = _Network()
     for row, step in enumerate(steps):
-        _act(row, step, waiting, done, numbers)
-        _reconcile(row, step, waiting, done, numbers)
-    done += [left for left in waiting if not left.delivered_before]
-    return tuple(way.flight for way in sorted(done, key=lambda way: (way.flight.sent, way.number)))
+        network.act(row, step)
+        network.reconcile(row, step.state)
+    waiting = (each for same in network.waiting.values() for each in same)
+    ways = [*network.done, *(each for each in waiting if not each.delivered_before)]
+    return tuple(way.flight for way in sorted(ways, key=lambda way: (way.flight.sent, way.number)))
 
 
-def _act(
-    row: int, step: Step, waiting: list[_Waiting], done: list[_Waiting], numbers: "count[int]"
-) -> None:
-    """What the action says that it did to the network."""
-    action = step.action
-    if action is None:
-        return
-    oldest = None
-    if action.envelope is not None:
-        wanted = key(action.envelope)
-        oldest = next((each for each in waiting if key(each.envelope) == wanted), None)
-    if oldest is not None and action.kind == "duplicate":
-        copy = evolve(oldest.flight, copied=row)
-        waiting.append(_Waiting(next(numbers), copy, oldest.envelope))
-    elif oldest is not None and action.kind in ("deliver", "drop"):
-        fate: Fate = "delivered" if action.kind == "deliver" else "lost"
-        ended = evolve(oldest.flight, ended=row, fate=fate)
-        done.append(_Waiting(oldest.number, ended, oldest.envelope))
-        if fate == "delivered" and _kept(oldest, step, waiting):
-            oldest.delivered_before = True
-        else:
-            waiting.remove(oldest)
-    for envelope in action.sends:
-        sender = evolve(envelope, src=envelope.src or action.process or "")
-        waiting.append(_Waiting(next(numbers), Flight(sender, row), envelope))
+class _Network:
+    """waiting: the messages in flight by key, oldest first. copies: as in `State`."""
 
+    def __init__(self) -> None:
+        self.waiting: dict[str, list[_Waiting]] = {}
+        self.copies: dict[str, int] = {}
+        self.done: list[_Waiting] = []
+        self._numbers = count()
 
-def _kept(oldest: _Waiting, step: Step, waiting: list[_Waiting]) -> bool:
-    """Whether the network still holds a message after its delivery."""
-    assert step.action is not None
-    wanted = key(oldest.envelope)
-    before = sum(key(each.envelope) == wanted for each in waiting)
-    sent = sum(key(envelope) == wanted for envelope in step.action.sends)
-    after = sum(key(envelope) == wanted for envelope in step.state.network)
-    return after >= before + sent
+    def _add(self, flight: Flight, key: str) -> None:
+        self.waiting.setdefault(key, []).append(_Waiting(next(self._numbers), flight))
+        self.copies[key] = len(self.waiting[key])
 
+    def _remove(self, gone: _Waiting, key: str) -> None:
+        self.waiting[key].remove(gone)
+        self.copies[key] -= 1
+        if not self.copies[key]:
+            del self.waiting[key], self.copies[key]
 
-def _reconcile(
-    row: int, step: Step, waiting: list[_Waiting], done: list[_Waiting], numbers: "count[int]"
-) -> None:
-    """Make `waiting` hold exactly what the state says is in flight."""
-    held = Counter(key(envelope) for envelope in step.state.network)
-    expected = Counter(key(each.envelope) for each in waiting)
-    for envelope in step.state.network:
-        if expected[key(envelope)] < held[key(envelope)]:
-            expected[key(envelope)] += 1
-            waiting.append(_Waiting(next(numbers), Flight(envelope, row), envelope))
-    for surplus in expected - held:
-        same = [each for each in waiting if key(each.envelope) == surplus]
-        for _ in range(expected[surplus] - held[surplus]):
-            # Of equal messages one delivered before goes first, then the newest: it was merged.
-            gone = next((each for each in same if each.delivered_before), same[-1])
-            same.remove(gone)
-            waiting.remove(gone)
-            if not gone.delivered_before:
-                fate: Fate = "again" if held[surplus] else "discarded"
-                ended = evolve(gone.flight, ended=row, fate=fate)
-                done.append(_Waiting(gone.number, ended, gone.envelope))
+    def _end(self, way: _Waiting, row: int, fate: Fate) -> None:
+        flight = way.flight
+        ended = Flight(flight.envelope, flight.sent, row, fate, flight.copied)
+        self.done.append(_Waiting(way.number, ended))
+
+    def act(self, row: int, step: Step) -> None:
+        """Apply what the action says that it did to the network."""
+        action = step.action
+        if action is None:
+            return
+        key = action.envelope.key if action.envelope else ""
+        oldest = self.waiting[key][0] if key in self.waiting else None
+        if oldest and action.kind == "duplicate":
+            self._add(evolve(oldest.flight, copied=row), key)
+        elif oldest and action.kind in ("deliver", "drop"):
+            self._end(oldest, row, "delivered" if action.kind == "deliver" else "lost")
+            sent = sum(envelope.key == key for envelope in action.sends)
+            kept = step.state.copies.get(key, 0) >= self.copies[key] + sent
+            if action.kind == "deliver" and kept:
+                oldest.delivered_before = True
+            else:
+                self._remove(oldest, key)
+        for envelope in action.sends:
+            named = envelope if envelope.src else evolve(envelope, src=action.process or "")
+            self._add(Flight(named, row), envelope.key)
+
+    def reconcile(self, row: int, state: State) -> None:
+        """Hold exactly what the state says is in flight."""
+        held = state.copies
+        if held == self.copies:
+            return
+        for envelope in state.network:
+            if self.copies.get(envelope.key, 0) < held[envelope.key]:
+                self._add(Flight(envelope, row), envelope.key)
+        for key, copies in self.copies.items() - held.items():
+            for _ in range(copies - held.get(key, 0)):
+                # Of equal messages one delivered before goes first, then the newest: it was merged.
+                same = self.waiting[key]
+                gone = next((each for each in same if each.delivered_before), same[-1])
+                self._remove(gone, key)
+                if not gone.delivered_before:
+                    self._end(gone, row, "again" if key in held else "discarded")

@@ -5,6 +5,7 @@ from pathlib import Path
 from shutil import which
 
 import graphviz
+from attrs import evolve
 
 from splitbrain.traces import itf, schedule
 from splitbrain.traces.dot import graph, to_dot
@@ -18,9 +19,11 @@ from splitbrain.traces.text import trace_text
 from splitbrain.traces.trace import Trace
 
 
-def render(trace: Trace, path: Path | str) -> None:
-    """Write `trace` to `path`: the whole file, or none."""
+def render(trace: Trace, path: Path | str, *, all_fields: bool = False) -> None:
+    """Write `trace` to `path`: the whole file, or none. all_fields: diagrams omit no change."""
     writable(path)
+    if all_fields:
+        trace = evolve(trace, steps=tuple(evolve(step, unseen=()) for step in trace.steps))
     target = Path(path)
     write_whole(target, _WRITERS[target.suffix.lower()](trace, target))
 

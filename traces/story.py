@@ -22,6 +22,9 @@ from splitbrain.traces.trace import Action, Ending, Envelope, State, Trace, Trap
 
 Mark = Literal["dot", "crash", "restart", "pause", "resume"]
 
+#: A diagram omits the fields that no view shows if a process has more changes than this in a step.
+MANY_CHANGES = 4
+
 #: What the marks of faults say in words.
 MARKS: Mapping[Mark | None, str] = {
     "crash": "down",
@@ -47,6 +50,7 @@ class Cell:
     received: the message that a delivery consumed. One that is too long to be written out again
         stands in full where it was sent: in the row `told`.
     leads: the label of a band that begins here.
+    changes: all of them. shown: those that a diagram has room for.
     """
 
     lane: str
@@ -59,6 +63,7 @@ class Cell:
     leads: str = ""
     changes: tuple[str, ...] = ()
     sent: tuple[Sent, ...] = ()
+    shown: tuple[str, ...] = ()
 
 
 @frozen
@@ -92,10 +97,7 @@ class Read:
 
 @frozen
 class Story:
-    """All that a picture shows. The lanes are in the order in which they are drawn.
-
-    states: for how long each process stays as it is; the label has all its fields, one a line.
-    """
+    """All that a picture shows. The lanes are in the order in which they are drawn."""
 
     title: str
     settings: tuple[str, ...]
@@ -109,7 +111,6 @@ class Story:
     bands: tuple[Span, ...]
     down: tuple[Span, ...]
     paused: tuple[Span, ...]
-    states: tuple[Span, ...]
     reads: tuple[Read, ...]
     culprits: tuple[str, ...]
     property: str
@@ -175,7 +176,6 @@ def story(trace: Trace) -> Story:
         paused=_spans(
             lanes, states, lambda state, lane: "paused" if lane in state.paused else None
         ),
-        states=_spans(lanes, states, _all_fields),
         reads=_reads(trace),
         culprits=tuple(lane for lane in lanes if lane in trace.culprits),
         property=trace.property,
@@ -210,6 +210,11 @@ def _spans(
             if text is not None:
                 spans.append(Span(lane, rows[0], rows[-1], text))
     return tuple(spans)
+
+
+def state_spans(trace: Trace, lanes: tuple[str, ...]) -> tuple[Span, ...]:
+    """How long each process stays as it is. The label has all its fields, one on each line."""
+    return _spans(lanes, [step.state for step in trace.steps], _all_fields)
 
 
 def _all_fields(state: State, lane: str) -> str:
@@ -263,45 +268,64 @@ def world_text(action: Action) -> str:
 
 def envelope_text(envelope: Envelope) -> str:
     """A message with its ends: `n1 → n2 Vote(term 2)`."""
-    return f"{envelope.src} → {envelope.dst} {short(envelope.message)}".lstrip()
+    return f"{envelope.src} → {envelope.dst} {envelope.text}".lstrip()
 
 
 def _cells(trace: Trace, lanes: tuple[str, ...], ways: tuple[Flight, ...]) -> tuple[Cell, ...]:
-    cells = []
-    for row in range(len(trace.steps)):
-        for lane in lanes:
-            cell = _cell(trace, lane, row, ways)
-            if cell != Cell(lane, row):
-                cells.append(cell)
-    return tuple(cells)
+    leaving: dict[tuple[str, int], list[Flight]] = {}
+    arrived: dict[tuple[str, int | None], int] = {}
+    for way in ways:
+        leaving.setdefault((way.envelope.src, way.sent), []).append(way)
+        if way.fate == "delivered":
+            arrived.setdefault((way.envelope.dst, way.ended), way.sent)
+    cells = (
+        _cell(trace, lane, row, leaving.get((lane, row), []), arrived.get((lane, row)))
+        for row in range(len(trace.steps))
+        for lane in lanes
+    )
+    return tuple(filter(None, cells))
 
 
-def _cell(trace: Trace, lane: str, row: int, ways: tuple[Flight, ...]) -> Cell:
-    after = trace.steps[row].state
-    before = trace.steps[row - 1].state if row else None
-    action = trace.steps[row].action
-    acts = action is not None and action.process == lane
-    received, shortened = _received(action) if action is not None and acts else ("", False)
-    arrived = (row, lane, "delivered")
-    sent = next((w.sent for w in ways if (w.ended, w.envelope.dst, w.fate) == arrived), None)
+def _cell(trace: Trace, lane: str, row: int, ways: list[Flight], sent: int | None) -> Cell | None:
+    """ways: the messages that the lane sends. sent: the row that sent the message that it receives."""
+    step = trace.steps[row]
+    before, after = trace.steps[row - 1].state if row else None, step.state
+    action = step.action if step.action and step.action.process == lane else None
     leads = after.leads.get(lane)
     begins = leads is not None and (before is None or before.leads.get(lane) != leads)
+    mark = _mark(before, after, lane) or ("dot" if action else None)
+    if before is None:
+        changed = shown = _unlike_others(after, lane)
+    else:
+        old, new = before.processes[lane], after.processes[lane]
+        changed = shown = () if old == new else changes(old, new)
+        if len(changed) > MANY_CHANGES:
+            shown = _shown(changed, [name for owner, name in step.unseen if owner == lane])
+    lines = _sent(ways) if ways else ()
+    if not (mark or begins or changed or lines):
+        return None
+    received, shortened = _received(action) if action else ("", False)
     return Cell(
         lane=lane,
         row=row,
-        mark=_mark(before, after, lane) or ("dot" if acts else None),
-        title=_title(action) if action is not None and acts else "",
-        note=action.note if action is not None and acts else "",
+        mark=mark,
+        title=_title(action) if action else "",
+        note=action.note if action else "",
         received=received,
         told=sent if shortened else None,
         leads=f"leads, {leads}" if leads and begins else "leads" if begins else "",
-        changes=(
-            changes(before.processes[lane], after.processes[lane])
-            if before
-            else _unlike_others(after, lane)
-        ),
-        sent=_sent(lane, row, ways),
+        changes=changed,
+        sent=lines,
+        shown=shown,
     )
+
+
+def _shown(every: tuple[str, ...], unseen: list[str]) -> tuple[str, ...]:
+    """The changes that a view shows, and the number of the others."""
+    prefixes = tuple(name + end for name in unseen for end in ":[")
+    kept = [change for change in every if not change.startswith(prefixes)]
+    omitted = len(every) - len(kept)
+    return (*kept, f"+ {omitted} {'more ' * bool(kept)}changes") if omitted > 1 else every
 
 
 def _title(action: Action) -> str:
@@ -315,7 +339,7 @@ def _received(action: Action) -> tuple[str, bool]:
     """Whom a message came from and what it said, and whether that was too long to be repeated."""
     if action.envelope is None:
         return "", False
-    text = short(action.envelope.message)
+    text = action.envelope.text
     shortened = known(text) != text
     said = _said(action, f"{text.partition('(')[0]}…" if shortened else text)
     source = f"{action.envelope.src} " if action.envelope.src else ""
@@ -338,7 +362,7 @@ def action_text(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> 
         text = f"{action.process} {_title(action)}"
         if action.envelope is not None:
             source = f" ← {action.envelope.src}" if action.envelope.src else ""
-            text += f"{source} {_said(action, short(action.envelope.message))}"
+            text += f"{source} {_said(action, action.envelope.text)}"
         return text.rstrip()
     if action.kind == "cut":
         whole = len(blocked) <= len(action.pairs)
@@ -373,7 +397,7 @@ def _unlike_others(state: State, lane: str) -> tuple[str, ...]:
     )
 
 
-def _sent(lane: str, row: int, ways: tuple[Flight, ...]) -> tuple[Sent, ...]:
+def _sent(ways: list[Flight]) -> tuple[Sent, ...]:
     """What a lane sends in a row: one line for each message and fate, however many receive it."""
     remarks: dict[Fate, str] = {
         "delivered": "",
@@ -384,9 +408,9 @@ def _sent(lane: str, row: int, ways: tuple[Flight, ...]) -> tuple[Sent, ...]:
     }
     groups: dict[tuple[str, str], list[str]] = {}
     for way in ways:
-        if way.envelope.src != lane or way.sent != row or way.copied is not None:
+        if way.copied is not None:
             continue
-        receivers = groups.setdefault((short(way.envelope.message), remarks[way.fate]), [])
+        receivers = groups.setdefault((way.envelope.text, remarks[way.fate]), [])
         if way.envelope.dst not in receivers:
             receivers.append(way.envelope.dst)
     return tuple(

@@ -7,10 +7,15 @@ shows is derived from these (`splitbrain.traces.story`).
 """
 
 import builtins
+import json
+from collections import Counter
 from collections.abc import Mapping
+from functools import cached_property
 from typing import Any, Literal
 
 from attrs import field, frozen
+
+from splitbrain.traces.plain import short
 
 #: What the end of a run shows of its property.
 Ending = Literal["violated", "reached", "open"]
@@ -26,6 +31,16 @@ class Envelope:
     src: str
     dst: str
     message: Mapping[str, Any]
+
+    @cached_property
+    def key(self) -> str:
+        """Equal for equal envelopes, whatever the order of the message's fields."""
+        return json.dumps([self.src, self.dst, self.message], sort_keys=True)
+
+    @cached_property
+    def text(self) -> str:
+        """The message in one line."""
+        return short(self.message)
 
 
 @frozen
@@ -78,6 +93,11 @@ class State:
     leads: Mapping[str, str] = field(factory=dict)
     extra: Mapping[str, Any] = field(factory=dict)
 
+    @cached_property
+    def copies(self) -> dict[str, int]:
+        """The number of copies in flight of each envelope, by its key."""
+        return dict(Counter(envelope.key for envelope in self.network))
+
 
 @frozen
 class Step:
@@ -85,11 +105,13 @@ class Step:
 
     choice: what tells this outcome of the event from others that it could have had, or this initial
         state from others; "" where there is one only (`splitbrain.traces.schedule`).
+    unseen: the (lane, field) pairs whose change in this step no view shows.
     """
 
     action: Action | None
     state: State
     choice: str = ""
+    unseen: tuple[tuple[str, str], ...] = ()
 
 
 @frozen

@@ -154,10 +154,12 @@ class Position:
     @cached_property
     def recorded(self) -> plain.Step:
         """The last step and state as plain data."""
-        state, last = self.recorder.state(self.state), self.last
+        last = self.last
         if last is None:
-            return plain.Step(None, state, self.start)
-        return plain.Step(self.recorder.action(last.action), state, last.origin.choice(last))
+            return plain.Step(None, self.recorder.state(self.state), self.start)
+        return self.recorder.step(
+            last.origin.state, last.action, self.state, last.origin.choice(last)
+        )
 
 
 def _event(action: Action) -> tuple[Any, ...]:

@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterable, Iterator, Sequence, Sized
+from functools import cache
 from itertools import takewhile, zip_longest
 from typing import Any
 
@@ -17,6 +18,7 @@ from splitbrain.checks.claims import (
 )
 from splitbrain.checks.plan import Plan, environment_with, select_properties
 from splitbrain.checks.registry import Model
+from splitbrain.checks.unseen import unseen_fields
 from splitbrain.errors import CallError, UsageError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
@@ -212,6 +214,8 @@ class Recorder:
         self.system = system
         self._folds = [(fold.name, system.folds.index(fold)) for fold in folds]
         self.lanes = tuple(map(str, system.ids))
+        #: An envelope as plain data. It recurs in every state until it is delivered.
+        self.envelope = cache(_envelope)
 
     def starts(self) -> Iterator[ClusterState]:
         """The initial states."""
@@ -236,11 +240,24 @@ class Recorder:
         choice, state = next(start for start in self.starts_apart() if start[1] == first)
         yield plain_trace.Step(None, self.state(state), choice)
         for action, after in rest:
-            choice = ""
+            choice, before = "", state
             # An event at which the model fails leads nowhere.
             if after != state:
                 choice, state = self._taken(state, action, after)
-            yield plain_trace.Step(self.action(action), self.state(state), choice)
+            yield self.step(before, action, state, choice)
+
+    def step(
+        self, before: ClusterState, action: Action, after: ClusterState, choice: str
+    ) -> plain_trace.Step:
+        """A transition as plain data."""
+        processes = zip(self.system.model_cache.ids, before.locals, after.locals, strict=False)
+        unseen = tuple(
+            (str(id), name)
+            for id, old, new in processes
+            if old is not new
+            for name in unseen_fields(self.system.protocol, memory(old), memory(new))
+        )
+        return plain_trace.Step(self.action(action), self.state(after), choice, unseen)
 
     def starts_apart(self) -> Iterator[tuple[str, ClusterState]]:
         """The initial states, each with what tells it from the others; "" if there is only one."""
@@ -255,7 +272,9 @@ class Recorder:
         for start in starts:
             parts = [texts[start.locals[at]] for at, texts in told.items()]
             if several:
-                sent = ", ".join(envelope_text(_envelope(envelope)) for envelope in start.flight)
+                sent = ", ".join(
+                    envelope_text(self.envelope(envelope)) for envelope in start.flight
+                )
                 parts.append(f"{IN_FLIGHT}{sent or 'nothing'}")
             yield "; ".join(parts), start
 
@@ -298,8 +317,8 @@ class Recorder:
             name=action.name,
             process=_name(action.process),
             peer=_name(action.peer),
-            envelope=_envelope(action.envelope) if action.envelope else None,
-            sends=tuple(map(_envelope, action.sends)),
+            envelope=self.envelope(action.envelope) if action.envelope else None,
+            sends=tuple(map(self.envelope, action.sends)),
             reads=tuple(map(str, action.reads)),
             pairs=tuple((str(a), str(b)) for a, b in action.pairs),
             note=action.note,
@@ -335,7 +354,7 @@ class Recorder:
             extra[name] = plain(state.history[at])
         return plain_trace.State(
             processes=processes,
-            network=tuple(map(_envelope, state.flight)),
+            network=tuple(map(self.envelope, state.flight)),
             down=tuple(map(str, sorted(world_.down))),
             paused=tuple(map(str, sorted(world_.paused))),
             blocked=tuple((str(a), str(b)) for a, b in sorted(world_.blocked)),

@@ -33,9 +33,17 @@ DEPARTS = 30
 @click.option(
     "--out", type=click.Path(), multiple=True, metavar="FILE", help="Draw the trace (repeatable)."
 )
+@click.option("--all-fields", is_flag=True, help="Draw every change, also in crowded steps.")
 @click.option("--quiet", is_flag=True, help="Do not print the steps.")
 @json_option
-def replay(trace: str, model: str | None, out: tuple[str, ...], quiet: bool, as_json: bool) -> int:
+def replay(
+    trace: str,
+    model: str | None,
+    out: tuple[str, ...],
+    all_fields: bool,
+    quiet: bool,
+    as_json: bool,
+) -> int:
     """Replay a stored TRACE and check its claim.
 
     Every step must be possible in the current model, and a counterexample must still violate
@@ -60,7 +68,8 @@ def replay(trace: str, model: str | None, out: tuple[str, ...], quiet: bool, as_
                 f"{name} is not written: the trace departs, so there is no such run", err=True
             )
     else:
-        written = [name for name in out if attempt(partial(render, run, name)) == 0]
+        draw = partial(render, run, all_fields=all_fields)
+        written = [name for name in out if attempt(partial(draw, name)) == 0]
     code = 0 if len(written) == len(out) else UsageError.exit_code
     if not outcome.ok:
         code = DEPARTS

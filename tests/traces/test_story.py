@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain.traces.changes import changes
-from splitbrain.traces.messages import Flight, flights, key
+from splitbrain.traces.messages import Flight, flights
 from splitbrain.traces.partitions import label, order_lanes, walls_of
 from splitbrain.traces.story import Sent, story
 from splitbrain.traces.trace import Action, Envelope, Step
@@ -98,14 +98,14 @@ def test_the_ways_account_for_every_message_in_flight(run: Run) -> None:
     found = flights(tuple(run.steps))
     for row, step in enumerate(run.steps):
         flying = Counter(
-            key(way.envelope)
+            way.envelope.key
             for way in found
             if max(way.sent, way.copied or 0) <= row and (way.ended is None or way.ended > row)
         )
-        assert flying == Counter(key(envelope) for envelope in step.state.network)
-        delivered = [key(way.envelope) for way in found if way.ended == row]
+        assert flying == Counter(envelope.key for envelope in step.state.network)
+        delivered = [way.envelope.key for way in found if way.ended == row]
         if step.action is not None and step.action.envelope and step.action.kind == "deliver":
-            assert key(step.action.envelope) in delivered
+            assert step.action.envelope.key in delivered
 
 
 # -- partitions -------------------------------------------------------------------------------
