@@ -19,8 +19,17 @@ from splitbrain.cli.main import cli
 #: Documented objects outside `splitbrain.__all__` and `splitbrain.properties`.
 DOCUMENTED = {
     "splitbrain.configuration.conclusions": "Choice Configuration Membership Origin Reader",
+    "splitbrain.configuration.diagnostics": "Diagnostic InputError",
+    "splitbrain.configuration.scenarios": "DEEP_SCENARIOS NotSearched Search",
+    "splitbrain.configuration.schema": "Schema SettingSpec derived ignored",
     "splitbrain.configuration.settings": "boolean items merge require_variables",
+    "splitbrain.configuration.system": "CheckSpec Fix ModelSpec SystemSpec",
     "splitbrain.errors": "ConfigurationError ModelError SplitbrainError UsageError",
+    "splitbrain.reproduce.driver": "BASE_KEY Driver Expected Server",
+    "splitbrain.reproduce.hosts": "Hosts",
+    "splitbrain.reproduce.symptoms": (
+        "diverging_writes lost_data_set lost_write no_writer stale_read two_writers"
+    ),
     "splitbrain.spec.properties": "at_rest history invariant reachable recoverable step",
     "splitbrain.traces.render": "render",
 }

@@ -2,6 +2,8 @@
 
 import pytest
 
+from splitbrain.search.checkpoint import REVISION
+
 
 @pytest.mark.parametrize(
     ("release", "model", "name"),
@@ -22,4 +24,20 @@ def test_resume(model, name, project, command):
     assert all(
         resumed[key] == whole[key] for key in ("verdict", "distinct", "transitions", "depth")
     )
+    assert {file: file.read_bytes() for file in before} == before
+
+
+@pytest.mark.parametrize("release", ["7604aed"])
+@pytest.mark.parametrize("name", ["memory", "spill", "cluster", "shipped"])
+def test_resume_with_the_same_search_rules(name, project, command):
+    folder = project / "checkpoints" / name
+    before = {file: file.read_bytes() for file in folder.iterdir()}
+    check = ("check", "two-phase-commit" if name == "shipped" else "counters.py")
+    whole = command.json(*check, "--checkpoint", "new")
+    mode = ("--spill", "scratch") if name in ("spill", "cluster") else ()
+    resumed = command.json(*check, *mode, "--resume", folder)
+    if name != "shipped":  # An edit of a shipped model outdates its checkpoints.
+        assert ("searching again" in command.err) == (REVISION != 2)
+    for key in ("verdict", "distinct", "transitions", "depth", "properties"):
+        assert resumed[key] == whole[key]
     assert {file: file.read_bytes() for file in before} == before

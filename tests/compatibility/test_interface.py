@@ -9,18 +9,23 @@ from splitbrain.checks import catalogue, registry
 from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import flags, parameters
 
-INTERFACE = recorded("9680424", "interface.json")
+INTERFACES = {release: recorded(release, "interface.json") for release in ("9680424", "7604aed")}
 
 
-def test_flags():
+def entries(section):
+    return [(release, name) for release in INTERFACES for name in INTERFACES[release][section]]
+
+
+@pytest.mark.parametrize("release", INTERFACES)
+def test_flags(release):
     current = flags()
-    for command, names in INTERFACE["flags"].items():
+    for command, names in INTERFACES[release]["flags"].items():
         assert set(names) <= set(current[command]), command
 
 
-@pytest.mark.parametrize("name", INTERFACE["models"])
-def test_names_in_a_model(name):
-    model, old = registry.find(name), INTERFACE["models"][name]
+@pytest.mark.parametrize(("release", "name"), entries("models"))
+def test_names_in_a_model(release, name):
+    model, old = registry.find(name), INTERFACES[release]["models"][name]
     assert all(model.knob(knob) for knob in old["knobs"])
     assert all(model.variant(variant) for variant in old["variants"])
     assert set(old["properties"]) <= {prop.name for prop in model.protocol.properties}
@@ -44,9 +49,9 @@ def accepts_old_calls(old, new):
     )
 
 
-@pytest.mark.parametrize("module", INTERFACE["python"])
-def test_python_names_and_signatures(module):
-    for name, old in INTERFACE["python"][module].items():
+@pytest.mark.parametrize(("release", "module"), entries("python"))
+def test_python_names_and_signatures(release, module):
+    for name, old in INTERFACES[release]["python"][module].items():
         value = attrgetter(name)(import_module(module))
         if old is not None:
             assert accepts_old_calls(old.split(), parameters(value)), (

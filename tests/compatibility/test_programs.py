@@ -6,10 +6,11 @@ import runpy
 
 import pytest
 
+from splitbrain.reproduce import jobs, staging, symptoms, waiting
 from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import key_paths
 
-SLOW = re.compile("check elasticsearch|own_bully|own_raft")
+SLOW = re.compile("check elasticsearch|own_bully|own_raft|shared_volume")
 COMMANDS = [
     pytest.param(
         release,
@@ -17,13 +18,16 @@ COMMANDS = [
         id=f"{release} {old['command']}",
         marks=pytest.mark.slow if SLOW.search(old["command"]) else (),
     )
-    for release in ("34e2fff", "9680424")
+    for release in ("34e2fff", "9680424", "7604aed")
     for old in recorded(release, "commands.json")
 ]
 
 
+@pytest.mark.sampled(10)
 @pytest.mark.parametrize(("release", "old"), COMMANDS)
-def test_command(release, old, project, command):
+def test_command(release, old, project, command, monkeypatch):
+    if any(project.glob("*.dist-info")):
+        monkeypatch.syspath_prepend(project)
     assert command(*old["command"].split()) == old["exit_code"], command.out + command.err
     if old["keys"]:
         # These objects are keyed by the events of the search and the model's current knobs.
@@ -37,6 +41,7 @@ def test_the_readme_of_34e2fff_may_choose_storage_without_crashes(command):
     assert command("check", "raft", "--nodes", 3, "--storage", "write-back") == 0
 
 
+@pytest.mark.parametrize("release", ["9680424", "7604aed"])
 def test_programs_in_the_docs(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
     report = runpy.run_path("docs/python.py")["report"]
@@ -54,3 +59,47 @@ def test_installed_reader_plugin(project, command, monkeypatch):
     assert command("audit", "ballot/a", "--jobs", 1) == 12
     assert "sync is off" in command.out
     assert command("check", "ballot", "--config", "ballot/b/ballot.yml") == 0
+
+
+@pytest.mark.parametrize("release", ["7604aed"])
+def test_installed_system_plugin(project, command, monkeypatch):
+    monkeypatch.syspath_prepend(project)
+    assert command("audit", "ledger_cluster", "--jobs", 1) == 12
+    assert "ledger/no-fsync" in command.out and "set log.fsync to true" in command.out
+    assert command("audit", "ledger_cluster", "--jobs", 1, "--baseline", "baseline.toml") == 0
+
+
+class Hosts:
+    """Stands in for the sandbox's hosts."""
+
+    exits = files = dict
+
+    def __init__(self, nodes):
+        self.address, self.up = dict.fromkeys(nodes), set()
+        self.alive = self.running = self.up.__contains__
+        self.crash = self.up.remove
+
+    def start(self, node, command):
+        self.up.add(node)
+
+    def block(self, links):
+        assert not links
+
+
+@pytest.mark.parametrize("release", ["7604aed"])
+def test_installed_driver(project, command, monkeypatch):
+    def attach(driver, program):
+        driver.hosts, driver.program = Hosts(driver.nodes()), program
+        return "Ledger 1.0"
+
+    monkeypatch.syspath_prepend(project)
+    slept = []
+    monkeypatch.setattr(waiting, "monotonic", lambda: sum(slept))
+    for module in (waiting, staging, symptoms):
+        monkeypatch.setattr(module, "sleep", slept.append)
+    monkeypatch.setattr(staging, "attach", attach)
+    monkeypatch.setattr(jobs, "locate", lambda server: server.programs[0])
+    monkeypatch.setattr(jobs, "run_isolated", lambda job, emit: job(emit))
+    assert command("reproduce", "ledger.trace") == 12, command.out + command.err
+    assert "lacks the acknowledged key step1" in command.out
+    assert command("reproduce", "ledger.trace", "--set", "fsync=true") == 0
