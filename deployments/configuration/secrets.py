@@ -35,6 +35,8 @@ _POINTER = re.compile(r"(?i)_(?:file|path|dir|sock)$")
 _USER_INFO = re.compile(r"://([^\s/:@,]{0,200}):((?:(?!://)\S){1,500})@")
 #: A plain word in a sentence, as in "enter the password again", names no secret.
 _PROSE = re.compile(r"(?<![\w.-])[A-Za-z](?!asterauth|rimaryauth)[a-z]+[ \t]+(?![ \t:=])")
+#: The use of a variable, as in `-e A=$TOKEN image`. The next word is not its value.
+_USE = re.compile(r"(?<![^\s=\"'])\$[A-Z_][A-Z0-9_]*[ \t]")
 _COMMENT = re.compile(r"(?m)(?:^|[ \t])#.*")
 _NOT_SECRET = re.compile(r"(?i)true|false|yes|no|null|none|\$\{?\w+\}?|.{0,3}")
 #: Weak passwords that are also words of the reports. Masking them in a sentence would reveal them.
@@ -85,7 +87,7 @@ class Secrets:
     def scan(self, text: str) -> None:
         """Note the secrets in a text, which need not be well-formed, and the variables it names."""
         candidates = [line for line in text.splitlines() if _HINT.search(line.lower())]
-        for line in (_COMMENT.sub("", line) for line in candidates):
+        for line in (_USE.sub("$x ", _COMMENT.sub("", line)) for line in candidates):
             for match in _ASSIGNMENT.finditer(line):
                 if not _PROSE.match(line, match.start()) or match.group() == line.strip():
                     self._add(match[match.lastindex or 0])

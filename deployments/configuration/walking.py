@@ -52,7 +52,9 @@ MAX_FILES = 100_000
 OUTPUT_MANIFEST = ".splitbrain-output"
 _REPORT = re.compile(r"audit\.(?:json|xml|sarif|md)|.+\.(?:html|svg|trace)")
 #: The entries of a chart's folder that stand or fall with the chart, and its further values.
-_CHART_ENTRY = re.compile(r"templates|crds|(?:Chart|requirements|values)\.yaml|(?i:readme).*")
+_CHART_ENTRY = re.compile(
+    r"templates|crds|(?:Chart|requirements|values)\.yaml|values\.schema\.json|(?i:readme).*"
+)
 _VALUES = re.compile(r".*values.*\.(?:ya?ml|json)")
 #: A template's use of a file of its chart, with the first component of the path.
 _FILES = re.compile(r'\.Files\.(?:Get|Glob|Lines)\w*[ (]+(?:printf +)?"(?:\./)?([^/"]+)')

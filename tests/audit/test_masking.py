@@ -122,6 +122,12 @@ def test_a_shortened_secret_is_masked():
     assert secrets.redact("x-ABCDEFGHIJKLMNO...") == "x-***..."
 
 
+def test_the_word_after_a_variable_is_not_its_value():
+    secrets = Secrets()
+    secrets.scan("docker run -e A=$API_TOKEN elasticsearch:6.8.23")
+    assert secrets.redact("elasticsearch:6.8.23") == "elasticsearch:6.8.23"
+
+
 def test_other_variables_stay():
     names = ("PWD", "OLDPWD", "GIT_AUTHOR_NAME", "TOKEN_FILE", "ETCD_INITIAL_CLUSTER_TOKEN", "TAG")
     secrets = Secrets(dict.fromkeys(names, "orders-2024"))
