@@ -5,7 +5,7 @@ import pytest
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.registry import find, find_with_settings
 from splitbrain.errors import UsageError
-from tests.compatibility.frozen import recorded, sampled
+from tests.compatibility.frozen import recorded
 
 #: The variants of these knobs break the same rule, but with other state counts. Some of them send
 #: replies that the knobs omitted.
@@ -15,11 +15,8 @@ UNCORRECTED = {"zab": {"discovery_timeout": False}}
 EXACT = [old for old in recorded("34e2fff", "knobs.json") if INEXACT.isdisjoint(old["set"])]
 
 
-@pytest.mark.parametrize(
-    "old",
-    sampled(EXACT),
-    ids=lambda old: f"{old['model']} {old['set']}",
-)
+@pytest.mark.sampled(5)
+@pytest.mark.parametrize("old", EXACT, ids=lambda old: f"{old['model']} {old['set']}")
 def test_states_per_level(old):
     model, knobs = find(old["model"]).upgrade(old["set"])
     protocol = model.build({**knobs, **UNCORRECTED.get(old["model"], {})})
