@@ -46,6 +46,14 @@ class UnsoundError(SplitbrainError):
     exit_code = 22
 
 
+class NotApplicableError(Exception):
+    """A reduction cannot be used after all. The check goes on without it."""
+
+    def __init__(self, reduction: str, reason: str) -> None:
+        super().__init__(reason)
+        self.reduction = reduction
+
+
 class ModelError(SplitbrainError):
     """A model broke the rules of the protocol: it mutates, raises or is not deterministic."""
 

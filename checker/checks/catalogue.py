@@ -15,6 +15,7 @@ import tomlkit
 
 from splitbrain.checks.entry_points import kebab
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
+from splitbrain.checks.reducing import named_reductions
 from splitbrain.checks.registry import Model
 from splitbrain.errors import SplitbrainError, UsageError, did_you_mean
 from splitbrain.search.request import SearchRequest
@@ -75,6 +76,9 @@ class Scope:
     world: Mapping[str, Any] = attrs.field(factory=dict)
     properties: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     symmetry: bool = False
+    reduce: bool = False
+    #: Of a shipped model: `bless` replaces any entries by digests. See `splitbrain.search.verified`.
+    verified: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     verdict: str = "holds"
     distinct: int = 0
     transitions: int = 0
@@ -110,6 +114,8 @@ class Bug:
     control_distinct: int = 0
     control_transitions: int = 0
     slow: bool = False
+    #: Whether the control is searched with `--reduce`. The bug never is, so that its trace is shortest.
+    reduce: bool = False
     #: The servers, with versions, on which `splitbrain reproduce` has shown the bug.
     reproduced_on: tuple[str, ...] = attrs.field(default=(), converter=tuple)
 
@@ -279,7 +285,12 @@ def plan_of_scope(model: Model, scope: Scope) -> Plan:
         protocol,
         requested_environment(protocol, scope.world),
         select_properties(protocol, scope.properties),
-        SearchRequest(symmetry=scope.symmetry, until="explored"),
+        SearchRequest(
+            symmetry=scope.symmetry,
+            until="explored",
+            reduce=named_reductions(scope.reduce),
+            trusts_catalogue=False,
+        ),
     )
 
 
@@ -294,7 +305,8 @@ def plan_of_bug(model: Model, bug: Bug, control: bool = False) -> Plan:
     model = model_of_bug(model, bug, control)
     protocol = model.build({**bug.set, **bug.control} if control else bug.set)
     environment = requested_environment(protocol, bug.world)
-    request = SearchRequest(until="explored" if control else "decided")
+    reduce = named_reductions(control and bug.reduce)
+    request = SearchRequest(until="explored" if control else "decided", reduce=reduce)
     return Plan(model, protocol, environment, select_properties(protocol, [bug.property]), request)
 
 

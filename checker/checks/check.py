@@ -7,157 +7,39 @@ import attrs
 from splitbrain.checks.engines import SearchResult, search
 from splitbrain.checks.hash_seeds import HashSeeds
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.scope import faults, without_effect
+from splitbrain.checks.reducing import searches
+from splitbrain.checks.report import (
+    EXIT,
+    STUCK,
+    Report,
+    Result,
+    Search,
+    Seconds,
+    action_name,
+    allowed_faults,
+    merged,
+)
 from splitbrain.checks.shortening import shorten
 from splitbrain.checks.task import Task
-from splitbrain.errors import ModelError, SplitbrainError, UnsoundError
+from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Exploration, Progress
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.lasso import Lasso, Recovery
-from splitbrain.search.livelock import COMING_TO_REST, Livelock
+from splitbrain.search.lasso import Recovery
 from splitbrain.search.monitor import Monitor, Verdict
-from splitbrain.search.request import Engine
+from splitbrain.search.request import SYMMETRY
 from splitbrain.search.runs import Run
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.verified import is_verified
 from splitbrain.semantics.stop_reason import StopReason
-from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import NAMED, Handler
 from splitbrain.spec.views import check_fields
 
-EXIT = {Verdict.HOLDS: 0, Verdict.VACUOUS: 21, Verdict.UNDETERMINED: 20, Verdict.VIOLATED: 12}
-#: Where only recoverable properties are violated.
-STUCK = 13
+__all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
+
 #: Why a search leaves open whether something is recoverable.
 ONLY_WHOLE = "only a breadth-first search without a limit on depth can decide recoverability"
-
-
-@attrs.frozen
-class Result:
-    """The verdict on one property.
-
-    run: the counterexample, or the witness of a reachability property.
-    found: the length of the trace as first found, unless it is a shortest one.
-    lasso: for a recoverability violation, where the unrecoverable states and their cycle begin.
-    bounds: for a suspected recoverability violation, the handlers whose limits end the trace.
-    """
-
-    property: Property
-    verdict: Verdict
-    reason: str
-    run: Run | None
-    found: int | None = None
-    lasso: Lasso | None = None
-    bounds: tuple[str, ...] = ()
-
-
-@attrs.frozen
-class Seconds:
-    """What the time of a check went into. checking: the model, on which the verdict rests: whether its
-    answers are still the same, and whether they are symmetric."""
-
-    compiling: float = 0.0
-    searching: float = 0.0
-    checking: float = 0.0
-
-    @property
-    def total(self) -> float:
-        """All of it."""
-        return self.compiling + self.searching + self.checking
-
-
-@attrs.frozen
-class Report:
-    """The results of a check. `verdict` is the worst of them."""
-
-    plan: Plan
-    system: System
-    exploration: Exploration
-    results: tuple[Result, ...]
-    #: The engine that had the last word, and how many threads it ran.
-    engine: Engine
-    workers: int = 1
-    seconds: Seconds = Seconds()
-    #: How much of what the search asked was checked to be symmetric, where symmetry was asked for.
-    symmetry_checked: float = 1.0
-    #: Of a complete search, the handlers whose `limit` cut some run short.
-    limits: tuple[str, ...] = ()
-
-    @property
-    def verdict(self) -> Verdict:
-        """The worst verdict of any property; without properties, whether the search was complete."""
-        if not self.results:
-            return Verdict.HOLDS if self.exploration.complete else Verdict.UNDETERMINED
-        order = list(Verdict)
-        return max((r.verdict for r in self.results), key=order.index)
-
-    @property
-    def handlers(self) -> tuple[list[str], list[str]]:
-        """The model's handlers, by the names of their actions: those that fired, and the rest."""
-        names = dict.fromkeys(map(_action_name, self.system.model_cache.table))
-        coverage = self.exploration.counts.coverage
-        fired = [name for name in names if coverage[name]]
-        return fired, [name for name in names if not coverage[name]]
-
-    @property
-    def missing(self) -> list[str]:
-        """The handlers and faults that the scope allows but that never occurred."""
-        coverage, silent = self.exploration.counts.coverage, self.handlers[1]
-        return silent + [name for name in _faults(self.system) if not coverage[name]]
-
-    @property
-    def idle_budgets(self) -> dict[str, str]:
-        """The default fault budgets of the model that have no effect, each with the reason."""
-        environment = self.system.environment
-        idle = without_effect(environment, self.system.model_cache.table)
-        return {name: why for name, why in idle.items() if hasattr(environment.budget, name)}
-
-    @property
-    def decisive(self) -> list[Result]:
-        """The results whose traces are shown, shortest first.
-
-        These are the violations, or the witnesses if only reachability properties were checked.
-        """
-        found = [r for r in self.results if r.verdict is Verdict.VIOLATED]
-        if all(r.property.kind == "reachable" for r in self.results):
-            found = [r for r in self.results if r.run is not None]
-        return sorted(found, key=lambda r: len(r.run or ()))
-
-    @property
-    def shown(self) -> list[Result]:
-        """The results whose traces are shown: the decisive ones, or else the suspected violations."""
-        return self.decisive or [result for result in self.results if result.bounds]
-
-    @property
-    def endless(self) -> Result | None:
-        """A trace that never becomes quiescent, if there is a livelock. It is not a verdict."""
-        found = self.exploration.livelock
-        if not isinstance(found, Livelock):
-            return None
-        run = found.lasso.run
-        return Result(COMING_TO_REST, Verdict.VIOLATED, "", run, lasso=found.lasso)
-
-    @property
-    def silent(self) -> list[str]:
-        """The quiescence properties that are not violated but do not cover a livelock that was
-        found."""
-        lassos = [r.lasso for r in (*self.results, self.endless) if r and r.lasso]
-        if all(lasso.loop is None for lasso in lassos):
-            return []
-        resting = [r for r in self.results if r.property.kind == "at_rest"]
-        return [r.property.name for r in resting if r.verdict is not Verdict.VIOLATED]
-
-    @property
-    def exit_code(self) -> int:
-        """The exit code for this report."""
-        if self.exploration.failure is not None:
-            return ModelError.exit_code
-        if self.exploration.interrupted:
-            return 130
-        violated = {r.property.kind for r in self.results if r.verdict is Verdict.VIOLATED}
-        return STUCK if violated == {"recoverable"} else EXIT[self.verdict]
 
 
 def check(plan: Plan, progress: Progress | None = None, begun: float | None = None) -> Report:
@@ -168,9 +50,41 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     Raises UnsoundError if symmetry reduction was requested for an asymmetric model, or if this kind
     of search cannot decide any of the properties.
     """
-    system, request = plan.system(), plan.request
     if plan.properties and all(p.kind == "recoverable" for p in plan.properties):
         _refuse_partial(plan)
+    if not plan.request.reduce:
+        return _check(plan, progress, begun)
+    begun = monotonic() if begun is None else begun
+    reports: list[Report] = []
+    dropped: dict[str, str] = {}
+    waiting = searches(plan)
+    while waiting and not (reports and _ends_check(reports[-1])):
+        part = waiting.pop(0)
+        try:
+            reports.append(_check(part, progress, begun))
+        except NotApplicableError as error:
+            dropped[error.reduction] = str(error)
+        except UnsoundError as error:
+            if plan.request.symmetry or SYMMETRY not in part.request.reduce:
+                raise
+            dropped[SYMMETRY] = str(error)
+        else:
+            continue
+        rest = tuple(prop for each in (part, *waiting) for prop in each.properties)
+        allowed = plan.request.reduce - dropped.keys()
+        waiting = searches(attrs.evolve(plan, properties=rest).searched(reduce=allowed))
+    return merged(plan, reports, dropped)
+
+
+def _ends_check(report: Report) -> bool:
+    """Whether no further search is to follow this one."""
+    violated = report.plan.request.until == "violated" and report.verdict is Verdict.VIOLATED
+    return violated or report.exploration.halted or report.exploration.failure is not None
+
+
+def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report:
+    """One search, with exactly the reductions of its request."""
+    system, request = plan.system(), plan.request
     # Who wants to know what a cluster comes to at rest wants to know whether it does.
     resting = any(prop.kind == "at_rest" for prop in plan.properties)
     task = Task(
@@ -180,7 +94,7 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         Watchdog(request.limits.seconds, request.limits.memory, begun),
         symmetry=Symmetry(system) if request.symmetry else None,
         progress=progress,
-        coverage=(*map(_action_name, system.model_cache.table), *_faults(system)),
+        coverage=(*map(action_name, system.model_cache.table), *allowed_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
     )
     with task.watchdog, HashSeeds(system, plan.properties, task.watchdog) as seeds:
@@ -210,6 +124,7 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         Seconds(found.compiling, exploration.seconds, monotonic() - searched),
         confirmed.symmetry_checked,
         limits if exploration.complete else (),
+        (Search.of(plan, exploration, found.passes, confirmed.rests_on_catalogue),),
     )
 
 
@@ -226,11 +141,20 @@ def _tells_recovery(plan: Plan) -> bool:
 
 def _search(task: Task) -> SearchResult:
     try:
-        return search(task)
+        if not task.request.reduce - {SYMMETRY}:
+            return search(task)
+        # Imported late: a plain check does without.
+        from splitbrain.checks.passes import search_in_passes
+
+        return search_in_passes(task)
+    except NotApplicableError:
+        raise
     except Exception as error:
         if getattr(error, "exit_code", SplitbrainError.exit_code) == SplitbrainError.exit_code:
             # It looks like a fault of ours, but a model that changes its answers leads a search astray.
             ask_again(task.system, task.monitor())
+            if task.symmetry:
+                task.symmetry.verify(task.monitor())
         raise
 
 
@@ -242,6 +166,7 @@ class _Confirmed:
     exploration: Exploration
     lengths: dict[str, int] = attrs.field(factory=dict)
     symmetry_checked: float = 1.0
+    rests_on_catalogue: bool = False
 
 
 def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _Confirmed:
@@ -265,7 +190,8 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
                 walk_again(plan.system(), prop, recovery.lasso.run)
             elif run := exploration.runs.get(prop.name):
                 walk_again(plan.system(), prop, run)
-                if plan.request.search != "bfs" or prop.name in exploration.walked:
+                reduced = plan.request.reduce - {SYMMETRY}
+                if plan.request.search != "bfs" or prop.name in exploration.walked or reduced:
                     confirmed.lengths[prop.name] = len(run) - 1
                     if prop.kind != "reachable" or witnesses_shown:
                         exploration.runs[prop.name] = shorten(task.system, prop, run)
@@ -277,9 +203,11 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
                 task.progress(counts)
             # A counterexample is a real run. Only claims about all runs depend on the symmetry.
             stuck = any(recovery.lasso for recovery in found.monitor.recoveries.values())
-            confirmed.symmetry_checked = 0.0
+            exhaustive = exploration.complete or stuck
+            trusted = exhaustive and is_verified(task.system, plan.properties, plan.request)
+            confirmed.symmetry_checked, confirmed.rests_on_catalogue = 0.0, trusted
             confirmed.symmetry_checked = task.symmetry.verify(
-                found.monitor, exploration.complete or stuck
+                found.monitor, exhaustive and not trusted
             )
     except Stopped as stopped:
         confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
@@ -334,17 +262,6 @@ def _recovery_result(
 
 def _counted(many: int, what: str) -> str:
     return f"{many:,} {what}{'' if many == 1 else 's'}"
-
-
-def _faults(system: System) -> tuple[str, ...]:
-    return faults(system.environment, system.model_cache.table, system.spends_drops)
-
-
-def _action_name(handler: Handler) -> str:
-    """The name of the actions that the handler makes."""
-    if handler.message is not None:
-        return handler.message.__name__
-    return handler.name if handler.kind in NAMED else handler.kind
 
 
 def _reason(monitor: Monitor, prop: Property, run: Run | None) -> str:

@@ -64,9 +64,9 @@ def check_from(
     Raises UnsoundError for an option that assumes the model's own initial states.
     """
     request = plan.request
-    if request.symmetry or request.checkpoints or request.sharding:
+    if request.symmetry or request.reduce or request.checkpoints or request.sharding:
         raise UnsoundError(
-            "a search from the end of a run cannot use symmetry reduction, checkpoints, --spill or"
+            "a search from the end of a run cannot use symmetry, --reduce, checkpoints, --spill or"
             " --cluster, because they assume the model's initial states: omit them"
         )
     whole, prefix = _most_reduced(plan, run)

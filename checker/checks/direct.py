@@ -2,6 +2,7 @@
 
 import inspect
 import warnings
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, get_args
 
@@ -16,6 +17,7 @@ from splitbrain.checks.plan import (
     with_implied_partition,
 )
 from splitbrain.checks.recording import record
+from splitbrain.checks.reducing import named_reductions, with_symmetry_only
 from splitbrain.checks.registry import Model
 from splitbrain.errors import UsageError
 from splitbrain.search.api import WALKS, Limits, Search
@@ -55,6 +57,11 @@ class CheckReport:
     def complete(self) -> bool:
         """Whether every reachable state was explored."""
         return self.report.exploration.complete
+
+    @property
+    def reductions(self) -> list[str]:
+        """The names of the reductions that were applied."""
+        return self.report.reductions
 
     @property
     def limits_reached(self) -> tuple[str, ...]:
@@ -119,6 +126,7 @@ def check_model(
     cluster: str | None = None,
     checkpoint: str | Path | None = None,
     resume: str | Path | None = None,
+    reduce: bool | Iterable[str] = False,
     **world: Any,
 ) -> CheckReport:
     """Check every interleaving of a model, as `splitbrain check` does.
@@ -126,13 +134,16 @@ def check_model(
     The options are those of the command line. properties: names; the model's defaults if empty.
     time_limit: seconds. max_memory: bytes. go_on: `--continue`. world: changes to the model's
     environment, such as crashes=1. spill, checkpoint, resume: directories. cluster: "local", "auto"
-    or "HOST:PORT". Tables are never cached on disk.
+    or "HOST:PORT". reduce: True, or some of "symmetry", "dead-messages" and "deferred-replies".
+    Tables are never cached on disk.
 
     Raises UsageError for an invalid option and ModelError for an invalid model.
     """
     limits = Limits(max_states, depth, time_limit, max_memory, walks)
     until: Until = "decided" if go_on else "violated"
-    request = SearchRequest(search, engine, symmetry, seed, workers, limits, until)
+    request = SearchRequest(
+        search, engine, symmetry, seed, workers, limits, until, reduce=named_reductions(reduce)
+    )
     _validate(request)
     cls = type(model)
     file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
@@ -143,6 +154,8 @@ def check_model(
         select_properties(model, properties, "all" if all_properties else "promised"),
         request,
     )
+    if spill or cluster or checkpoint or resume:
+        plan = with_symmetry_only(plan)
     sharding = sharding_of(plan, _directory("spill", spill), cluster)
     policy = checkpoint_policy(
         plan, _directory("checkpoint", checkpoint), _directory("resume", resume), None

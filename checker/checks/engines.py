@@ -37,6 +37,7 @@ class SearchResult(NamedTuple):
     """What a search found, what its monitor saw, which engine ran it, and with how many threads.
 
     compiling: seconds that went into compiling before the search.
+    passes: see `splitbrain.checks.passes`.
     """
 
     exploration: Exploration
@@ -44,6 +45,7 @@ class SearchResult(NamedTuple):
     engine: Engine
     workers: int = 1
     compiling: float = 0.0
+    passes: int = 1
 
 
 def search(task: Task) -> SearchResult:
@@ -114,27 +116,39 @@ def _compile(task: Task) -> bool:
     return True
 
 
-def _walks(task: Task) -> Walks:
-    return Walks(task, lambda walks: _reference(walks).exploration)
+def _walks(task: Task, *, compiles: bool = False) -> Walks:
+    """compiles: whether the code of the walks is worth waiting for, if it is missing."""
+
+    def has_code(walks: Task) -> bool:
+        from splitbrain.table.native.cache import compiled
+
+        with suppress(SplitbrainError):
+            return _compile(walks) if compiles else compiled(walks.code)
+        return False
+
+    return Walks(task, lambda walks: _reference(walks).exploration, has_code)
 
 
-def _companion(task: Task, monitor: Monitor, side_job: Walks | None = None) -> Companion | None:
+def _companion(
+    task: Task, monitor: Monitor, walks: Walks, *, ahead: bool = False
+) -> Companion | None:
     """Who takes random walks beside a breadth-first search that ends once all is decided."""
     request = task.request
     if (
         request.search != "bfs"
         or request.until == "explored"
         or request.checkpoints
+        # What they find would make the assumptions of later passes depend on the number of workers.
+        or task.system.dead_messages
         or all(prop.kind == "recoverable" for prop in task.properties)
     ):
         return None
-    announce = side_job.announce if side_job else None
-    return Companion(side_job or _walks(task), monitor, request, task.watchdog, announce)
+    return Companion(walks, monitor, request, task.watchdog, walks.announce if ahead else None)
 
 
 def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
     monitor = task.monitor()
-    companion = _companion(task, monitor)
+    companion = _companion(task, monitor, _walks(task))
     explorer = Explorer(
         task.system,
         monitor,
@@ -199,8 +213,9 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.search == "bfs" else 1
-    side_job = _walks(task) if workers > 1 and not task.request.sharding else None
-    companion = _companion(task, monitor, side_job)
+    walks = _walks(task, compiles=True)
+    side_job = walks if workers > 1 and not task.request.sharding else None
+    companion = _companion(task, monitor, walks, ahead=side_job is not None)
     explorer = TableExplorer(
         task.system,
         monitor,

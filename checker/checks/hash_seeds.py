@@ -111,7 +111,8 @@ class HashSeeds:
             made = _sample([*memoised.results.values(), *memoised.sampled])
             yield [Call(name, call[:-1], behaviour(system, call[-1])) for call in made]
         known = conditions(system, monitor.properties)
-        for prop, values in (*system.bounds_said.items(), *monitor.values.items()):
+        evaluated: dict[Property, Any] = {**system.bounds_said, **monitor.values}
+        for prop, values in evaluated.items():
             at = known.index(prop)
             yield [Call(at, tuple(args), v is True) for args, v in _sample([*values.items()])]
 

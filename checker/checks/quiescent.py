@@ -103,7 +103,7 @@ def with_quiescent_faults(report: Report) -> tuple[Report, list[str]]:
 
 
 def _replacement(report: Report, result: Result, watchdog: Watchdog) -> Result | None:
-    system, prop = report.system, result.property
+    system, prop = result.system or report.system, result.property
     if result.verdict is not Verdict.VIOLATED or prop.kind == "error" or not result.run:
         return result
     try:

@@ -43,7 +43,7 @@ STILL_ON_DISK = "still on disk"
 def record(report: Report, result: Result) -> Trace:
     """The trace of the run that decides a property."""
     assert result.run is not None
-    system, reason, trap = report.system, result.reason, None
+    system, reason, trap = result.system or report.system, result.reason, None
     if result.lasso is not None:
         trap = Trap(result.lasso.trapped, result.lasso.loop)
     elif result.bounds:

@@ -11,11 +11,13 @@ from splitbrain.checks.catalogue import Bug, Catalogue, Scope, plan_of_bug, plan
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.pool import worker_pool
 from splitbrain.checks.recording import record
+from splitbrain.checks.reducing import searches
 from splitbrain.checks.registry import find
 from splitbrain.checks.rerun import rerun
 from splitbrain.checks.stored import plan_of
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.verified import digest
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.schedule import Schedule, dump
 from splitbrain.traces.schedule import read as read_trace
@@ -83,14 +85,19 @@ def _searched(report: Report) -> Report:
 
 
 def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
-    report = _searched(check(plan_of_scope(catalogue.model, row)))
+    plan = plan_of_scope(catalogue.model, row)
+    report = _searched(check(plan))
     counts = report.exploration.counts
-    found = {
+    found: dict[str, Any] = {
         "distinct": counts.distinct,
         "transitions": counts.transitions,
         "depth": counts.depth,
     }
     wrong = []
+    if row.verified:
+        parts = searches(plan)
+        found["verified"] = tuple(digest(p.system(), p.properties, p.request) for p in parts)
+    wrong += [f"{name} does not apply: {why}" for name, why in report.dropped.items()]
     if report.verdict != row.verdict:
         wrong.append(f"the verdict is {report.verdict}, expected {row.verdict}")
     if not report.exploration.complete:

@@ -23,9 +23,11 @@ class Walks:
     As long as they decide nothing, each time begins with the tables that were filled before.
     """
 
-    def __init__(self, task: Task, fallback: Callable[[Task], Exploration]) -> None:
-        """fallback: takes the walks that the table engine cannot."""
-        self._task, self._fallback = task, fallback
+    def __init__(
+        self, task: Task, fallback: Callable[[Task], Exploration], has_code: Callable[[Task], bool]
+    ) -> None:
+        """fallback: takes the walks that the table engine cannot. has_code: whether it can."""
+        self._task, self._fallback, self._has_code = task, fallback, has_code
         #: Who took the last walks, and for which properties.
         self._explorer: TableExplorer | None = None
         self._names: frozenset[str] = frozenset()
@@ -48,8 +50,12 @@ class Walks:
 
     def announce(self, limits: Limits, seed: int, names: frozenset[str]) -> None:
         """Let `advance` take the walks of the next call."""
-        task = self._task_for(limits, seed, names)
-        self._ahead, self.is_pending = self._run(task, names, lambda explorer: explorer), True
+        from splitbrain.table.native.cache import compiled
+
+        # The search may complete before the walks are due, so it does not wait for their code.
+        if compiled("random"):
+            task = self._task_for(limits, seed, names)
+            self._ahead, self.is_pending = self._run(task, names, lambda explorer: explorer), True
 
     def advance(self, pause: Callable[[], bool]) -> None:
         """Take announced walks until paused."""
@@ -67,9 +73,8 @@ class Walks:
         task = self._task_for(limits, seed, names)
         # Imported late: see `splitbrain.checks.engines`. A search that gets here is a large one.
         from splitbrain.table.encoding.interning import TableLimitError
-        from splitbrain.table.native.cache import compiled
 
-        if compiled("random"):
+        if self._has_code(task):
             with suppress(TableLimitError):
                 return self._run(task, names, partial(self._walk, names))
         return self._fallback(task)

@@ -19,7 +19,7 @@ from splitbrain.cli.audit_report import REPORTS, print_audit, print_list
 from splitbrain.cli.failure import Failure
 from splitbrain.cli.options import table_options
 from splitbrain.cli.output import counted, mask_errors
-from splitbrain.cli.search_options import SHARE, Seconds, cores
+from splitbrain.cli.search_options import SHARE, Seconds
 from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
@@ -34,7 +34,7 @@ from splitbrain.failures.searcher import DEEP_SECONDS, SECONDS, Searcher
 from splitbrain.failures.systems import installed_systems
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.memory import obtainable, resident
+from splitbrain.semantics.memory import cores, obtainable, resident
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
 

@@ -14,6 +14,7 @@ import click
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.long_search import checkpoint_policy, sharding_of
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing import searches, with_symmetry_only
 from splitbrain.checks.registry import find_with_settings
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
@@ -34,7 +35,7 @@ from splitbrain.cli.search_options import Seconds, search_options, take_request
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.search.checkpoint import EVERY
-from splitbrain.search.request import SearchRequest
+from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
 
 if TYPE_CHECKING:
     from splitbrain.failures.sweeping import Sweep
@@ -124,10 +125,10 @@ def check_command(
     _refuse_unwritable(out)
     loaded_at = time()
     is_long = checkpoint or resume or spill or cluster is not None
-    if start and (is_long or request.symmetry or quiescent_faults):
+    if start and (is_long or request.symmetry or request.reduce or quiescent_faults):
         raise UnsoundError(
-            "--from cannot be combined with --symmetry, --checkpoint, --resume, --spill, --cluster or"
-            " --quiescent-faults, which assume the model's initial states"
+            "--from cannot be combined with --symmetry, --reduce, --checkpoint, --resume, --spill,"
+            " --cluster or --quiescent-faults, which assume the model's initial states"
         )
     if not start and _wants_table(options, request) and not (is_long or checkpoint_every):
         if quiescent_faults:
@@ -153,10 +154,14 @@ def check_command(
     _refuse_without_properties(plan)
     if is_long:
         single_plan(selected)
+        plan = with_symmetry_only(plan)
     sharding = sharding_of(plan, spill, cluster)
     policy = checkpoint_policy(plan, checkpoint, resume, checkpoint_every)
     plan = plan.searched(checkpoints=policy, sharding=sharding, loaded_at=loaded_at)
-    with redirect_stdout(sys.stderr), Ticker() as ticker:
+    with (
+        redirect_stdout(sys.stderr),
+        Ticker(hint=None if start else partial(_reduce_hint, plan)) as ticker,
+    ):
         sweep = sweep_cases(selected, plan, ticker.tick, begun) if selected.cases else None
         if sweep:
             report, names = sweep.shown.report, hosts(selected, sweep.shown)
@@ -254,6 +259,14 @@ def _print_result(
 
         print_report(report, selected, pictures.files, sweep)
     pictures.report()
+
+
+def _reduce_hint(plan: Plan) -> str:
+    """The advice to add --reduce, if that would apply a reduction that this search lacks."""
+    unused = frozenset(REDUCTIONS) - ({SYMMETRY} if plan.request.symmetry else set())
+    parts = [] if plan.request.reduce else searches(plan.searched(reduce=unused))
+    names = [name for name in REDUCTIONS if any(name in part.request.reduce for part in parts)]
+    return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
 
 
 def _suggest_spill(request: SearchRequest, report: Report) -> None:

@@ -30,6 +30,9 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "search": plan.request.search,
         "symmetry": plan.request.symmetry,
         "symmetry_checked": round(report.symmetry_checked, 4) if plan.request.symmetry else None,
+        "reductions": report.reductions,
+        "reductions_dropped": dict(report.dropped),
+        "searches": [attrs.asdict(search) for search in report.searches],
         "workers": report.workers,
         "verdict": str(report.verdict),
         "properties": [

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 #: Seconds between plain lines, and how often in a second a live one is written.
 PLAIN, LIVE = 30.0, 10.0
+#: Seconds after which a hint is printed.
+HINT = 5.0
 #: Seconds that count as lately, and how far apart what is remembered of them is.
 LATELY, APART = 10.0, 1.0
 #: A search goes to and fro between these phases all the time; another one may last, and is told of.
@@ -47,7 +49,10 @@ class Ticker:
         console: "Console | None" = None,
         clock: Callable[[], float] = monotonic,
         memory: Callable[[], int] = resident,
+        hint: Callable[[], str] | None = None,
     ) -> None:
+        """hint: gives advice to print once, if the search lasts."""
+        self._hint = hint
         self._console = console or _terminal()
         self._clock = clock
         self._memory = memory
@@ -96,6 +101,10 @@ class Ticker:
             self._depth, self._deepened = counts.depth, now
         self._remember(counts, now)
         self._counts = counts
+        if self._hint and now - self._begun >= HINT and counts.phase in SWIFT:
+            advice, self._hint = self._hint(), None
+            if advice:
+                print(advice, file=sys.stderr, flush=True)
         if not self._live and (now - self._last >= PLAIN or (lasts and now - self._begun >= PLAIN)):
             self._last = now
             click.echo(_joined(self._parts("{:,}".format)), err=True)

@@ -1,7 +1,6 @@
 """Options that say how to search. Each has the name of the field of `SearchRequest` or `Limits` that it
 sets, so that no other file needs to know it."""
 
-import os
 import re
 from collections.abc import Callable
 from typing import Any, TypeVar
@@ -11,8 +10,8 @@ import click
 
 from splitbrain.errors import UsageError
 from splitbrain.search.api import WALK_DEPTH, WALKS, Limits
-from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.memory import obtainable, resident
+from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
+from splitbrain.semantics.memory import cores, obtainable, resident
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -62,6 +61,7 @@ SEARCH_GROUPS = {
         "engine",
         "workers",
         "symmetry",
+        "reduce",
         "seed",
         "walks",
         "cache",
@@ -99,8 +99,13 @@ _OPTIONS = [
     ),
     click.option(
         "--symmetry/--no-symmetry",
-        default=False,
-        help="Enable symmetry reduction.",
+        default=None,
+        help="Enable symmetry reduction, or exclude it from --reduce.",
+    ),
+    click.option(
+        "--reduce",
+        is_flag=True,
+        help="Apply every sound reduction: symmetry, dead messages and deferred replies.",
     ),
     click.option(
         "--cache/--no-cache",
@@ -167,6 +172,8 @@ def take_request(options: dict[str, Any]) -> SearchRequest:
             "--workers needs a breadth-first search with the table engine: omit --workers, or"
             " --engine reference and --search"
         )
+    excluded = {SYMMETRY} if given.get("symmetry") is False else set()
+    given["reduce"] = frozenset(REDUCTIONS if given.get("reduce") else ()) - excluded
     given.setdefault("workers", cores())
     limits.setdefault("memory", resident() + int(obtainable() * SHARE))
     return SearchRequest(**given, limits=Limits(**limits))
@@ -176,11 +183,3 @@ def _take(record: type[Any], options: dict[str, Any]) -> dict[str, Any]:
     """Take out what sets a field of the record; those that were not given are left out."""
     taken = {field.name: options.pop(field.name, None) for field in attrs.fields(record)}
     return {name: value for name, value in taken.items() if value is not None}
-
-
-def cores() -> int:
-    """How many cores this process may use."""
-    try:
-        return len(os.sched_getaffinity(0))
-    except AttributeError:  # not on every system
-        return os.cpu_count() or 1

@@ -8,14 +8,16 @@ from contextlib import redirect_stdout
 from functools import partial
 from itertools import product
 from pathlib import Path
+from time import monotonic
 from typing import Any
 
 import click
 from attrs import evolve
 
-from splitbrain.checks.check import EXIT, check
+from splitbrain.checks.check import EXIT, Report, check
 from splitbrain.checks.grid import Grid, Point
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.reducing import named_reductions, searches
 from splitbrain.checks.registry import find
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import INTERRUPTED, attempt
@@ -35,13 +37,17 @@ from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.errors import AssumptionError, ConfigurationError, ModelError, UsageError
 from splitbrain.failures.jobs import Job
+from splitbrain.search.api import Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
+from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.files import write_whole
 
 MAX_POINTS = 10_000
 #: The default time limit of each point, in seconds.
 SECONDS = 60.0
+#: The number of states from which the reductions pay.
+LARGE = 1_000_000
 _WRITERS: dict[str, Callable[[int, Grid], str]] = {
     ".csv": lambda code, grid: grid.csv(),
     ".json": lambda code, grid: json_text(code, {"command": "sweep", **grid.data()}),
@@ -158,14 +164,33 @@ def _run(
     return Grid(options["model"], axes, points), EXIT[Verdict.UNDETERMINED] if undecided else 0
 
 
+def _checked(plan: Plan, progress: Progress) -> tuple[Plan, Report]:
+    """Check a point. One that proves large begins again with --reduce, unless --max-states is given."""
+    request, reduced = plan.request, plan.searched(reduce=named_reductions(True))
+    if (
+        request.reduce
+        or request.limits.states
+        or not any(p.request.reduce for p in searches(reduced))
+    ):
+        return plan, check(plan, progress)
+    begun = monotonic()
+    report = check(plan.searched(limits=evolve(request.limits, states=LARGE)), progress, begun)
+    if (
+        report.exploration.stopped != StopReason("states", LARGE)
+        or report.verdict is Verdict.VIOLATED
+    ):
+        return plan, report
+    return reduced, check(reduced, progress, begun)
+
+
 def _point(values: Mapping[str, str], plan: Plan, status: Status) -> Point:
-    report = check(plan, lambda counts: status.refresh())
+    plan, report = _checked(plan, lambda counts: status.refresh())
     exploration = report.exploration
     if exploration.interrupted:
         raise KeyboardInterrupt
     if exploration.failure:
         raise ModelError(exploration.failure.message)
-    command = Job.of(plan.model, plan, plan.request.symmetry).command
+    command = Job.of(plan.model, plan, plan.request.symmetry, bool(plan.request.reduce)).command
     point = Point(
         values, str(report.verdict), distinct=exploration.counts.distinct, command=command
     )

@@ -16,6 +16,7 @@ from splitbrain.cli.output import counted
 from splitbrain.cli.selection import Selection
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import SYMMETRY
 from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename, rename_text, role_names
 
@@ -239,6 +240,26 @@ def _took(report: Report) -> str:
     return f"{took}, {report.engine} engine"
 
 
+def _print_reductions(console: Console, report: Report) -> None:
+    for search in report.searches if report.plan.request.reduce else ():
+        line = f"reductions: {', '.join(search.reductions) or 'none applies'}"
+        if search.passes > 1:
+            line += f" ({search.passes} passes)"
+        if report.searches[1:]:
+            line += f"; {counted(search.distinct, 'state')} for {', '.join(search.properties)}"
+        console.print(line)
+    for name, why in report.dropped.items():
+        console.print(f"not applied: {name}, because {escape(why)}")
+    if any(search.rests_on_catalogue for search in report.searches):
+        console.print(
+            "symmetry was sampled here, and rests on the exhaustive verification of this source and"
+            " scope by `splitbrain regress --slow`"
+        )
+    elif report.symmetry_checked < 1:
+        share = f"{100 * report.symmetry_checked:.2g} %"
+        console.print(f"symmetry was verified on {share} of the model evaluations")
+
+
 def _print_search(console: Console, report: Report) -> None:
     exploration, counts = report.exploration, report.exploration.counts
     how = "complete"
@@ -246,11 +267,12 @@ def _print_search(console: Console, report: Report) -> None:
         how = "ended early"
         if not _undetermined(report) and not exploration.interrupted:
             how += f": {exploration.stopped}"
-    kind = "orbit" if report.plan.request.symmetry else "distinct state"
+    orbits = report.reductions == [SYMMETRY]
+    kind = "orbit" if orbits else "stored state" if report.reductions else "distinct state"
     if exploration.stored is not None:
         how += f"; {exploration.stored / max(counts.distinct, 1):.0f} bytes per state"
     states, transitions = counted(counts.distinct, kind), counted(counts.transitions, "transition")
-    if report.plan.request.symmetry:
+    if orbits:
         states += " (with symmetry reduction)"
     console.print(
         f"{states}, {transitions}, depth {counts.depth}, {_took(report)}, {how}",
@@ -266,9 +288,7 @@ def _print_search(console: Console, report: Report) -> None:
             f"runs were cut short by the limit of {', '.join(report.limits)}: the verdict does not"
             " cover what follows"
         )
-    if report.symmetry_checked < 1:
-        share = f"{100 * report.symmetry_checked:.2g} %"
-        console.print(f"symmetry was verified on {share} of the model evaluations")
+    _print_reductions(console, report)
     fired, silent = report.handlers
     if report.missing and exploration.complete:
         missing = ", ".join(report.missing)

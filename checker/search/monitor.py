@@ -128,6 +128,12 @@ class Monitor:
             self._steps = [p for p in self._steps if p.name not in found]
         return list(found)
 
+    def decide(self, prop: Property) -> None:
+        """Record that a search has found a violation, or a witness, in its own way."""
+        self.decided.setdefault(prop.name, "")
+        self._open = [p for p in self._open if p is not prop]
+        self._steps = [p for p in self._steps if p is not prop]
+
     def choice_of(self, name: str) -> Callable[[Any, Any, Any], bool] | None:
         """What says of a state, an action and the state after it whether that step breaks a property of
         steps. None where the two states alone decide."""

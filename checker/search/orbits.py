@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from functools import cache
 from itertools import chain, combinations, groupby, product
 from typing import Any
+from zlib import crc32
 
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
@@ -28,23 +29,32 @@ class Orbits:
         self._group = {id: at for at, group in enumerate(groups) for id in group}
         self.members: Order = tuple(self._group)
         self._images: dict[Order, dict[int, int]] = {}
+        #: By `id()`: a value, which keeps that id in use, and its signatures.
+        self._signed: dict[int, tuple[Any, Sequence[int]]] = {}
         self._signatures = cache(lambda number: self.signatures(self._value[number]))
 
     def signatures(self, value: Any) -> list[int]:
-        """For each member, a 48-bit hash of the part that it plays in a value."""
-        return [self._signature(value, member) % (1 << 48) for member in self.members]
+        """For each member, a 48-bit hash of the part that it plays in a value. It needs no seed."""
+        return [signature % (1 << 48) for signature in self._signature(value)]
 
-    def _signature(self, value: Any, member: Id) -> int:
+    def _signature(self, value: Any) -> Sequence[int]:
+        found = self._signed.get(id(value))
+        if found is None:
+            found = self._signed[id(value)] = value, self._sign(value)
+        return found[1]
+
+    def _sign(self, value: Any) -> Sequence[int]:
         if isinstance(value, Id) and value in self._group:
-            return hash((self._group[value], value == member))
+            return [hash((self._group[value], value == member)) for member in self.members]
         parts = value_type(value.__class__).parts
-        if parts is None:
-            return hash(value)
-        inner = [self._signature(part, member) for part in parts(value)]
+        inner = [self._signature(part) for part in parts(value)] if parts else []
+        if not inner:
+            return [crc32(repr(value).encode(errors="replace"))] * len(self.members)
         # Renaming may reorder a tuple too, if a converter keeps it sorted.
         if isinstance(value, tuple | frozenset):
-            return hash(str(sorted(inner)))
-        return hash(f"{value.__class__.__name__}{inner}")
+            return [_mixed(sorted(column)) for column in zip(*inner, strict=True)]
+        name = crc32(value.__class__.__name__.encode())
+        return [_mixed([name, *column]) for column in zip(*inner, strict=True)]
 
     def key(self, state: ClusterState) -> tuple[Any, ...]:
         """The key of a state's orbit."""
@@ -82,6 +92,12 @@ class Orbits:
         flight.sort(key=(lambda number: value[number].channel) if self._fifo else None)
         # A local state contains its id, so its position carries no information.
         return tuple(sorted(locals_)), tuple(rest), tuple(flight)
+
+
+def _mixed(numbers: list[int]) -> int:
+    """A hash. That of a tuple alone is nearly linear, so sums of signatures would collide."""
+    number = hash(tuple(numbers))
+    return hash((number ^ number >> 29,)) >> 8
 
 
 def _arrangements(classes: list[list[Id]]) -> Iterator[Order]:

@@ -15,6 +15,11 @@ Engine = Literal["auto", "table", "reference"]
 #: until every reachable state was met, so that the counts are those of the whole scope.
 Until = Literal["violated", "decided", "explored"]
 
+#: What `--reduce` may apply: see docs/reductions.md.
+REDUCTIONS = SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES = (
+    "symmetry", "dead-messages", "deferred-replies",
+)  # fmt: skip
+
 
 @attrs.frozen
 class SearchRequest:
@@ -44,6 +49,10 @@ class SearchRequest:
     cache: bool = True
     #: Lets a breadth-first search by the table engine continue on disk or on a cluster.
     sharding: Sharding | None = None
+    #: The `REDUCTIONS` to apply wherever they are sound.
+    reduce: frozenset[str] = frozenset()
+    #: Whether a shipped model's symmetry may rest on its catalogue: see `splitbrain.search.verified`.
+    trusts_catalogue: bool = True
 
     def find_end(
         self, monitor: Observer, distinct: int = 0, *, level_done: bool = False

@@ -32,7 +32,8 @@ def may_sleep(system: System, properties: tuple[Property, ...], request: SearchR
     """Return whether steps may sleep in a search.
 
     In a synchronous world, what one process does decides whether another may take its timeout.
-    Under symmetry, a state stands for its renamings, in which other units sleep. What a history has
+    Under symmetry, a state stands for its renamings, in which other units sleep. A step may
+    make the messages of another unit dead. What a history has
     seen depends on the order of steps. A property of steps is to be evaluated on every step. Beyond a
     bound nothing is expanded, so that what another order would come by is not known. Steps that take
     the same shared component touch each other.
@@ -42,7 +43,7 @@ def may_sleep(system: System, properties: tuple[Property, ...], request: SearchR
     """
     return (
         request.search == "bfs"
-        and not request.symmetry
+        and not (request.symmetry or system.dead_messages)
         and system.environment.timing == "asynchronous"
         and not (system.folds or system.bounds or system.model_cache.components)
         and all(prop.kind != "step" for prop in properties)

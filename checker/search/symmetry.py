@@ -65,7 +65,7 @@ class Symmetry:
         self.key = self.orbits.key
         #: For each group, the swap of its first two members and the rotation of all by one place.
         self.generators = [_generators(system, group) for group in self.groups]
-        self._generators = list(dict.fromkeys(by for pair in self.generators for by in pair))
+        self.renamings = list(dict.fromkeys(by for pair in self.generators for by in pair))
 
     def verify(self, monitor: Monitor, exhaustive: bool = True) -> float:
         """Raise UnsoundError, with an example, if the model does not commute with renaming.
@@ -89,7 +89,7 @@ class Symmetry:
             kind = "bound" if prop in system.bounds else "property"
             evaluate = system.is_within_bound if kind == "bound" else monitor.evaluate_instance
             for args, result in islice(_growing(results), most):
-                for by in self._generators:
+                for by in self.renamings:
                     renamed = evaluate(prop, *self._renamed_arguments(monitor, prop, args, by))
                     if (renamed is True) != (result is True):
                         self._refuse(f"{kind} {prop.name}, on {list(args)},", by.names)
@@ -101,7 +101,7 @@ class Symmetry:
         return 2.0 ** floor(log2(sum(min(len(table), SAMPLE) for table in tables) / total))
 
     def _verify_beginnings(self) -> None:
-        system, generators = self.system, self._generators
+        system, generators = self.system, self.renamings
         # Where the model gives whole clusters, these alone are asked of a start.
         given = type(system.protocol).clusters is not Protocol.clusters
         starts = [] if given else [system.model_cache.beginnings.initial]
@@ -141,7 +141,7 @@ class Symmetry:
 
     def _verify_call(self, call: MemoisedCall, most: int | None) -> None:
         images: list[tuple[InternedPermutation, Callable[[int], Any]]] = [
-            (by, by.image.get) for by in self._generators
+            (by, by.image.get) for by in self.renamings
         ]
         # Calls with renamed arguments are added to the results.
         for key, found in islice(_growing(call.results), most):

@@ -27,7 +27,7 @@ from splitbrain.spec.knobs import check_overrides
 from splitbrain.spec.protocol import Envelope, Handler, Protocol, handlers
 from splitbrain.spec.roles import belongs, named, roles_of
 from splitbrain.spec.signatures import takes_model, takes_sender
-from splitbrain.spec.values import Id, Interned, Parts
+from splitbrain.spec.values import Id, Interned, Parts, same
 
 Replies = tuple[tuple[Id, Any], ...]
 #: The view of a shared component that properties do not see.
@@ -56,9 +56,11 @@ class ModelCache:
         looks_at_senders: bool = True,
         writes_fail: bool = False,
         erases_senders: bool = True,
+        in_order: bool = False,
     ) -> None:
         """looks_at_senders: whether the network does, so that no message goes without one.
-        erases_senders: whether a sender that no handler takes is dropped without `anonymous=True`."""
+        erases_senders: whether a sender that no handler takes is dropped without `anonymous=True`.
+        in_order: whether a message that is not taken blocks those behind it."""
         check_overrides(type(protocol))
         self.protocol = protocol
         self.value: Interned[Any] = Interned()
@@ -104,6 +106,11 @@ class ModelCache:
         self._chosen: dict[tuple[type | str, type], HandlerCall | None] = {}
         #: What may happen when a message arrives: (local state, envelope) -> effects.
         self.deliver = self.memoise("deliver", self._delivered)
+        #: Whether a message has no effect in a local state. The two need not meet in any run.
+        self.ignores = self.memoise("the test whether it ignores a message", self._ignores)
+        #: The changes of local states by crashes and disk faults so far, by the `id()` of both.
+        self.harms_seen: dict[tuple[int, int], tuple[Any, Any]] = {}
+        self._in_order = in_order
         local = (*self.of("timeout"), *self.of("request"))
         self._local = {
             h.name: self.memoise(h.name, partial(self._fired, h, run(h)), handler=h) for h in local
@@ -216,6 +223,12 @@ class ModelCache:
 
     def harmed(self, kind: str, local: Any, no_ops: bool = False) -> tuple[Effect, ...]:
         """What may become of a process when this befalls it or its disk: see `World.harms`."""
+        effects = self._harmed(kind, local, no_ops)
+        for effect in effects:
+            self.harms_seen[id(local), id(effect.local)] = local, effect.local
+        return effects
+
+    def _harmed(self, kind: str, local: Any, no_ops: bool) -> tuple[Effect, ...]:
         if kind == "crash" or (kind == "disk-failed" and local.id in self.stopping):
             return (Effect(self.crashed(local), ()),)
         if kind == "disk-failed" and stuck(local):
@@ -356,6 +369,18 @@ class ModelCache:
         if run is None:
             raise self._unhandled(local, envelope)
         return run.deliver(local, envelope, *shared)
+
+    def _ignores(self, local: Any, envelope: Envelope) -> bool:
+        if self.shares(type(envelope.message), local):
+            return False
+        known = self.deliver.results.get((id(local), id(envelope)))
+        try:
+            effects = known[-1] if known else self._delivered(local, envelope)
+        except CallError:
+            return False
+        # A repeated call receives a copy of the local state.
+        unchanged = all(not effect.sends and same(effect.local, local) for effect in effects)
+        return unchanged and bool(effects or not self._in_order)
 
     def _unhandled(self, local: Any, envelope: Envelope) -> CallError:
         """The error that says that no handler takes this message."""

@@ -10,6 +10,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.histories import Histories
@@ -46,6 +47,7 @@ class Steps:
         self._no_ops = not reductions.skips_no_ops
         self._discards = reductions.discards_dead_letters
         self._histories = histories
+        self.dead_messages: DeadMessages | None = None
         self._lanes = (*model_cache.ids, *model_cache.components)
         self._index = {id: i for i, id in enumerate(self._lanes)}
         # There are few worlds, and many states in each.
@@ -334,6 +336,8 @@ class Steps:
         # A message to a process that can never come back is discarded (rule 3).
         if world.down and self._discards:
             flight = self._network.without(flight, world.dead())
+        if self.dead_messages:
+            flight = self.dead_messages.live(locals_, flight)
         return ClusterState(locals_, flight, world, history)
 
 

@@ -9,6 +9,7 @@ from itertools import chain, product
 from typing import Any
 
 from splitbrain.errors import CallError
+from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.handlers import UNSEEN, ModelCache
 from splitbrain.semantics.histories import Histories
@@ -49,7 +50,10 @@ class System:
             environment.looks_at_senders,
             bool(environment.budget.failed_disks),
             self.reductions.erases_senders,
+            environment.network == "fifo",
         )
+        #: What decides which messages are removed, while a search does so.
+        self.dead_messages: DeadMessages | None = None
         #: The lanes: those of processes, then those of shared components.
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
         #: What bounds its states: what follows from one outside is left out.
@@ -93,6 +97,10 @@ class System:
         observed = observed_by((*properties, *bounds_of(protocol)))
         return cls(protocol, environment, folds_of(properties), False, observed)
 
+    def remove(self, dead_messages: DeadMessages | None) -> None:
+        """Start or stop removing dead messages from the states that are made from now on."""
+        self.dead_messages = self._steps.dead_messages = dead_messages
+
     def _key(self, envelope: Envelope) -> Any:
         """Order of envelopes: destination, source, content."""
         found = self._keys.get(id(envelope))
@@ -113,6 +121,8 @@ class System:
         ):
             locals_ = (*cluster.states, *shared)
             flight = self.network.put((), cluster.messages)
+            if self.dead_messages:
+                flight = self.dead_messages.live(locals_, flight)
             yield ClusterState(locals_, flight, world, self.histories.begun(locals_))
 
     def successors(

@@ -57,6 +57,7 @@ class Search:
     note: printed below the table; required for a reduced instance.
     symmetry: use symmetry reduction, which must be sound for these properties and faults.
     model: another model to search. It then gets only `parameters`.
+    reduce: apply every sound reduction, as `--reduce` does. It pays from about five nodes.
     """
 
     scenario: str
@@ -66,6 +67,7 @@ class Search:
     note: str = ""
     symmetry: bool = False
     model: str = ""
+    reduce: bool = False
 
 
 @frozen

@@ -81,7 +81,8 @@ class Evaluator:
         model = check.target.model(search.model) if search.model else check.model
         knobs = search.parameters if search.model else check.knobs({**values, **search.parameters})
         names = tuple(name for names in search.properties.values() for name in names)
-        return Job.of(model, scenario_plan(model, knobs, search.faults, names), search.symmetry)
+        plan = scenario_plan(model, knobs, search.faults, names)
+        return Job.of(model, plan, search.symmetry, search.reduce)
 
     def _graded(self, parts: list[Cell], values: Mapping[str, Any]) -> list[Cell]:
         """Give each violation its severity and explanation."""

@@ -10,6 +10,7 @@ from attrs import field, frozen
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment, select_properties
 from splitbrain.checks.recording import record
+from splitbrain.checks.reducing import named_reductions
 from splitbrain.checks.registry import Model, find
 from splitbrain.checks.scope import faults, without_effect
 from splitbrain.errors import ModelError, UsageError
@@ -30,9 +31,10 @@ class Job:
     environment: tuple[tuple[str, Any], ...]
     properties: tuple[str, ...]
     symmetry: bool = False
+    reduce: bool = False
 
     @classmethod
-    def of(cls, model: Model, plan: Plan, symmetry: bool = False) -> "Job":
+    def of(cls, model: Model, plan: Plan, symmetry: bool = False, reduce: bool = False) -> "Job":
         """Describe a plan."""
         defaults = {knob.name: knob.default for knob in model.knobs()}
         usual = attrs.evolve(plan, environment=change_environment(plan.protocol.world(), {}))
@@ -49,6 +51,7 @@ class Job:
             tuple(changed.items()),
             tuple(prop.name for prop in plan.properties),
             symmetry,
+            reduce,
         )
 
     def plan(self, request: SearchRequest) -> Plan:
@@ -56,7 +59,9 @@ class Job:
         model = find(self.model)
         protocol = model.build(dict(self.parameters))
         environment = change_environment(protocol.world(), dict(self.environment))
-        request = attrs.evolve(request, symmetry=self.symmetry)
+        request = attrs.evolve(
+            request, symmetry=self.symmetry, reduce=named_reductions(self.reduce)
+        )
         return Plan(
             model, protocol, environment, select_properties(protocol, self.properties), request
         )
@@ -71,7 +76,7 @@ class Job:
         for name, value in self.environment:
             words += [f"--{name.replace('_', '-')}", option_text(value)]
         words += [word for name in self.properties for word in ("--property", name)]
-        return shlex.join([*words, "--symmetry"] if self.symmetry else words)
+        return shlex.join([*words, *["--symmetry"] * self.symmetry, *["--reduce"] * self.reduce])
 
 
 def option_text(value: Any) -> str:

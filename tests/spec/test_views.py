@@ -138,5 +138,5 @@ def test_a_property_may_speak_of_local_states_of_a_wider_family_or_of_anything()
 
 def test_without_an_annotation_the_views_themselves_tell() -> None:
     assert run(Untold, one_leader).verdict == "holds"
-    with pytest.raises(AssertionError, match="LeaderView,\\s+which\\s+has\\s+no\\s+field\\s+log"):
+    with pytest.raises(AssertionError, match=r"LeaderView,\s+which\s+has\s+no\s+field\s+log"):
         run(Untold, log_matching).assert_holds()

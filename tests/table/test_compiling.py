@@ -21,8 +21,9 @@ from splitbrain.table.encoding import schema as arrays
 from splitbrain.table.native import cache as compiling
 from splitbrain.table.native import fingerprint, kernel_cache
 from splitbrain.table.native.buffer import Block
-from splitbrain.table.native.compiler import file_name, object_code, translations
+from splitbrain.table.native.compiler import file_name, kernels, object_code
 from splitbrain.table.native.kernel import Kernel
+from splitbrain.table.native.translation import translate
 from tests.support.cli_samples import write_model
 from tests.support.places import ROOT
 from tests.support.table_arrays import array_of
@@ -33,7 +34,7 @@ REMEMBERED = kernel_cache.folders, compiling._list, fingerprint.platform
 
 
 #: The translations of all kernels. They take seconds, so they are made where a test needs them.
-texts = cache(translations)
+texts = cache(lambda: {name: str(translate(kernel)) for name, kernel in kernels().items()})
 
 
 def forget() -> None:
@@ -254,8 +255,9 @@ def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) 
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     loaded = done.stderr.split()
     assert len(loaded) > 5
-    assert [kernel for kernel in loaded if not compiling.is_needed(kernel, search)] == []
-    # Walks go beside a large breadth-first search, which would wait long for them without their code.
+    # Walks go beside a large breadth-first search, which compiles them when they are due.
+    later = ["random_walks.walk"] if search == "bfs" else []
+    assert [kernel for kernel in loaded if not compiling.is_needed(kernel, search)] == later
     assert ("random_walks.walk" in loaded) == (search != "dfs")
 
 

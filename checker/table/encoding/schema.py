@@ -33,6 +33,7 @@ class Tables(Record):
     drops: int  #: whether messages are dropped, where that changes something
     keeps: int  #: whether a message stays in its channel when it has arrived
     loops: int  #: whether a step that changes nothing is a successor
+    prunes: int  #: whether dead messages are removed
     folds: int  #: whether there is a history
     shared: int  #: how many of the n are no processes but shared components
     drop: int  #: where the effect of a drop stands in `lists`, and behind it that of a duplicate
@@ -121,6 +122,7 @@ class Tables(Record):
     local_images: Annotated[Any, _table("il")]
     content_images: Annotated[Any, _table("cq")]
     world_images: Annotated[Any, _table("w")]
+    #: -> the signature of each p. Histories have large orbits, so their images are in `combinations`.
     history_images: Annotated[Any, _table("y")]
 
     own_units: Int64_1D  #: (n,): of each process, all units in which its steps sleep, as bits
@@ -180,20 +182,24 @@ FLAGS = {
 # fold has history, view before and view after; answers: those so far, and reply * n + process; a
 # poll: answers, handler, process, local state; who joins an event: the event, its place, and its local
 # state, or -1 where it is not reached. What is outside is said by all fields of the state.
-ARITY = dict(enumerate((1, 2, 3, 3, 4, 4, 3, 3, 4, 2, 3, 3, 3, 2, 4, 4, 3, 3, 2, 2, 2, 1, 1, 0, 4)))
+# A pruning has channel, local state and content; an exchange has history and offset. Only checkpoints
+# of earlier releases have HISTORY_IMAGE, which numbers a whole orbit.
+ARITY = dict(
+    enumerate((1, 2, 3, 3, 4, 4, 3, 3, 4, 2, 3, 3, 3, 2, 4, 4, 3, 3, 2, 2, 2, 1, 1, 0, 4, 3, 1, 2))
+)
 (
     WORLD, CONTENT, DELIVERY, PUSH, TIMER, GUARD, REPLY, REQUEST, REPORT, RESTART, HARM, VIEW,
     FOLD, ANSWERS, POLL, MEETING, JOIN, EXPIRY, DRIFT, LOCAL_IMAGE, CONTENT_IMAGE, WORLD_IMAGE,
-    HISTORY_IMAGE, OUTSIDE, PACKED_POLL,
-) = range(25)  # fmt: skip
+    HISTORY_IMAGE, OUTSIDE, PACKED_POLL, PRUNING, HISTORY_SIGNATURE, HISTORY_EXCHANGE,
+) = range(28)  # fmt: skip
 
 # Whether a peer would reply to a process: see `Tables.reach`.
 ANSWERING, SILENT = 1, 2
 
 # Kinds of entries in the memo.
 MEMO_VIEWS, MEMO_WORD, MEMO_STEP, MEMO_FOLD, MEMO_ANSWERS, MEMO_POLL, MEMO_PACKED = range(7)
-#: One more: the tag of a key has four bits, and this one has all of them set.
-MEMO_JOIN = -2
+#: More: the tag of a key has four bits, and these have the highest one set.
+MEMO_JOIN, MEMO_PRUNING, MEMO_EXCHANGE = -2, -3, -4
 
 # Kinds of entries among the sights.
 (

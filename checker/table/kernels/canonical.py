@@ -7,10 +7,14 @@ assigned, so the least image is the same whenever it is computed.
 
 from splitbrain.table.encoding.schema import (
     CONTENT_IMAGE,
-    HISTORY_IMAGE,
+    HISTORY_EXCHANGE,
+    HISTORY_SIGNATURE,
     LOCAL_IMAGE,
+    MEMO_EXCHANGE,
     WORLD_IMAGE,
     Tables,
+    memo_get,
+    memo_key,
 )
 from splitbrain.table.kernels.fields import unpack
 from splitbrain.table.kernels.records import Scratch
@@ -49,7 +53,7 @@ def sign(tables: Tables, scratch: Scratch) -> bool:
     world, history = fields[n], fields[n + 1]
     missing = add_signatures(tables, scratch, tables.world_images[world], WORLD_IMAGE, world)
     missing += add_signatures(
-        tables, scratch, tables.history_images[history], HISTORY_IMAGE, history
+        tables, scratch, tables.history_images[history], HISTORY_SIGNATURE, history
     )
     for i in range(n):
         at = tables.local_images[i, fields[i]]
@@ -71,13 +75,17 @@ def swap_fields(fields: Int64_1D, f: int, g: int) -> None:
 
 @device
 def exchange(tables: Tables, scratch: Scratch, p: int, q: int) -> None:
-    """Exchange the names of two members throughout the state."""
+    """Exchange the names of two members throughout the state. After a miss its history is -1."""
     n, lists, fields, ranks = tables.n, tables.lists, scratch.fields, scratch.ranks
     a, b, swap, first = tables.members[p], tables.members[q], tables.swaps[p, q], n + 2
     for i in range(n):
         fields[i] = lists[tables.local_images[i, fields[i]] + swap]
     fields[n] = lists[tables.world_images[fields[n]] + swap]
-    fields[n + 1] = lists[tables.history_images[fields[n + 1]] + swap]
+    history = fields[n + 1]
+    if tables.folds and history >= 0:
+        fields[n + 1] = memo_get(tables.combinations, memo_key(MEMO_EXCHANGE, history, swap))
+        if fields[n + 1] < 0:
+            record_miss(scratch, HISTORY_EXCHANGE, history, swap)
     for x in range(tables.channels):
         c = tables.used[x]
         fields[first + c] = lists[tables.content_images[c, fields[first + c]] + swap]
@@ -188,6 +196,8 @@ def write_canonical_form(
         if compare_to_best(tables, fields) < 0:
             remember(tables, fields)
         more = next_arrangement(tables, scratch)
+    if fields[tables.n + 1] < 0:
+        return False
     for x in range(tables.words):
         keys[at, x] = 0
     for x in range(tables.n + 2 + tables.channels):

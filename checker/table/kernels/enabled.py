@@ -249,6 +249,7 @@ def goes_straight(tables: Tables, world: int) -> int:
     return (
         tables.folds == 0
         and tables.loops == 0
+        and tables.prunes == 0
         and tables.shared == 0
         and tables.synchronous == 0
         and tables.bounds.shape[0] == 0
@@ -320,6 +321,7 @@ def expand(
     staged = resting or tables.synchronous
     loops = 0 if resting else tables.loops
     plain = loops == 0 and tables.folds == 0 and tables.graves[world] == 0 and tables.shared == 0
+    plain = plain and tables.prunes == 0
     while phase < 4:
         if phase == 0:
             add_deliveries(tables, scratch)

@@ -2,14 +2,17 @@
 
 from splitbrain.table.encoding.schema import (
     FOLD,
+    MEMO_PRUNING,
+    PRUNING,
     PUSH,
     VIEW,
     WORLD,
     Tables,
     fold_key,
     memo_get,
+    memo_key,
 )
-from splitbrain.table.kernels.fields import change_field
+from splitbrain.table.kernels.fields import change_field, field
 from splitbrain.table.kernels.joint_events import effects_with_components
 from splitbrain.table.kernels.records import Scratch, Successors
 from splitbrain.table.kernels.sleep_sets import set_units
@@ -41,6 +44,24 @@ def next_history(
     if found < 0:
         record_miss(scratch, FOLD, history, old, new)
     return found
+
+
+@device
+def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int) -> bool:
+    """Remove the dead messages from the successor out[k]. Returns False after a miss."""
+    n, fields, complete = tables.n, scratch.fields, True
+    for x in range(tables.channels):
+        c = tables.used[x]
+        content, i = field(tables, out, k, n + 2 + c), tables.target[c]
+        local = field(tables, out, k, i)
+        if content and (local != fields[i] or content != fields[n + 2 + c]):
+            live = memo_get(tables.combinations, memo_key(MEMO_PRUNING, local * n * n + c, content))
+            if live < 0:
+                record_miss(scratch, PRUNING, c, local, content)
+                complete = False
+            else:
+                change_field(tables, out, k, n + 2 + c, live ^ content)
+    return complete
 
 
 @linked
@@ -116,6 +137,8 @@ def write_successors(
                     complete = False
                 else:
                     change_field(tables, out, k, n + 1, history ^ fields[n + 1])
+            if complete and tables.prunes:
+                complete = prune(tables, scratch, out, k)
             if complete:
                 for x in range(words):
                     if loops or out[k, x] != rows[at, x]:

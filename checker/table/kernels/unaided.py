@@ -40,7 +40,7 @@ def write_unaided(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, k: 
     world = scratch.fields[tables.n]
     # A poll without a reply may change other processes, too.
     joint = tables.shared or tables.meetings.shape[1] or tables.guards.shape[1]
-    if tables.folds == 0 and tables.graves[world] == 0 and not joint:
+    if tables.folds == 0 and tables.graves[world] == 0 and not (joint or tables.prunes):
         return write_listed_steps(tables, scratch, rows, at, scratch.successors, k)
     return write_successors(tables, scratch, rows, at, scratch.successors, k)
 

@@ -5,7 +5,10 @@ meanwhile with what there is. It writes each kernel when it is done, so what was
 it is ended early.
 """
 
+import os
+import signal
 import sys
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from threading import RLock
@@ -19,14 +22,14 @@ from splitbrain.table.native.link import load
 
 _BREADTH_FIRST = "bfs", "recovery"
 #: Which kinds of search need the kernels of a module; every kind needs those of all others. "recovery"
-#: is a breadth-first search that also looks whether the cluster recovers. Random walks go beside a
-#: large one.
+#: is a breadth-first search that also looks whether the cluster recovers. A large one compiles the
+#: random walks beside it when it first takes them.
 _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,
     "recovery": ("recovery",), "beyond_bounds": ("recovery",), "unaided": ("recovery",),
     "dfs": ("dfs",), "shards": (), "deltas": (),
-    "random_walks": (*_BREADTH_FIRST, "random"),
+    "random_walks": ("random",),
 }  # fmt: skip
 
 #: The content of files that were read, and of those that could not be kept.
@@ -94,7 +97,9 @@ class Compilation:
             search,
         ]
         try:
-            self._process = Popen(command, stdin=DEVNULL, stdout=DEVNULL, stderr=PIPE)
+            self._process = Popen(
+                command, stdin=DEVNULL, stdout=DEVNULL, stderr=PIPE, start_new_session=True
+            )
         except OSError as error:
             if self._temporary is not None:
                 self._temporary.cleanup()
@@ -106,11 +111,18 @@ class Compilation:
         return self
 
     def __exit__(self, *error: object) -> None:
-        self._process.kill()
-        self._process.wait()
+        self._end()
         self._errors.close()
         if self._temporary is not None:
             self._temporary.cleanup()
+
+    def _end(self) -> None:
+        """End the process and its workers, which would outlive it."""
+        if self._process.returncode != 0 and hasattr(os, "killpg"):
+            with suppress(ProcessLookupError):
+                os.killpg(self._process.pid, signal.SIGKILL)
+        self._process.kill()
+        self._process.wait()
 
     def is_done(self, seconds: float = 0) -> bool:
         """Wait no longer than this; whether everything is compiled. Raises SplitbrainError where it
@@ -122,6 +134,7 @@ class Compilation:
         except TimeoutExpired:
             return False
         if code:
+            self._end()
             error = self._errors.read().decode(errors="replace").strip()
             raise SplitbrainError(f"the search could not be compiled: {error or f'exit {code}'}")
         if self._temporary is not None:

@@ -1,6 +1,6 @@
 """Compile kernels into files: `python -m splitbrain.table.native.compiler FOLDER LIST SEARCH`.
 
-First of all LIST is written, unless it is there: the names of the files of all kernels. Such a name has
+The work is shared among all cores. LIST names the files of all kernels. Such a name has
 a key that covers what the code is made from: the translated kernel, the compiler, what it is asked to
 do, and the processor. So a change in the sources compiles only the kernels whose code it changes, and a
 comment none.
@@ -10,15 +10,18 @@ while has not imported the sources as they are now.
 """
 
 import sys
-from functools import cache
+from concurrent.futures import ProcessPoolExecutor
+from functools import cache, partial
 from importlib import import_module
 from importlib.util import source_hash
+from multiprocessing import get_all_start_methods, get_context
 from pathlib import Path
 from typing import Any
 
 import llvmlite.binding as llvm
 
 from splitbrain.errors import SplitbrainError
+from splitbrain.semantics.memory import cores
 from splitbrain.table.native import kernel_cache
 from splitbrain.table.native.cache import is_needed
 from splitbrain.table.native.fingerprint import platform, sources_digest
@@ -36,6 +39,11 @@ _PASSES = {
 }
 
 
+#: More do not help, because four kernels take half of the time.
+MOST_PROCESSES = 6
+
+
+@cache
 def kernels() -> dict[str, Kernel]:
     """Every kernel, by its name."""
     folder = Path(__file__).parents[1]
@@ -47,11 +55,6 @@ def kernels() -> dict[str, Kernel]:
     modules = [import_module(".".join(("splitbrain.table", *file.parts))) for file in files]
     values = [value for module in modules for value in vars(module).values()]
     return {value.name: value for value in (*values, *LINKED.values()) if isinstance(value, Kernel)}
-
-
-def translations() -> dict[str, str]:
-    """The translation of every kernel."""
-    return {name: str(translate(kernel)) for name, kernel in kernels().items()}
 
 
 def file_name(kernel: str, text: str) -> str:
@@ -87,19 +90,33 @@ def _machine() -> Any:
 
 def main(place: str, listed: str, search: str) -> None:
     """Write the list and the kernels that a kind of search needs, where they are not there yet."""
-    folder = Path(place)
-    texts = translations()
-    files = {name: file_name(name, text) for name, text in texts.items()}
+    folder, names = Path(place), list(kernels())
     if listed != f"{sources_digest()}{kernel_cache.LIST}":
         raise SplitbrainError(
             "splitbrain's source changed during compilation; run the command again"
         )
-    if kernel_cache.read(listed, folder) is None:
-        kernel_cache.write(folder, listed, "\n".join(files.values()).encode())
-    for name, file in files.items():
-        if is_needed(name, search) and kernel_cache.read(file, folder) is None:
-            kernel_cache.write(folder, file, object_code(texts[name]))
+    is_listed = kernel_cache.read(listed, folder) is not None
+    # The needed ones take longest, so they go first. The others are translated only for the list.
+    wanted = [name for name in names if is_needed(name, search)]
+    wanted += [] if is_listed else [name for name in names if name not in wanted]
+    build = partial(_build, folder, search)
+    if cores() > 1 and "fork" in get_all_start_methods():
+        with ProcessPoolExecutor(min(cores(), MOST_PROCESSES), get_context("fork")) as pool:
+            files = list(pool.map(build, wanted))
+    else:
+        files = list(map(build, wanted))
+    if not is_listed:
+        kernel_cache.write(folder, listed, "\n".join(sorted(files)).encode())
     kernel_cache.remove_unused(folder)
+
+
+def _build(folder: Path, search: str, name: str) -> str:
+    """Translate a kernel, and compile it if it is needed and missing. Returns the name of its file."""
+    text = str(translate(kernels()[name]))
+    file = file_name(name, text)
+    if is_needed(name, search) and kernel_cache.read(file, folder) is None:
+        kernel_cache.write(folder, file, object_code(text))
+    return file
 
 
 if __name__ == "__main__":

@@ -125,6 +125,7 @@ def table_file(
     files = model_files(model)
     if (
         request.symmetry
+        or system.dead_messages
         or request.checkpoints
         or "<" in model.__qualname__
         or not is_shipped(model)

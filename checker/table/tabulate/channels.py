@@ -18,6 +18,7 @@ class ChannelTables:
     """
 
     def __init__(self, system: System, interners: Interners, storage: Storage) -> None:
+        self._dead = system.dead_messages
         self._kind = system.environment.network
         self._duplicates = system.environment.budget.duplicates > 0
         self._interners, self._storage = interners, storage
@@ -64,6 +65,19 @@ class ChannelTables:
         new = [m for m in dict.fromkeys(group) if m not in old] if self._kind == "set" else group
         after = self._contents[c](self._sorted(c, (*old, *new)))
         self._deferred.append(("pushes", after, (c, q, g)))
+
+    def fill_pruning(self, c: int, local_id: int, q: int) -> None:
+        """Find what a channel holds without the messages that are dead for its receiver."""
+        assert self._dead is not None
+        n, combinations = self._interners.n, self._storage.combinations
+        if combinations.get(a.MEMO_PRUNING, local_id * n * n + c, q) < 0:
+            local, items = self._interners.locals[c // n].items[local_id], self._messages[c].items
+            live = [
+                m for m in self._contents[c].items[q] if not self._dead.is_dead(local, items[m])
+            ]
+            combinations.put(
+                a.MEMO_PRUNING, local_id * n * n + c, q, self._contents[c](tuple(live))
+            )
 
     def renamed_content(self, c: int, q: int, to: int, named: Callable[[Any], Any]) -> int:
         """The number of a channel's content once its messages are renamed, in channel `to`."""

@@ -54,7 +54,7 @@ class HandlerTables:
     def __init__(
         self, system: System, interners: Interners, storage: Storage, *, keep_calls: bool
     ) -> None:
-        """keep_calls: whether every call is memoised, because symmetry is verified on them later."""
+        """keep_calls: whether every call is memoised, because a reduction is verified on them later."""
         model_cache = self._model_cache = system.model_cache
         self._interners, self._storage = interners, storage
         self._n, self._ids = interners.n, interners.ids

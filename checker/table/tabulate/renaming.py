@@ -1,7 +1,8 @@
 """Rename tables: the signatures of each number, and its image under each exchange of two processes.
 
 A whole orbit is filled at once. Values are renamed by the two generators of each group only; the
-exchanges are composed from these as permutations of indices.
+exchanges are composed from these as permutations of indices. Histories are too many for that, and are
+renamed on demand.
 """
 
 from collections.abc import Iterator, Sequence
@@ -46,6 +47,8 @@ class RenameTables:
         self._deferred: dict[tuple[int, Element], int] = {}
         #: For each kind and place, how many numbers `unlisted` has gone through.
         self._listed: dict[Element, int] = {}
+        #: The exchange at each offset in a list of images.
+        self._swaps: dict[int, InternedPermutation] = {}
         if symmetry is None:
             return
         arena, members = storage.arena, symmetry.orbits.members
@@ -64,6 +67,8 @@ class RenameTables:
                 arena.put("group_ends", end, q)
                 for p in range(begin, q):
                     arena.put("swaps", offset, p, q)
+                    names = {members[p]: members[q], members[q]: members[p]}
+                    self._swaps[offset] = InternedPermutation(symmetry.system, names)
                     offset += 1
         empty = storage.lists.append([0] * offset)
         for channel in range(interners.n**2):
@@ -125,6 +130,22 @@ class RenameTables:
         for at, element in enumerate(orbit):
             numbers = signatures[at] + [orbit[images[at]][1] for images in swaps]
             self._deferred[kind, element] = self._storage.lists.append(numbers)
+
+    def fill_history_signature(self, history: int) -> None:
+        """Find the signatures of a history."""
+        assert self._symmetry is not None
+        if not self.is_known(a.HISTORY_IMAGE, history, 0):
+            signatures = self._symmetry.orbits.signatures(self._interners.histories.items[history])
+            self._deferred[a.HISTORY_IMAGE, (0, history)] = self._storage.lists.append(signatures)
+
+    def fill_history_exchange(self, history: int, swap: int) -> None:
+        """Find what a history becomes under one exchange, which also leads back."""
+        combinations, histories = self._storage.combinations, self._interners.histories
+        if combinations.get(a.MEMO_EXCHANGE, history, swap) < 0:
+            image = histories(tuple(map(self._swaps[swap], histories.items[history])))
+            combinations.put(a.MEMO_EXCHANGE, history, swap, image)
+            if image != history:
+                combinations.put(a.MEMO_EXCHANGE, image, swap, history)
 
     def _value(self, kind: int, place: int, number: int) -> Any:
         interners = self._interners

@@ -47,7 +47,7 @@ REPLY_BITS = 60
 _ENTRY = Struct("5q")
 
 #: Kinds of misses that may be resolved while kernels read the tables: their entries are deferred.
-DEFERRED_KINDS = (a.DELIVERY, a.TIMER, a.PUSH, a.CONTENT, a.PACKED_POLL, a.JOIN)
+DEFERRED_KINDS = (a.DELIVERY, a.TIMER, a.PUSH, a.CONTENT, a.PACKED_POLL, a.JOIN, a.PRUNING)
 
 
 class SystemTables:
@@ -78,7 +78,9 @@ class SystemTables:
         everything = system, self.interners, self.storage
         self.worlds = WorldTables(*everything)
         self.channels = ChannelTables(*everything)
-        self.handlers = HandlerTables(*everything, keep_calls=symmetry is not None)
+        self.handlers = HandlerTables(
+            *everything, keep_calls=bool(symmetry or system.dead_messages)
+        )
         self.projections = Projections(system.ids, narrows_views)
         self.views = ViewTables(*everything, self.projections, view_fields)
         self.sights = Sights(*everything, self.resolve, self.projections)
@@ -114,6 +116,9 @@ class SystemTables:
             a.JOIN: self.handlers.fill_join,
             a.EXPIRY: self.handlers.fill_expiry,
             a.DRIFT: self.handlers.fill_drift,
+            a.PRUNING: self.channels.fill_pruning,
+            a.HISTORY_SIGNATURE: self.renames.fill_history_signature,
+            a.HISTORY_EXCHANGE: self.renames.fill_history_exchange,
         }
         #: For each kind of miss, what resolves it, and where the numbers end that it takes.
         self._resolvers = {kind: (fill, 1 + a.ARITY[kind]) for kind, fill in resolvers.items()}
@@ -133,6 +138,7 @@ class SystemTables:
             drops=system.spends_drops,
             keeps=environment.network == "set",
             loops=not system.reductions.skips_no_ops,
+            prunes=system.dead_messages is not None,
             folds=bool(system.folds),
             shared=len(system.model_cache.components),
         )

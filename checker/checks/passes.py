@@ -1,0 +1,119 @@
+"""Repeats a reduced search until a pass confirms its assumptions."""
+
+from collections.abc import Callable
+
+import attrs
+
+from splitbrain.checks.engines import SearchResult, search
+from splitbrain.checks.task import Task
+from splitbrain.errors import NotApplicableError
+from splitbrain.search.api import Exploration
+from splitbrain.search.deferred.explorer import DeferringExplorer
+from splitbrain.search.deferred.steps import LoudChanges
+from splitbrain.search.lifting import lift, lift_lasso
+from splitbrain.search.livelock import Livelock
+from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES
+from splitbrain.search.runs import Run
+from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped
+
+MOST_PASSES = 40
+
+
+def search_in_passes(task: Task) -> SearchResult:
+    """Search. The runs of the result are those of the unreduced model, and so is the system afterwards.
+
+    Raises NotApplicableError if the search must be repeated without one of the reductions.
+    """
+    system, reduce = task.system, task.request.reduce
+    renamings = task.symmetry.renamings if task.symmetry else ()
+    if DEAD_MESSAGES in reduce:
+        system.remove(
+            DeadMessages(system.model_cache, system.environment, system.observed, renamings)
+        )
+    loud: LoudChanges = set()
+    seconds = compiling = 0.0
+    for passes in range(1, MOST_PASSES + 1):
+        found, explorer = _one_pass(task, loud)
+        seconds, compiling = seconds + found.exploration.seconds, compiling + found.compiling
+        exploration = attrs.evolve(found.exploration, seconds=seconds)
+        found = found._replace(exploration=exploration, compiling=compiling, passes=passes)
+        try:
+            if result := _concluded(task, found, explorer):
+                return result
+        except Stopped as stopped:
+            return _undecided(task, found, stopped.reason)
+        except MemoryError:
+            return _undecided(task, found, StopReason("memory"))
+    name = DEAD_MESSAGES if DEAD_MESSAGES in reduce else DEFERRED_REPLIES
+    raise NotApplicableError(name, f"{MOST_PASSES} passes did not confirm it")
+
+
+def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExplorer | None]:
+    if DEFERRED_REPLIES not in task.request.reduce:
+        found = search(task)
+        if found.exploration.failure:
+            raise NotApplicableError(DEAD_MESSAGES, "the model fails")
+        return found, None
+    monitor = task.monitor()
+    explorer = DeferringExplorer(task.system, monitor, task.request, task.symmetry, loud)
+    explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
+    exploration = explorer.explore(task.watchdog, task.progress_of(monitor))
+    return SearchResult(exploration, monitor, "reference"), explorer
+
+
+def _concluded(
+    task: Task, found: SearchResult, explorer: DeferringExplorer | None
+) -> SearchResult | None:
+    """The result of a pass with its real runs; None if there must be another pass."""
+    exploration, monitor, dead = found.exploration, found.monitor, task.system.dead_messages
+    if task.progress is not None:
+        task.progress(attrs.evolve(exploration.counts, phase="confirming the reductions"))
+    routes: dict[str, Callable[[], Run]] = {}
+    if explorer:
+        decided = [prop for prop in task.properties if prop.name in monitor.decided]
+        routes = {prop.name: explorer.route_to(prop) for prop in decided}
+    # After a limit, another pass would get no further.
+    last = exploration.halted or (exploration.stopped and exploration.stopped.kind == "states")
+    refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
+    if refuted and not last:
+        return None
+    task.system.remove(None)
+    if refuted:
+        return found._replace(exploration=_unconfirmed(task, found, routes))
+    runs = {name: route() for name, route in routes.items()}
+    for prop in task.properties:
+        if run := exploration.runs.get(prop.name):
+            runs[prop.name] = lift(task.system, run, settled=prop.kind == "at_rest")
+    for name, recovery in monitor.recoveries.items():
+        monitor.recoveries[name] = attrs.evolve(
+            recovery,
+            lasso=recovery.lasso and lift_lasso(task.system, recovery.lasso),
+            suspect=recovery.suspect and lift(task.system, recovery.suspect),
+        )
+    if isinstance(livelock := exploration.livelock, Livelock):
+        livelock = attrs.evolve(livelock, lasso=lift_lasso(task.system, livelock.lasso))
+    return found._replace(exploration=attrs.evolve(exploration, runs=runs, livelock=livelock))
+
+
+def _unconfirmed(
+    task: Task, found: SearchResult, routes: dict[str, Callable[[], Run]]
+) -> Exploration:
+    """Of a pass that a limit has ended, only the runs that the model really has are a result."""
+    monitor, runs = found.monitor, {name: route() for name, route in routes.items()}
+    for prop in task.properties:
+        if (run := found.exploration.runs.get(prop.name)) and prop.kind != "at_rest":
+            try:
+                runs[prop.name] = lift(task.system, run)
+            except NotApplicableError:
+                continue
+    monitor.recoveries.clear()
+    monitor.decided = {name: monitor.decided[name] for name in runs}
+    return attrs.evolve(found.exploration, runs=runs)
+
+
+def _undecided(task: Task, found: SearchResult, reason: StopReason) -> SearchResult:
+    task.system.remove(None)
+    exploration = attrs.evolve(found.exploration, stopped=reason, runs={}, livelock=None)
+    return found._replace(exploration=exploration, monitor=task.monitor())

@@ -1,0 +1,252 @@
+"""The results of a check."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.scope import faults, without_effect
+from splitbrain.errors import ModelError
+from splitbrain.search.api import Exploration
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.lasso import Lasso
+from splitbrain.search.livelock import COMING_TO_REST, Livelock
+from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import REDUCTIONS, SYMMETRY, Engine
+from splitbrain.search.runs import Run
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import NAMED, Handler
+
+EXIT = {Verdict.HOLDS: 0, Verdict.VACUOUS: 21, Verdict.UNDETERMINED: 20, Verdict.VIOLATED: 12}
+#: Where only recoverable properties are violated.
+STUCK = 13
+
+
+@attrs.frozen
+class Result:
+    """The verdict on one property.
+
+    run: the counterexample, or the witness of a reachability property.
+    found: the length of the trace as first found, unless it is a shortest one.
+    lasso: for a recoverability violation, where the unrecoverable states and their cycle begin.
+    bounds: for a suspected recoverability violation, the handlers whose limits end the trace.
+    system: the one that has the run, if the check has searched several.
+    """
+
+    property: Property
+    verdict: Verdict
+    reason: str
+    run: Run | None
+    found: int | None = None
+    lasso: Lasso | None = None
+    bounds: tuple[str, ...] = ()
+    system: System | None = None
+
+
+@attrs.frozen
+class Search:
+    """One search of a check. A check with `--reduce` may need several.
+
+    rests_on_catalogue: whether its symmetry was verified by a catalogue row, and not again.
+    """
+
+    properties: tuple[str, ...]
+    reductions: tuple[str, ...]
+    distinct: int
+    complete: bool
+    passes: int
+    rests_on_catalogue: bool
+
+    @classmethod
+    def of(cls, plan: Plan, exploration: Exploration, passes: int, trusted: bool) -> "Search":
+        """Summarise the search of a plan."""
+        applied = plan.request.reduce | ({SYMMETRY} if plan.request.symmetry else set())
+        return cls(
+            tuple(prop.name for prop in plan.properties),
+            tuple(name for name in REDUCTIONS if name in applied),
+            exploration.counts.distinct,
+            exploration.complete,
+            passes,
+            trusted,
+        )
+
+
+@attrs.frozen
+class Seconds:
+    """What the time of a check went into. checking: the model, on which the verdict rests: whether its
+    answers are still the same, and whether they are symmetric."""
+
+    compiling: float = 0.0
+    searching: float = 0.0
+    checking: float = 0.0
+
+    @property
+    def total(self) -> float:
+        """All of it."""
+        return self.compiling + self.searching + self.checking
+
+
+@attrs.frozen
+class Report:
+    """The results of a check. `verdict` is the worst of them."""
+
+    plan: Plan
+    system: System
+    exploration: Exploration
+    results: tuple[Result, ...]
+    #: The engine that had the last word, and how many threads it ran.
+    engine: Engine
+    workers: int = 1
+    seconds: Seconds = Seconds()
+    #: How much of what the search asked was checked to be symmetric, where symmetry was asked for.
+    symmetry_checked: float = 1.0
+    #: Of a complete search, the handlers whose `limit` cut some run short.
+    limits: tuple[str, ...] = ()
+    searches: tuple[Search, ...] = ()
+    #: The reductions that were given up during the check, each with the reason.
+    dropped: Mapping[str, str] = attrs.field(factory=dict)
+
+    @property
+    def reductions(self) -> list[str]:
+        """The reductions that some search has applied."""
+        return [name for name in REDUCTIONS if any(name in s.reductions for s in self.searches)]
+
+    @property
+    def verdict(self) -> Verdict:
+        """The worst verdict of any property; without properties, whether the search was complete."""
+        if not self.results:
+            return Verdict.HOLDS if self.exploration.complete else Verdict.UNDETERMINED
+        order = list(Verdict)
+        return max((r.verdict for r in self.results), key=order.index)
+
+    @property
+    def handlers(self) -> tuple[list[str], list[str]]:
+        """The model's handlers, by the names of their actions: those that fired, and the rest."""
+        names = dict.fromkeys(map(action_name, self.system.model_cache.table))
+        coverage = self.exploration.counts.coverage
+        fired = [name for name in names if coverage[name]]
+        return fired, [name for name in names if not coverage[name]]
+
+    @property
+    def missing(self) -> list[str]:
+        """The handlers and faults that the scope allows but that never occurred."""
+        coverage, silent = self.exploration.counts.coverage, self.handlers[1]
+        return silent + [name for name in allowed_faults(self.system) if not coverage[name]]
+
+    @property
+    def idle_budgets(self) -> dict[str, str]:
+        """The default fault budgets of the model that have no effect, each with the reason."""
+        environment = self.system.environment
+        idle = without_effect(environment, self.system.model_cache.table)
+        return {name: why for name, why in idle.items() if hasattr(environment.budget, name)}
+
+    @property
+    def decisive(self) -> list[Result]:
+        """The results whose traces are shown, shortest first.
+
+        These are the violations, or the witnesses if only reachability properties were checked.
+        """
+        found = [r for r in self.results if r.verdict is Verdict.VIOLATED]
+        if all(r.property.kind == "reachable" for r in self.results):
+            found = [r for r in self.results if r.run is not None]
+        return sorted(found, key=lambda r: len(r.run or ()))
+
+    @property
+    def shown(self) -> list[Result]:
+        """The results whose traces are shown: the decisive ones, or else the suspected violations."""
+        return self.decisive or [result for result in self.results if result.bounds]
+
+    @property
+    def endless(self) -> Result | None:
+        """A trace that never becomes quiescent, if there is a livelock. It is not a verdict."""
+        found = self.exploration.livelock
+        if not isinstance(found, Livelock):
+            return None
+        run = found.lasso.run
+        return Result(COMING_TO_REST, Verdict.VIOLATED, "", run, lasso=found.lasso)
+
+    @property
+    def silent(self) -> list[str]:
+        """The quiescence properties that are not violated but do not cover a livelock that was
+        found."""
+        lassos = [r.lasso for r in (*self.results, self.endless) if r and r.lasso]
+        if all(lasso.loop is None for lasso in lassos):
+            return []
+        resting = [r for r in self.results if r.property.kind == "at_rest"]
+        return [r.property.name for r in resting if r.verdict is not Verdict.VIOLATED]
+
+    @property
+    def exit_code(self) -> int:
+        """The exit code for this report."""
+        if self.exploration.failure is not None:
+            return ModelError.exit_code
+        if self.exploration.interrupted:
+            return 130
+        violated = {r.property.kind for r in self.results if r.verdict is Verdict.VIOLATED}
+        return STUCK if violated == {"recoverable"} else EXIT[self.verdict]
+
+
+def merged(plan: Plan, reports: Sequence[Report], dropped: Mapping[str, str]) -> Report:
+    """The report on a plan whose properties these searches have divided. Their counts are added."""
+    explorations, last = [report.exploration for report in reports], reports[-1]
+    results = {
+        result.property: attrs.evolve(result, system=report.system)
+        for report in reports
+        for result in report.results
+    }
+    reasons = [each.stopped for each in explorations if each.stopped]
+    if any(prop not in results for prop in plan.properties):
+        reasons.append(StopReason("violated") if last.verdict is Verdict.VIOLATED else reasons[-1])
+    # A search of reachable properties alone ends once they are decided.
+    stopped = next((reason for reason in reversed(reasons) if reason.kind != "decided"), None)
+    if stopped is None and len(reasons) == len(reports):
+        stopped = reasons[0]
+    every = [each.counts for each in explorations]
+    coverage = Counter[str]()
+    for counts in every:
+        coverage.update(counts.coverage)
+    exploration = attrs.evolve(
+        last.exploration,
+        counts=attrs.evolve(
+            every[-1],
+            distinct=sum(counts.distinct for counts in every),
+            transitions=sum(counts.transitions for counts in every),
+            depth=max(counts.depth for counts in every),
+            coverage=dict(coverage),
+        ),
+        stopped=stopped,
+        seconds=sum(each.seconds for each in explorations),
+        stored=last.exploration.stored if len(reports) == 1 else None,
+        livelock=next(filter(None, (each.livelock for each in explorations)), None),
+        walked=frozenset(name for each in explorations for name in each.walked),
+    )
+    resting = next((report for report in reports if report.exploration.livelock), last)
+    unsearched = Result(NO_FAILURE, Verdict.UNDETERMINED, str(stopped), None)
+    ordered = [results.pop(p, attrs.evolve(unsearched, property=p)) for p in plan.properties]
+    return attrs.evolve(
+        last,
+        plan=plan.searched(symmetry=any(report.plan.request.symmetry for report in reports)),
+        system=resting.system,
+        exploration=exploration,
+        results=(*ordered, *results.values()),
+        seconds=Seconds(*map(sum, zip(*(attrs.astuple(r.seconds) for r in reports), strict=True))),
+        symmetry_checked=min(report.symmetry_checked for report in reports),
+        limits=() if stopped else tuple(dict.fromkeys(name for r in reports for name in r.limits)),
+        searches=tuple(search for report in reports for search in report.searches),
+        dropped=dropped,
+    )
+
+
+def allowed_faults(system: System) -> tuple[str, ...]:
+    """The faults that a system allows, by the names of their actions."""
+    return faults(system.environment, system.model_cache.table, system.spends_drops)
+
+
+def action_name(handler: Handler) -> str:
+    """The name of the actions that the handler makes."""
+    if handler.message is not None:
+        return handler.message.__name__
+    return handler.name if handler.kind in NAMED else handler.kind

@@ -1,0 +1,129 @@
+"""Canonical forms of numbered states, by the method of `splitbrain.search.orbits`."""
+
+from collections.abc import Callable
+from functools import cache, partial
+from typing import Any
+
+from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
+from splitbrain.search.symmetry import InternedPermutation, Symmetry
+from splitbrain.spec.values import rename
+
+Table = Memo[int, int]
+#: Pairs of members that exchange their names, in this order.
+Path = tuple[tuple[int, int], ...]
+#: The signatures of all members share one integer, with so many bits each.
+LANE = 64
+
+
+class Canonical:
+    """Maps all renamings of a state to one of them."""
+
+    def __init__(self, cells: Cells, symmetry: Symmetry) -> None:
+        self._cells, self._symmetry = cells, symmetry
+        #: For each member: its place among the processes, its group, and its place in the group.
+        self._members = [
+            (cells.system.ids.index(id), group, at)
+            for group, ids in enumerate(symmetry.groups)
+            for at, id in enumerate(ids)
+        ]
+        self._signed_local = self._signed(cells.locals.__getitem__)
+        self._signed_message = self._signed(cells.messages.__getitem__)
+        self._signed_world = self._signed(lambda world: cells.worlds[world].situation)
+        self._signed_history = self._signed(cells.histories.__getitem__)
+        self._signed_cell = Table(self._sign_cell)
+        self._generator = cache(self._make_generator)
+        self._exchange = cache(self._make_exchange)
+        self._tables = Memo[tuple[int, int], tuple[Table, Table, Table]](self._make_tables)
+
+    def __call__(self, state: State) -> tuple[State, Path]:
+        """The least renaming in which each group is sorted by signature, and the way there."""
+        total = self._signed_world[state.world] + self._signed_history[state.history]
+        total += sum(map(self._signed_cell.__getitem__, state.cells))
+        ranks = [
+            (group, total >> LANE * p & (1 << LANE) - 1)
+            for p, (_, group, _) in enumerate(self._members)
+        ]
+        path: Path = ()
+        for p, rank in enumerate(sorted(ranks)):
+            if ranks[p] != rank:
+                q = ranks.index(rank, p)
+                state, ranks[p], ranks[q] = self.exchanged(state, p, q), rank, ranks[p]
+                path += ((p, q),)
+        ties = [p for p in range(len(ranks) - 1) if ranks[p] == ranks[p + 1]]
+        paths, waiting = {state: path}, [state]
+        for state in waiting:
+            for p in ties:
+                if (image := self.exchanged(state, p, p + 1)) not in paths:
+                    paths[image] = (*paths[state], (p, p + 1))
+                    waiting.append(image)
+        return min(paths.items())
+
+    def exchanged_leg(self, leg: Leg, p: int, q: int) -> Leg:
+        """A leg after two members have exchanged their names."""
+        a, b = self._members[p][0], self._members[q][0]
+        images, cells = self._tables[p, q][0], self._cells.cells
+        # A cell is only a pair of numbers, so it can carry the messages too.
+        sent = cells[images[cells.number((cells[leg.cell][0], leg.sent))]][1]
+        return Leg({a: b, b: a}.get(leg.process, leg.process), images[leg.cell], sent)
+
+    def exchanged(self, state: State, p: int, q: int) -> State:
+        """A state after two members have exchanged their names."""
+        cells, worlds, histories = self._tables[p, q]
+        images = list(map(cells.__getitem__, state.cells))
+        a, b = self._members[p][0], self._members[q][0]
+        images[a], images[b] = images[b], images[a]
+        return State(tuple(images), worlds[state.world], histories[state.history])
+
+    # -- signatures --------------------------------------------------------------------------
+
+    def _signed(self, value: Callable[[int], Any]) -> Table:
+        signatures = self._symmetry.orbits.signatures
+        return Table(lambda x: sum(s << LANE * p for p, s in enumerate(signatures(value(x)))))
+
+    def _sign_cell(self, cell: int) -> int:
+        local, inbox = self._cells.cells[cell]
+        return self._signed_local[local] + sum(map(self._signed_message.__getitem__, bits(inbox)))
+
+    # -- renaming ----------------------------------------------------------------------------
+
+    def _make_tables(self, pair: tuple[int, int]) -> tuple[Table, Table, Table]:
+        (_, group, p), (_, _, q) = self._members[pair[0]], self._members[pair[1]]
+        locals_, messages, worlds, histories = (
+            self._exchange(kind, group, p, q) for kind in ("local", "message", "world", "history")
+        )
+
+        def cell(number: int) -> int:
+            local, inbox = self._cells.cells[number]
+            renamed = sum(1 << messages[m] for m in bits(inbox))
+            return self._cells.cells.number((locals_[local], renamed))
+
+        return Table(cell), worlds, histories
+
+    def _make_exchange(self, kind: str, group: int, p: int, q: int) -> Table:
+        """An exchange is composed of the generators, because only they rename values."""
+        swap, rotation = (self._generator(kind, by) for by in self._symmetry.generators[group])
+        exchange = partial(self._exchange, kind, group)
+        if q == 1:
+            return swap
+        if p < q - 1:
+            word = [exchange(q - 1, q), exchange(p, q - 1), exchange(q - 1, q)]
+        else:
+            size = len(self._symmetry.groups[group])
+            word = [*[rotation] * (size - 1), exchange(p - 1, p), rotation]
+
+        def image(number: int) -> int:
+            for table in word:
+                number = table[number]
+            return number
+
+        return Table(image)
+
+    def _make_generator(self, kind: str, by: InternedPermutation) -> Table:
+        cells = self._cells
+        images: dict[str, Callable[[int], int]] = {
+            "local": lambda x: cells.locals.number(by(cells.locals[x])),
+            "message": lambda x: cells.mask([by(cells.messages[x])]).bit_length() - 1,
+            "world": lambda x: cells.worlds.number(rename(cells.worlds[x], by.names)),
+            "history": lambda x: cells.histories.number(tuple(map(by, cells.histories[x]))),
+        }
+        return Table(images[kind])

@@ -1,0 +1,221 @@
+"""What one process can do in a stored state: its closure, its silent steps, and its transitions."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from functools import cache, reduce
+from operator import or_
+from typing import NamedTuple, TypeVar
+
+from splitbrain.errors import NotApplicableError
+from splitbrain.search.deferred.cells import Cells, Numbering, bits
+from splitbrain.search.deferred.steps import LOUD, SILENT, Answers, LocalSteps, Step
+from splitbrain.search.request import DEFERRED_REPLIES
+from splitbrain.spec.properties import Property
+
+T = TypeVar("T")
+
+#: The most ways into local states that one process may have in one stored state.
+MOST_NODES = 20_000
+
+#: For each local state, the maximal sets of messages that are sent on the way there.
+Closure = dict[int, list[int]]
+#: For each sender, the maximal sets of offers that it can make together. An offer is a message and its
+#: sender, and a set of them is a bit mask.
+Offers = tuple[tuple[int, ...], ...]
+
+
+class End(NamedTuple):
+    """A transition of one process. needed: the offers that it consumes."""
+
+    local: int
+    sent: int
+    needed: int
+    world: int
+    history: int
+
+
+class Reach(NamedTuple):
+    """Where quiet and then silent steps lead. nodes: for each local state, pairs of what is sent and
+    needed. exits: the other deliveries and timeouts, each with such a pair. broken: violated step
+    properties, each with the offers that it needs."""
+
+    nodes: dict[int, list[tuple[int, int]]]
+    exits: list[tuple[Step, int, int]]
+    broken: dict[Property, int]
+
+
+class Closures:
+    """Memoised by cell and history, which many states share."""
+
+    def __init__(self, cells: Cells, steps: LocalSteps) -> None:
+        self._cells, self._steps = cells, steps
+        #: Pairs of a sender's place and a message.
+        self.offered = Numbering[tuple[int, int]]()
+        self.closure = cache(self._closure)
+        self.offers = cache(self._offers)
+        self.ways = cache(self._ways)
+        self.turn = cache(self._turn)
+        self._outputs = cache(
+            lambda *key: _maximal(o for os in self.closure(*key).values() for o in os)
+        )
+        self._own = cache(self._own_steps)
+        self._reach = cache(self._make_reach)
+
+    def _own_steps(self, local: int, inbox: int, history: int) -> list[Step]:
+        steps = self._steps
+        arrivals = [
+            s for m in steps.effective(local, inbox) for s in steps.delivery(local, m, history)
+        ]
+        return arrivals + steps.timers(local, history)
+
+    def _closure(self, cell: int, history: int) -> Closure:
+        start, inbox = self._cells.cells[cell]
+        found, waiting = {start: [0]}, [(start, 0)]
+        for local, sent in waiting:
+            for step in self._own(local, inbox, history) if sent in found[local] else ():
+                if step.volume != LOUD:
+                    more, known = sent | step.sends, found.setdefault(step.local, [])
+                    if all(more & ~each for each in known):
+                        known[:] = [*(each for each in known if each & ~more), more]
+                        waiting.append((step.local, more))
+            _limit(waiting)
+        return found
+
+    def _offers(
+        self, sender: int, cell: int, history: int, receiver: int, to: int
+    ) -> tuple[int, ...]:
+        """What the process in `cell` can quietly send that is new to the one in the cell `to`."""
+        cells = self._cells
+        local, inbox = cells.cells[to]
+        outputs = self._outputs(cell, history)
+        new = cells.live(local, reduce(or_, outputs, 0) & cells.addressed[receiver] & ~inbox)
+        return tuple(
+            sum(1 << self.offered.number((sender, m)) for m in bits(each))
+            for each in _maximal(sent & new for sent in outputs)
+        )
+
+    def _ways(self, cell: int, history: int, messages: int) -> list[tuple[int, int]]:
+        """The earliest points of a closure that have sent these messages: a cell, and all it sent."""
+        inbox = self._cells.cells[cell][1]
+        nodes = [
+            (local, sent)
+            for local, outputs in self.closure(cell, history).items()
+            for sent in outputs
+            if not messages & ~sent
+        ]
+
+        def covers(early: tuple[int, int], late: tuple[int, int]) -> bool:
+            later = self.closure(self._cells.cell[early[0], inbox], history)
+            return any(not late[1] & ~(early[1] | sent) for sent in later.get(late[0], ()))
+
+        return [(self._cells.cell[local, inbox], sent) for local, sent in _earliest(nodes, covers)]
+
+    def _make_reach(self, cell: int, history: int, offers: Offers) -> Reach:
+        steps, inbox = self._steps, self._cells.cells[cell][1]
+        #: For each message, its offers: the offer, all of its sender, and their maximal sets.
+        sources, messages = defaultdict(list), 0
+        for sets in offers:
+            of_sender = reduce(or_, sets)
+            for offer in bits(of_sender):
+                message = self.offered[offer][1]
+                sources[message].append((1 << offer, of_sender, sets))
+                messages |= 1 << message
+        closure = self.closure(cell, history)
+        reach = Reach({local: [(s, 0) for s in sent] for local, sent in closure.items()}, [], {})
+        waiting = [(local, sent, 0) for local, outputs in closure.items() for sent in outputs]
+        for local, sent, needed in waiting:
+            moves = [(step, needed) for step in self._own(local, inbox, history)]
+            for message in steps.effective(local, messages):
+                for offer, of_sender, sets in sources[message]:
+                    more = needed | offer
+                    if any(not more & of_sender & ~each for each in sets):
+                        moves += [(step, more) for step in steps.delivery(local, message, history)]
+            for step, more in moves:
+                for prop in step.broken:
+                    reach.broken.setdefault(prop, more)
+                if step.volume == SILENT:
+                    known = reach.nodes.setdefault(step.local, [])
+                    if all(sent & ~s or n & ~more for s, n in known):
+                        known.append((sent, more))
+                        waiting.append((step.local, sent, more))
+                elif more or step.volume == LOUD:
+                    reach.exits.append((step, sent, more))
+            _limit(waiting)
+        return reach
+
+    def _turn(
+        self, cell: int, up: bool, world: int, history: int, offers: Offers, answers: Answers
+    ) -> tuple[list[End], dict[Property, int]]:
+        """The transitions of a process, and the properties that it decides with the offers needed."""
+        start, inbox = self._cells.cells[cell]
+        reach = self._reach(cell, history, offers) if up else Reach({start: [(0, 0)]}, [], {})
+        exits, decided = list(reach.exits), dict(reach.broken)
+        for local, pairs in reach.nodes.items():
+            events = self._steps.events(local, world, history, answers)
+            exits += [(step, *pair) for step in events for pair in pairs]
+            for prop in self._steps.decided(local, up, history):
+                decided.setdefault(prop, pairs[0][1])
+            for prop in (prop for step in events for prop in step.broken):
+                decided.setdefault(prop, pairs[0][1])
+        ends = dict.fromkeys(
+            End(s.local, sent | s.sends, needed, world if s.world is None else s.world, s.history)
+            for s, sent, needed in exits
+        )
+        here = End(start, 0, 0, world, history)
+        new = [end for end in ends if not (end[3:] == here[3:] and _is_among(reach, here, end))]
+        new.sort(key=lambda end: (end.needed.bit_count(), end.local, -end.sent.bit_count()))
+        reaches: dict[End, Reach] = {}
+
+        def covers(early: End, late: End) -> bool:
+            if early[3:] != late[3:] or early.needed & ~late.needed:
+                return False
+            if early not in reaches:
+                reaches[early] = self._reach_after(early, inbox, offers)
+            return _is_among(reaches[early], early, late)
+
+        return _earliest(new, covers), decided
+
+    def _reach_after(self, end: End, inbox: int, offers: Offers) -> Reach:
+        cells = self._cells
+        if not cells.worlds[end.world].steps(cells.locals[end.local].id):
+            return Reach({end.local: [(0, 0)]}, [], {})
+        for offer in bits(end.needed):
+            inbox |= 1 << self.offered[offer][1]
+        return self._reach(cells.cell[end.local, inbox], end.history, offers)
+
+
+def _is_among(reach: Reach, start: End, end: End) -> bool:
+    """Whether deferred steps lead from one to the other, needing no more and sending no less."""
+    return any(
+        not end.sent & ~(start.sent | sent) and not needed & ~end.needed
+        for sent, needed in reach.nodes.get(end.local, ())
+    )
+
+
+def _maximal(sets: Iterable[int]) -> list[int]:
+    """The sets that are neither empty nor part of another."""
+    kept: list[int] = []
+    for each in sorted(set(sets), reverse=True):
+        if each and all(each & ~other for other in kept):
+            kept.append(each)
+    return kept
+
+
+def _earliest(items: Sequence[T], covers: Callable[[T, T], bool]) -> list[T]:
+    """Some items that cover all. Covering is not transitive, so a dropped item may have to return."""
+    kept: list[T] = []
+    replaced = False
+    for item in items:
+        if not any(covers(each, item) for each in kept):
+            rest = [each for each in kept if not covers(item, each)]
+            replaced |= len(rest) < len(kept)
+            kept = [*rest, item]
+    for item in items if replaced else ():
+        if item not in kept and not any(covers(each, item) for each in kept):
+            kept.append(item)
+    return kept
+
+
+def _limit(nodes: Sequence[object]) -> None:
+    if len(nodes) > MOST_NODES:
+        raise NotApplicableError(DEFERRED_REPLIES, "a process has too many quiet steps")

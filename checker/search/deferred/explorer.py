@@ -1,0 +1,192 @@
+"""One breadth-first pass with deferred replies, and the runs to what it finds."""
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from itertools import pairwise
+from time import monotonic
+from typing import Any
+
+from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
+from splitbrain.search.api import Counts, Exploration, Progress
+from splitbrain.search.deferred.canonical import Canonical
+from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
+from splitbrain.search.deferred.expansion import Expansion, Finding
+from splitbrain.search.deferred.steps import LoudChanges
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.request import DEFERRED_REPLIES, SearchRequest
+from splitbrain.search.runs import Run
+from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.properties import Property
+from splitbrain.spec.values import same_items
+
+#: The gain grows exponentially with the number of peers that reply. With few, it does not make up for
+#: running in Python, except in a small search.
+FEW_PEERS, MOST_WITH_FEW_PEERS = 2, 10_000
+
+
+class DeferringExplorer:
+    """Stores canonical states only. A route to one is renamed whenever the search has renamed."""
+
+    def __init__(
+        self,
+        system: System,
+        monitor: Monitor,
+        request: SearchRequest,
+        symmetry: Symmetry | None,
+        loud: LoudChanges,
+    ) -> None:
+        """loud: what earlier passes have learned; `refine` adds to it."""
+        self._system, self._monitor, self._request = system, monitor, request
+        self._renamings = symmetry.renamings if symmetry else ()
+        self._cells = Cells(system)
+        orbits = self._orbits = Canonical(self._cells, symmetry) if symmetry else None
+        self._canonical = Memo[State, State](lambda state: orbits(state)[0] if orbits else state)
+        self._expansion = Expansion(self._cells, monitor, loud)
+        self.counts = Counts()
+        self._parents: dict[State, State | None] = {}
+        #: For each decided property, the stored state that decides it.
+        self._deciding: dict[Property, State] = {}
+
+    def explore(self, watchdog: Watchdog, progress: Progress | None) -> Exploration:
+        """Search. The result has no runs: see `route_to`."""
+        begun = monotonic()
+        try:
+            stopped = self._exhaust(watchdog, progress)
+        except KeyboardInterrupt:
+            stopped = StopReason("interrupted")
+        except MemoryError:
+            stopped = StopReason("memory")
+        except Stopped as error:
+            stopped = error.reason
+        except CallError as error:
+            raise NotApplicableError(DEFERRED_REPLIES, "the model fails") from error
+        self.counts.distinct = len(self._parents)
+        self.counts.coverage |= self._expansion.steps.coverage
+        return Exploration(self.counts, stopped, monotonic() - begun, {})
+
+    def _exhaust(self, watchdog: Watchdog, progress: Progress | None) -> StopReason | None:
+        counts, parents, canonical = self.counts, self._parents, self._canonical
+        for initial in self._system.initial_states():
+            parents[canonical[self._cells.encode(initial)]] = None
+        level = list(parents)
+        while True:
+            following: list[State] = []
+            for at, state in enumerate(level):
+                counts.distinct, counts.frontier = len(parents), len(level) - at + len(following)
+                stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
+                if stopped := stopped or watchdog.stop_reason():
+                    return stopped
+                if len(parents) > MOST_WITH_FEW_PEERS and len(self._system.ids) <= FEW_PEERS + 1:
+                    raise NotApplicableError(
+                        DEFERRED_REPLIES, "the compiled search is faster with so few processes"
+                    )
+                if progress and not at % 64:
+                    progress(counts)
+                for after in dict.fromkeys(each for each, _ in self._expansion.successors(state)):
+                    counts.transitions += after != state
+                    if (key := canonical[after]) not in parents:
+                        parents[key] = state
+                        following.append(key)
+                if len(self._expansion.findings) > len(self._deciding):
+                    self._decide(state)
+            if not following:
+                counts.frontier = 0
+                return None
+            level, counts.depth = following, counts.depth + 1
+
+    def _decide(self, state: State) -> None:
+        for found in self._expansion.findings:
+            self._deciding.setdefault(found, state)
+        for prop in self._monitor.properties:
+            if prop in self._deciding:
+                self._monitor.decide(prop)
+            if prop.about in self._deciding:
+                self._monitor.non_vacuous.add(prop.name)
+
+    def refine(self) -> bool:
+        """End the pass and learn from it. Returns whether it has deferred a step that it must not."""
+        return self._expansion.steps.refine(self._expansion.history_changes, self._renamings)
+
+    # -- runs --------------------------------------------------------------------------------
+
+    def route_to(self, prop: Property) -> Callable[[], Run]:
+        """Plan the run that decides a property. Call the result once no messages are removed."""
+        line = [self._deciding[prop]]
+        while (parent := self._parents[line[-1]]) is not None:
+            line.append(parent)
+        start, hops = line[-1], list[tuple[Leg, State]]()
+        for state, key in pairwise(reversed(line)):
+            moves = self._expansion.successors(state)
+            after, legs = next(move for move in moves if self._canonical[move[0]] == key)
+            hops += [*((leg, state) for leg in legs[:-1]), (legs[-1], after)]
+            if orbits := self._orbits:
+                for pair in orbits(after)[1]:
+                    start = orbits.exchanged(start, *pair)
+                    hops = [
+                        (orbits.exchanged_leg(leg, *pair), orbits.exchanged(end, *pair))
+                        for leg, end in hops
+                    ]
+        finding = self._expansion.findings[prop]
+        hops += [(leg, line[0]) for leg in finding.legs]
+        return partial(self._walk, prop, start, hops, finding)
+
+    def _walk(
+        self, prop: Property, start: State, hops: Sequence[tuple[Leg, State]], finding: Finding
+    ) -> Run:
+        begin = next((s for s in self._system.initial_states() if self._is_start(s, start)), None)
+        if begin is None:
+            raise SplitbrainError("a renaming of an initial state is not an initial state")
+        run: list[Any] = [(None, begin)]
+        for leg, end in hops:
+            run += self._steps(run[-1][1], leg.process, partial(self._ends_leg, leg, end))
+        decides = partial(self._decides, prop)
+        if finding.actor is not None:
+            run += self._steps(run[-1][1], finding.actor, decides)
+        for at, move in enumerate(run):
+            if decides(run[at - 1][1] if at else None, move):
+                return tuple(run[: at + 1])
+        raise SplitbrainError(f"the deferred steps do not decide {prop.name}")
+
+    def _is_start(self, state: ClusterState, start: State) -> bool:
+        contents = [self._cells.cells[cell] for cell in start.cells]
+        locals_ = [self._cells.locals[local] for local, _ in contents]
+        sent = self._cells.mask(state.flight)
+        return same_items(state.locals, locals_) and not any(inbox & ~sent for _, inbox in contents)
+
+    def _ends_leg(self, leg: Leg, end: State, before: ClusterState | None, move: Move) -> bool:
+        cells, state = self._cells, move[1]
+        sent = map(cells.messages.__getitem__, bits(leg.sent))
+        return (
+            state.locals[leg.process] is cells.locals[cells.cells[leg.cell][0]]
+            and state.world == cells.worlds[end.world]
+            and same_items(state.history, cells.histories[end.history])
+            and all(e in state.flight or e.dst in state.world.dead() for e in sent)
+        )
+
+    def _decides(self, prop: Property, before: ClusterState | None, move: Move) -> bool:
+        monitor = Monitor(self._system, [prop], self._system.folds)
+        return bool(
+            (before and monitor.on_step(before, move[1], move[0])) or monitor.on_state(move[1])
+        )
+
+    def _steps(
+        self, start: ClusterState, process: int, is_end: Callable[[Any, Any], bool]
+    ) -> list[Move]:
+        """The fewest steps of one process to a move that is an end."""
+        if is_end(None, (None, start)):
+            return []
+        id, paths = self._system.ids[process], {start: list[Move]()}
+        waiting = [start]
+        for state in waiting:
+            for move in self._system.successors(state):
+                if move[0].process == id:
+                    if is_end(state, move):
+                        return [*paths[state], move]
+                    if move[1] not in paths:
+                        paths[move[1]] = [*paths[state], move]
+                        waiting.append(move[1])
+        raise SplitbrainError(f"the deferred steps of {id} are not steps of the model")

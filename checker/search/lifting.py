@@ -1,0 +1,93 @@
+"""Turns a run of a search without dead messages into a run of the model itself.
+
+Each step is taken again. A dead message that blocks it, at the head of a FIFO channel or under
+synchronous timing, is delivered first.
+"""
+
+import attrs
+
+from splitbrain.errors import NotApplicableError
+from splitbrain.search.lasso import Lasso
+from splitbrain.search.request import DEAD_MESSAGES
+from splitbrain.search.runs import Run
+from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.semantics.system import System
+from splitbrain.spec.values import same_items
+
+#: How often a cycle may be repeated until the dead messages repeat too.
+ROUNDS = 3
+
+
+def lift(system: System, run: Run, *, settled: bool = False) -> Run:
+    """The same steps with all messages. settled: the run ends in a quiescent state."""
+    reduced = run[0][1]
+    start = next(s for s in system.initial_states() if _extends(s, reduced))
+    lifted = _continued(system, ((None, start),), run)
+    return _drained(system, lifted, run[-1][1]) if settled else lifted
+
+
+def lift_lasso(system: System, lasso: Lasso) -> Lasso:
+    """Like `lift`. The cycle must return to a state with the same dead messages."""
+    reduced, begin = lasso.run, len(lasso.run) - 1 if lasso.loop is None else lasso.loop
+    run = lift(system, reduced[: lasso.trapped + 1])
+    trapped = len(run) - 1
+    run = _continued(system, run, reduced[lasso.trapped : begin + 1])
+    if lasso.loop is None:
+        return attrs.evolve(lasso, run=_drained(system, run, reduced[-1][1]), trapped=trapped)
+    for _ in range(ROUNDS):
+        loop = len(run) - 1
+        run = _continued(system, run, reduced[begin:])
+        if system.network.kind != "set":
+            run = _drained(system, run, reduced[-1][1])
+        if run[-1][1] == run[loop][1]:
+            return attrs.evolve(lasso, run=run, trapped=trapped, loop=loop)
+    raise NotApplicableError(DEAD_MESSAGES, "dead messages pile up in a cycle")
+
+
+def _continued(system: System, run: Run, reduced: Run) -> Run:
+    """The run with the steps of a reduced one that begins where it ends."""
+    moves = list(run)
+    for at, (action, after) in enumerate(reduced[1:]):
+        while True:
+            state = moves[-1][1]
+            # Cuts come last, and there may be millions.
+            parts = [frozenset(action.pairs) | after.world.blocked] if action.kind == "cut" else []
+            steps = system.successors(state, parts if not system.partitions.listable else None)
+            move = next((m for m in steps if m[0] == action and _extends(m[1], after)), None)
+            if move:
+                break
+            idle = _idle(system, state, reduced[at][1])
+            channel = action.envelope and action.envelope.channel
+            idle.sort(key=lambda m: (m[0].envelope and m[0].envelope.channel) != channel)
+            if not idle:
+                raise NotApplicableError(DEAD_MESSAGES, "a run needs a message that was removed")
+            moves.append(idle[0])
+        moves.append(move)
+    return tuple(moves)
+
+
+def _drained(system: System, run: Run, reduced: ClusterState) -> Run:
+    while idle := _idle(system, run[-1][1], reduced):
+        run = (*run, idle[0])
+    return run
+
+
+def _idle(system: System, state: ClusterState, reduced: ClusterState) -> list[Move]:
+    """The steps that only consume a dead message, or on a set network only send some."""
+    return [
+        (action, after)
+        for action, after in system.unaided(state)
+        if _extends(after, reduced)
+        if system.network.kind == "set"
+        or (action.envelope and action.envelope not in reduced.flight and not action.sends)
+    ]
+
+
+def _extends(state: ClusterState, reduced: ClusterState) -> bool:
+    """Whether a state is the reduced one with further messages."""
+    return (
+        state.world == reduced.world
+        and same_items(state.locals, reduced.locals)
+        and same_items(state.history, reduced.history)
+        and tuple([e for e in state.flight if e in reduced.flight]) == reduced.flight
+    )

@@ -1,0 +1,140 @@
+"""Dead-message removal: a message leaves the network once its receiver will ignore it forever.
+
+A message is dead in a local state if every local state that can follow ignores it. Which states can
+follow is assumed from the local transitions known so far, so a search is only a *pass*: `refine` then
+adds the transitions that it found and tests each assumption. See docs/reductions.md for the argument.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
+from itertools import islice
+from typing import Any
+
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.invoke import Effect
+from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.network import Flight
+from splitbrain.semantics.reductions import Observes
+from splitbrain.spec.protocol import Envelope
+
+#: Kinds of local events that need no budget, and so decide whether a state is quiescent.
+_SPONTANEOUS = ("timeout", "poll", "meet", "suspect", "trust", "expire")
+
+
+class DeadMessages:
+    """The assumptions of one pass. Local states and envelopes are interned, and keyed by `id()`."""
+
+    def __init__(
+        self,
+        model: ModelCache,
+        environment: Environment,
+        observed: Observes,
+        renamings: Sequence[Callable[[Any], Any]] = (),
+    ) -> None:
+        """renamings: the generators of the symmetry group, if the search uses one."""
+        self._model, self._environment, self._renamings = model, environment, renamings
+        self._sees_progress = Observes.PROGRESS in observed
+        self._place = {id: at for at, id in enumerate(model.ids)}
+        self._successors: dict[int, dict[int, Any]] = defaultdict(dict)
+        #: How many results of each function are in `_successors`.
+        self._read: dict[MemoisedCall, int] = defaultdict(int)
+        #: Envelopes that are never removed.
+        self._pinned: set[int] = set()
+        #: By envelope, then by local state.
+        self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
+        self._assumed: dict[tuple[int, int], tuple[Any, Envelope]] = {}
+
+    def live(self, locals_: Sequence[Any], flight: Flight) -> Flight:
+        """The messages in flight that are not dead."""
+        return tuple([e for e in flight if not self.is_dead(locals_[self._place[e.dst]], e)])
+
+    def is_dead(self, local: Any, envelope: Envelope) -> bool:
+        """Whether this pass removes the message when its receiver is in this local state."""
+        dead = self._is_dead(local, envelope)
+        if dead:
+            self._assumed[id(local), id(envelope)] = local, envelope
+        return dead
+
+    def refine(self) -> bool:
+        """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
+        for before, after in self._new_transitions():
+            self._add(before, after)
+        assumed, self._assumed = self._assumed.values(), {}
+        self._dead.clear()
+        return not all(self._is_dead(local, envelope) for local, envelope in assumed)
+
+    def _is_dead(self, local: Any, envelope: Envelope) -> bool:
+        known = self._dead[id(envelope)]
+        if (dead := known.get(id(local))) is not None:
+            return dead
+        if id(envelope) in self._pinned:
+            return False
+        parents: dict[int, int | None] = {id(local): None}
+        waiting = [local]
+        for state in waiting:
+            dead = known.get(id(state))
+            if dead is None and self._model.ignores(state, envelope):
+                for key, successor in self._successors[id(state)].items():
+                    if key not in parents:
+                        parents[key] = id(state)
+                        waiting.append(successor)
+            elif not dead:
+                at: int | None = id(state)
+                while at is not None:
+                    known[at], at = False, parents[at]
+                return False
+        known.update(dict.fromkeys(parents, True))
+        return True
+
+    def _add(self, before: Any, after: Any) -> None:
+        """Add a local transition under every renaming."""
+        waiting = [(before, after)]
+        for old, new in waiting:
+            if old is not new and id(new) not in self._successors[id(old)]:
+                self._successors[id(old)][id(new)] = new
+                waiting += [(rename(old), rename(new)) for rename in self._renamings]
+
+    def _pin(self, envelope: Envelope) -> None:
+        if id(envelope) not in self._pinned:
+            self._pinned.add(id(envelope))
+            for rename in self._renamings:
+                self._pin(rename(envelope))
+
+    def _new_transitions(self) -> Iterator[tuple[Any, Any]]:
+        for call in self._model.all_calls():
+            results = list(islice(call.results.values(), self._read[call], None))
+            self._read[call] += len(results)
+            for *args, effects in results:
+                if type(effects) is tuple and effects and type(effects[0]) is Effect:
+                    for effect in effects:
+                        yield from _transitions(args, effect)
+                        if self._would_vanish(call, args, effect):
+                            for envelope in effect.sends:
+                                self._pin(envelope)
+        # A process that cannot restart receives nothing after a crash.
+        if self._environment.budget.restarts:
+            yield from self._model.harms_seen.values()
+
+    def _would_vanish(self, call: MemoisedCall, args: list[Any], effect: Effect) -> bool:
+        """Whether this step only sends, and a state would wrongly seem quiescent without it."""
+        if effect.local is not args[0] or effect.others or not effect.sends:
+            return False
+        consumes = self._environment.network != "set"
+        if call is self._model.deliver:
+            observed = self._sees_progress or self._environment.timing == "synchronous"
+            return observed and consumes and any(sent is args[1] for sent in effect.sends)
+        handler = call.handler
+        if not (self._sees_progress and handler and handler.kind in _SPONTANEOUS):
+            return False
+        # On a set network the step changes nothing after its first time, if the limit allows one.
+        return consumes or not self._model.within_limit(handler, args[0])
+
+
+def _transitions(args: list[Any], effect: Effect) -> Iterator[tuple[Any, Any]]:
+    """The local states that an effect changes, before and after. args: those of the call."""
+    yield args[0], effect.local
+    if effect.others:
+        polled = [local for arg in args[1:] if type(arg) is tuple for _, local in arg]
+        given = {local.id: local for local in (*args[1:], *polled) if hasattr(local, "id")}
+        yield from ((given[id], local) for id, local in effect.others)

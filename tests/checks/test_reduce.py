@@ -1,0 +1,168 @@
+"""`check --reduce`: what it applies, what it reports, and that its counterexamples are real."""
+
+import json
+from itertools import count
+
+import attrs
+import pytest
+
+from splitbrain import check, invariant
+from splitbrain.checks import catalogue, registry, regression
+from splitbrain.checks.check import check as check_plan
+from splitbrain.checks.recording import record
+from splitbrain.checks.reducing import named_reductions
+from splitbrain.checks.rerun import rerun
+from splitbrain.cli import progress, sweep
+from splitbrain.errors import UnsoundError, UsageError
+from splitbrain.models.bully.model import Bully
+from splitbrain.models.paxos.model import Paxos
+from splitbrain.search import verified
+from splitbrain.search.api import Counts, Limits
+from splitbrain.semantics.dead_messages import DeadMessages
+from splitbrain.traces.schedule import dump, load
+from tests.support.counting import engines, variant
+
+EVERYTHING = ["symmetry", "dead-messages", "deferred-replies"]
+
+
+def test_a_property_that_needs_it_gets_a_second_search(command):
+    assert command("check", "paxos", "--reduce", "--json") == 0
+    found = json.loads(command.out)
+    first, second = found["searches"]
+    assert found["reductions"] == first["reductions"] == EVERYTHING and found["complete"]
+    assert (second["properties"], second["reductions"]) == (["learners_agree"], EVERYTHING[:2])
+    assert (first["distinct"], second["distinct"], found["distinct"]) == (89, 931, 1_020)
+    assert command("check", "paxos", "--reduce", "--no-symmetry", "--property", "agreement") == 0
+    assert "reductions: dead-messages, deferred-replies" in command.out
+
+
+def test_a_plain_check_keeps_its_counts():
+    report = check(Paxos())
+    assert (report.distinct, report.reductions) == (17_593, [])
+
+
+@pytest.mark.extended
+def test_both_engines_remove_the_same_messages():
+    reports = [
+        check(Bully(), reduce=True, engine=engine).report for engine in ("reference", "table")
+    ]
+    first, second = (report.exploration.counts for report in reports)
+    assert first.distinct == second.distinct < 1_893 and first.transitions == second.transitions
+    assert reports[0].searches[0].passes > 1 and reports[0].verdict == "holds"
+
+
+@pytest.mark.parametrize(
+    "options", [{"depth": 5}, {"search": "random", "walks": 2}, {"checkpoint": "saved"}]
+)
+def test_some_searches_keep_all_messages(options, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert set(check(Paxos(ballots=1), reduce=True, **options).reductions) <= {"symmetry"}
+
+
+def test_an_unknown_reduction_is_refused():
+    with pytest.raises(UsageError, match='did you mean "dead-messages"'):
+        check(Paxos(), reduce=["dead_messages"])
+
+
+def test_a_false_claim_of_symmetry_is_given_up():
+    @invariant()
+    def first_is_low(views):
+        """Singles out n1."""
+        return views[0].term < 2 or views[1].term < 2 or views[0].term == views[1].term == 2
+
+    lopsided = variant(ready=lambda self, s: s.term < s.id.number, properties=(first_is_low,))()
+    assert check(variant()(), reduce=True).reductions == ["symmetry"]
+    report = check(lopsided, reduce=True)
+    assert report.verdict == check(lopsided).verdict and list(report.report.dropped) == ["symmetry"]
+    with pytest.raises(UnsoundError):
+        check(lopsided, reduce=True, symmetry=True)
+
+
+@engines
+def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
+    monkeypatch.setattr(DeadMessages, "refine", lambda self: True)
+    monkeypatch.setattr("splitbrain.checks.passes.MOST_PASSES", 2)
+    model = Paxos(ballots=1)
+    report = check(model, reduce=["dead-messages"], engine=engine)
+    assert report.reductions == [] and report.distinct == check(model).distinct
+
+
+def test_a_limit_leaves_a_reduced_search_undetermined():
+    assert check(Paxos(), reduce=True, max_states=20).verdicts["agreement"] == "undetermined"
+
+
+def test_a_long_search_gets_the_hint_once(capsys):
+    ticker = progress.Ticker(clock=count(step=2).__next__, hint=lambda: "add --reduce")
+    for _ in range(6):
+        ticker.tick(Counts())
+    assert capsys.readouterr().err == "add --reduce\n"
+
+
+@pytest.mark.parametrize(("args", "hinted"), [(["paxos"], True), (["paxos", "--reduce"], False)])
+def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
+    monkeypatch.setattr(progress, "HINT", 0)
+    command("check", *args, "--engine", "reference", "--max-states", 300)
+    assert ("add --reduce (symmetry, dead-messages" in command.err) == hinted
+
+
+def test_a_sweep_reduces_its_large_points(command, monkeypatch):
+    monkeypatch.setattr(sweep, "LARGE", 5_000)
+    assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0
+    points = json.loads(command.out)["points"]
+    assert ["--reduce" in point["command"] for point in points] == [False, True]
+
+
+def test_symmetry_rests_on_the_catalogue_only_for_the_same_source_and_scope(monkeypatch, tmp_path):
+    def rests(model):
+        (search,) = check(model, reduce=True, properties=("agreement",)).report.searches
+        return search.rests_on_catalogue
+
+    model = registry.find("paxos")
+    row = catalogue.Scope(name="a", story="", reduce=True, properties=["agreement"], verified=["?"])
+    (digest,) = regression._scope(catalogue.read(model), row)["found"]["verified"]
+    assert not rests(Paxos())
+    (tmp_path / "bugs.toml").write_text(f'verified = ["{digest}"]')
+    monkeypatch.setattr(verified, "_file", lambda module: tmp_path / "model.py")
+    assert rests(Paxos()) and not rests(Paxos(ballots=1))
+    assert not rests(attrs.frozen(type("Paxos", (Paxos,), {}))())
+    monkeypatch.setattr(verified, "_source", lambda module: b"edited")
+    assert not rests(Paxos())
+
+
+ROWS = [
+    (found, row)
+    for model in registry.installed()
+    for found in [catalogue.read(model)]
+    for row in found.rows
+]
+SAMPLE = {"raft/vote-without-log", "bully/leader-on-each-side"}
+
+
+def reduced(plan):
+    limits = Limits(states=300_000)
+    return check_plan(plan.searched(reduce=named_reductions(True), limits=limits))
+
+
+@pytest.mark.parametrize(
+    ("found", "row"),
+    [
+        pytest.param(c, row, id=name, marks=() if name in SAMPLE else pytest.mark.slow)
+        for c, row in ROWS
+        for name in [c.full_name(row)]
+        if not row.reduce
+    ],
+)
+def test_a_catalogue_row_keeps_its_verdicts(found, row):
+    if isinstance(row, catalogue.Scope):
+        plan, verdict = catalogue.plan_of_scope(found.model, row), row.verdict
+    else:
+        plan, verdict = catalogue.plan_of_bug(found.model, row, control=True), "holds"
+        broken = reduced(catalogue.plan_of_bug(found.model, row))
+        if broken.verdict != "undetermined" or broken.exploration.complete:
+            assert broken.verdict == "violated"
+            schedule = load(dump(record(broken, broken.results[0])))
+            assert rerun(schedule, broken.plan.model).outcome.ok
+    report = reduced(plan)
+    if report.exploration.stopped and report.exploration.stopped.kind == "states":
+        pytest.skip("too large")
+    assert report.verdict == verdict

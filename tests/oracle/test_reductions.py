@@ -1,0 +1,120 @@
+"""Reduced searches see what the plain search sees, and need each of their side conditions."""
+
+import inspect
+from importlib import import_module
+from itertools import count, islice
+from typing import NamedTuple
+
+import pytest
+
+from splitbrain.checks.check import check
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.registry import Model
+from splitbrain.errors import SplitbrainError
+from splitbrain.search.api import Limits
+from splitbrain.search.request import REDUCTIONS, SearchRequest
+from tests.oracle.quorum_models import QuorumModel
+from tests.oracle.side_conditions import CONDITIONS
+
+MOST_STATES = 1_000
+ALL = frozenset(REDUCTIONS)
+
+
+@pytest.fixture(autouse=True)
+def deterministic(monkeypatch):
+    """These models are, and asking them again would take half of the time."""
+    monkeypatch.setattr("splitbrain.checks.check.ask_again", lambda system, monitor: None)
+
+
+class Outcome(NamedTuple):
+    verdicts: dict
+    livelock: bool
+    dropped: set
+    #: All that the recording properties have seen.
+    seen: set
+
+
+def searched(case, reduce=frozenset(), engine="auto"):
+    """None if the scope is too large. `check` replays every trace on the unreduced model."""
+    case.seen.clear()
+    model = Model("random", type(case.model))
+    limits = Limits(states=MOST_STATES * (20 if reduce else 1))
+    request = SearchRequest(engine=engine, until="explored", reduce=reduce, limits=limits)
+    environment = change_environment(None, case.scope)
+    report = check(Plan(model, case.model, environment, case.properties, request))
+    assert not report.exploration.failure, report.exploration.failure.message
+    if not report.exploration.complete:
+        return None
+    # Whether a run beyond the limits is found, and what it passes, is a matter of chance.
+    verdicts = {r.property.name: r.verdict.replace("undetermined", "holds") for r in report.results}
+    seen = set() if "random_recoverable" in verdicts else set(case.seen)
+    return Outcome(verdicts, bool(report.endless), set(report.dropped), seen)
+
+
+def disagreement(case, expected):
+    """How a search with symmetry, or one without, differs from the plain one."""
+    less = ("deferred-replies", "dead-messages", "", "")[case.seed % 4]
+    for mode in (ALL - {less}, ALL - {"symmetry"}):
+        found = searched(case, mode)
+        # There, an unconfirmed pass may see states that the model does not have.
+        if found and (case.scope["network"] == "fifo" or case.scope["timing"] == "synchronous"):
+            found = found._replace(seen=found.seen & expected.seen)
+        if found != expected:
+            return f"seed {case.seed}, {sorted(mode)}"
+    return ""
+
+
+def small(first_seed):
+    for seed in count(first_seed):
+        case = QuorumModel(seed)
+        if expected := searched(case, engine="table"):
+            yield case, expected
+
+
+def assert_agreement(first_seed, models):
+    for case, expected in islice(small(first_seed), models):
+        assert not disagreement(case, expected)
+
+
+def test_a_seeded_share():
+    assert_agreement(0, 10)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("batch", range(1, 21))
+def test_five_thousand_models(batch):
+    assert_agreement(batch * 10_000, 250)
+
+
+def disable(condition, monkeypatch):
+    """Replace the code of the functions of a module by that of its changed source."""
+    module = import_module(f"splitbrain.{condition.module}")
+    source = inspect.getsource(module)
+    assert source.count(condition.code) == 1
+    changed = {"__name__": module.__name__}
+    exec(source.replace(condition.code, condition.without), changed)
+    pairs = [(vars(module), changed)]
+    for old, new in pairs:
+        for name, value in old.items():
+            if getattr(value, "__module__", None) == module.__name__:
+                if inspect.isclass(value):
+                    pairs.append((vars(value), vars(new[name])))
+                elif inspect.isfunction(value):
+                    monkeypatch.setattr(value, "__code__", new[name].__code__)
+
+
+def is_noticed(case, expected):
+    try:
+        return bool(disagreement(case, expected))
+    except SplitbrainError:
+        return True
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", CONDITIONS)
+def test_each_side_condition_is_needed(name, monkeypatch):
+    case = CONDITIONS[name].case()
+    expected = searched(case)
+    assert not disagreement(case, expected)
+    disable(CONDITIONS[name], monkeypatch)
+    assert is_noticed(case, expected)
