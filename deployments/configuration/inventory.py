@@ -33,6 +33,10 @@ from splitbrain.traces.characters import printable
 
 #: How much of an unreadable file is searched for signs of a supported system.
 _SAMPLE_BYTES = 20_000_000
+#: A value of any key that has the form of an image with a version. HOST:PORT has not.
+_TAGGED = re.compile(
+    r"""(?m)^[^#\n:]*: +["']?(\w[\w./-]*:(?:v?\d+\.[\w.-]+|latest))["']? *(?:#|$)"""
+)
 
 
 @define
@@ -362,7 +366,7 @@ def _chart_summary(folder: Path) -> Source:
             lines += [f"image: {name}" for name in re.findall(r"\bname: *(\S+)", text)]
         lines += re.findall(r"(?m)^kind:.*", text)
         images = re.findall(r"(?i)(?:image(?:_?name)?|repository): *([\"']?\w.*)", text)
-        lines += (f"image: {image}" for image in images)
+        lines += (f"image: {image}" for image in (*images, *_TAGGED.findall(text)))
     return Source("Chart.yaml", "\n".join(lines))
 
 

@@ -54,6 +54,12 @@ def test_the_input_of_a_chart_is_named_and_not_checked_alone():
     assert {*map(str, result.omitted)} == {"web", "web/files", "web/ci/prod-values.yaml"}
 
 
+@pytest.mark.parametrize(("value", "problems"), [("zookeeper:3.9.3", 1), ("zookeeper:2181", 0)])
+def test_an_image_under_any_key_makes_a_chart_count(value, problems):
+    write(Path(), {"Chart.yaml": CHART, "values.yaml": f"parts:\n  coordinator: {value}\n"})
+    assert len(inventory(".").found.problems) == problems
+
+
 @needs_helm
 def test_a_chart_that_renders_no_cluster_is_named():
     write(Path("web"), {"Chart.yaml": CHART, "templates/a.yml": COMPOSE, ".helmignore": "a.yml"})
