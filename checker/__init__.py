@@ -3,6 +3,7 @@
 What the author of a model or a property needs is re-exported here.
 """
 
+from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.errors import StepError
@@ -47,6 +48,8 @@ from splitbrain.spec.values import Id, durable, ids
 if TYPE_CHECKING:
     from splitbrain.checks.direct import check_model as check
     from splitbrain.checks.simulation import Simulation
+    from splitbrain.implementation.objects import Implementation
+    from splitbrain.implementation.subprocesses import Subprocess
 
 __all__ = [
     "AtLeast",
@@ -61,6 +64,7 @@ __all__ = [
     "Environment",
     "Expire",
     "Id",
+    "Implementation",
     "Outcome",
     "Outcomes",
     "Protocol",
@@ -68,6 +72,7 @@ __all__ = [
     "Send",
     "Simulation",
     "StepError",
+    "Subprocess",
     "Suspect",
     "Trust",
     "at_rest",
@@ -90,15 +95,17 @@ __all__ = [
     "upon",
 ]
 
+#: Imported on first use, because most models and commands do not need them.
+_LATER = {
+    "Implementation": ("implementation.objects", "Implementation"),
+    "Simulation": ("checks.simulation", "Simulation"),
+    "Subprocess": ("implementation.subprocesses", "Subprocess"),
+    "check": ("checks.direct", "check_model"),
+}
+
 
 def __getattr__(name: str) -> Any:
-    """Import `check` and `Simulation` on first use: models and the command line need neither."""
-    if name == "Simulation":
-        from splitbrain.checks.simulation import Simulation
-
-        return Simulation
-    if name != "check":
+    if name not in _LATER:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    from splitbrain.checks.direct import check_model
-
-    return check_model
+    module, attribute = _LATER[name]
+    return getattr(import_module(f"{__name__}.{module}"), attribute)

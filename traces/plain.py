@@ -41,7 +41,8 @@ def plain(value: Any) -> Any:
     if getattr(value, "is_id", False) is True:
         return str(value)
     if attrs.has(type(value)):
-        return _record(value)
+        # A message of an implementation is shown as its label.
+        return {"type": value.__trace__()} if hasattr(value, "__trace__") else _record(value)
     if isinstance(value, tuple):
         return {"#tup": [plain(item) for item in value]}
     if isinstance(value, list):

@@ -34,6 +34,7 @@ from splitbrain.search.verified import is_verified
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
+from splitbrain.spec.stateful import Stateful
 from splitbrain.spec.views import check_fields
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
@@ -54,6 +55,11 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         _refuse_partial(plan)
     if not plan.request.reduce:
         return _check(plan, progress, begun)
+    if isinstance(plan.protocol, Stateful):
+        raise UnsoundError(
+            "an implementation cannot be checked with --reduce, which would give its code messages in"
+            " states in which they never arrive: omit the option"
+        )
     begun = monotonic() if begun is None else begun
     reports: list[Report] = []
     dropped: dict[str, str] = {}
@@ -101,6 +107,7 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report
         found = _search(task)
         searched, limits = monotonic(), system.model_cache.limits_reached()
         confirmed = _confirm(plan, task, found, seeds)
+        notes = _confirm_stateful(plan, found, confirmed)
     exploration = confirmed.exploration
     if exploration is found.exploration and not (exploration.failure or exploration.interrupted):
         for save in task.unsaved or ():
@@ -125,6 +132,7 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report
         confirmed.symmetry_checked,
         limits if exploration.complete else (),
         (Search.of(plan, exploration, found.passes, confirmed.rests_on_catalogue),),
+        notes=notes,
     )
 
 
@@ -214,6 +222,20 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
     except MemoryError:
         confirmed.exploration = attrs.evolve(exploration, stopped=StopReason("memory"))
     return confirmed
+
+
+def _confirm_stateful(plan: Plan, found: SearchResult, confirmed: _Confirmed) -> tuple[str, ...]:
+    """Let a model that holds its own state confirm the search. Returns its notes."""
+    if not isinstance(plan.protocol, Stateful):
+        return ()
+    exploration = confirmed.exploration
+    lassos = [r.lasso.run for r in found.monitor.recoveries.values() if r.lasso]
+    runs = [plan.from_start(run) for run in (*exploration.runs.values(), *lassos)]
+    try:
+        return plan.protocol.confirm(runs, exploration.complete or bool(lassos))
+    except Stopped as stopped:
+        confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
+        return plan.protocol.confirm(runs, False)
 
 
 def _result(prop: Property, confirmed: _Confirmed, monitor: Monitor) -> Result:

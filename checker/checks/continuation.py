@@ -55,6 +55,9 @@ class _ContinuedPlan(Plan):
         system.prefix = self.prefix
         return system
 
+    def from_start(self, run: Run) -> Run:
+        return (*self.prefix, *run[1:])
+
 
 def check_from(
     run: Run, plan: Plan, progress: Progress | None = None, begun: float | None = None

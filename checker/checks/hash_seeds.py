@@ -22,6 +22,7 @@ from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
+from splitbrain.spec.stateful import Stateful
 
 if TYPE_CHECKING:
     from subprocess import Popen
@@ -49,7 +50,7 @@ class HashSeeds:
         self._system, self._watchdog = system, watchdog
         # The slow tests check the shipped code.
         exempt = MARK in os.environ or is_shipped_check(system.protocol, properties)
-        self._seeds = () if exempt else SEEDS
+        self._seeds = () if exempt or isinstance(system.protocol, Stateful) else SEEDS
         self._stack = ExitStack()
         self._processes: list[Popen[bytes]] = []
 

@@ -9,16 +9,18 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.checks.plan import Plan
-from splitbrain.errors import AssumptionError, UsageError
+from splitbrain.errors import AssumptionError, UnsoundError, UsageError
 from splitbrain.search.checkpoint import EVERY, CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
 from splitbrain.search.sharding import Sharding
+from splitbrain.spec.stateful import Stateful
 
 
 def sharding_of(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding | None:
     """Where the search continues when it leaves memory. Raises UsageError."""
     if spill is None and cluster is None:
         return None
+    _refuse_stateful(plan, "--spill or --cluster")
     if spill is not None and cluster is not None:
         raise UsageError("--spill and --cluster cannot be combined: choose one")
     if plan.request.engine == "reference" or plan.request.search != "bfs":
@@ -37,6 +39,14 @@ def sharding_of(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding
         return Sharding(spill)
     code.digests()
     return Sharding(spill, fallback=CheckpointPolicy(spill, identity(plan), code))
+
+
+def _refuse_stateful(plan: Plan, options: str) -> None:
+    if isinstance(plan.protocol, Stateful):
+        raise UnsoundError(
+            f"an implementation cannot be checked with {options}, because its states refer to"
+            " inputs that only this process has recorded: omit the option"
+        )
 
 
 def _prepare_spill(directory: Path) -> None:
@@ -73,6 +83,7 @@ def checkpoint_policy(
         if every is not None:
             raise UsageError("--checkpoint-every needs a directory: add --checkpoint DIR")
         return None
+    _refuse_stateful(plan, "--checkpoint or --resume")
     if plan.request.engine == "reference" or plan.request.search != "bfs":
         raise UsageError(
             "checkpoints need a breadth-first search with the table engine: omit --engine reference"

@@ -10,6 +10,7 @@ from splitbrain.checks.registry import Model
 from splitbrain.checks.scope import without_effect
 from splitbrain.errors import ModelError, UsageError, did_you_mean
 from splitbrain.search.request import SearchRequest
+from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.shares import Shares
@@ -38,6 +39,10 @@ class Plan:
     def system(self) -> System:
         """The transition system, with the histories that the properties need."""
         return System.checking(self.protocol, self.environment, self.properties)
+
+    def from_start(self, run: Run) -> Run:
+        """A run of `system()`, from an initial state of the model."""
+        return run
 
     def replay_systems(self) -> Iterator[System]:
         """The systems in which a stored trace may have been found, the most likely first.

@@ -28,6 +28,7 @@ from splitbrain.semantics.storage import lag, memory
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
+from splitbrain.spec.stateful import Stateful
 from splitbrain.traces import trace as plain_trace
 from splitbrain.traces.matching import IN_FLIGHT
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
@@ -337,8 +338,12 @@ class Recorder:
         # Behind the views of processes there are those of components, if any are seen.
         views = views[: len(self.system.model_cache.ids)]
         for id, local, view in zip_longest(ids, state.locals, views):
-            fields = {**plain(memory(local))}
-            del fields["type"], fields["id"]
+            if isinstance(self.system.protocol, Stateful):
+                shown = plain(view) if view else {}
+                fields = {name: shown[name] for name in shown if name not in ("type", "id", "up")}
+            else:
+                fields = {**plain(memory(local))}
+                del fields["type"], fields["id"]
             environment = self.system.environment
             if environment.storage == "write-back" or environment.budget.failed_disks:
                 older = {name: plain(value) for name, value in lag(local).items()}

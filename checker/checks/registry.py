@@ -142,7 +142,7 @@ def _load(entry: EntryPoint) -> Model:
     if not entry.module.startswith("splitbrain."):
         install_finder()
     try:
-        return Model(kebab(entry.name), _checked(entry.load()))
+        return Model(kebab(entry.name), _checked(_generated(entry.load())))
     except Exception as error:
         raise ModelError(
             f"the installed model {entry.name} ({entry.value}) cannot be loaded:"
@@ -166,7 +166,8 @@ def find(name: str) -> Model:
         raise UsageError(
             f"{name} contains {len(classes)} models: name the class too, as in {options}"
             if classes
-            else f"{name} contains no model: a model is a subclass of splitbrain.Protocol"
+            else f"{name} contains no model: a model is a subclass of splitbrain.Protocol,"
+            " Implementation or Subprocess"
         )
     return find_installed(name)
 
@@ -222,8 +223,9 @@ def find_named_by_trace(file: str, name: str) -> Model:
     return find_installed(name)
 
 
-def model_of(cls: type[Protocol]) -> Model:
+def model_of(cls: type) -> Model:
     """The model of a class, under the name by which the command line finds it."""
+    cls = _generated(cls)
     for entry in entry_points().values():
         if entry.value == f"{cls.__module__}:{cls.__name__}":
             return Model(kebab(entry.name), cls)
@@ -257,7 +259,7 @@ def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
 
 def _from_file(path: Path, name: str) -> type[Protocol]:
     module = _module(path)
-    found = getattr(module, name, None)
+    found = _generated(getattr(module, name, None))
     if not (isinstance(found, type) and issubclass(found, Protocol) and found is not Protocol):
         classes = [c.__name__ for c in _protocols_in(module)]
         raise UsageError(
@@ -340,11 +342,14 @@ def _where(cls: type[Protocol]) -> str:
 
 
 def _protocols_in(module: ModuleType) -> list[type[Protocol]]:
-    return [
-        c
-        for c in vars(module).values()
-        if isinstance(c, type) and issubclass(c, Protocol) and c.__module__ == module.__name__
-    ]
+    classes = (c for c in vars(module).values() if isinstance(c, type))
+    own = (_generated(c) for c in classes if c.__module__ == module.__name__)
+    return [c for c in own if issubclass(c, Protocol)]
+
+
+def _generated(cls: Any) -> Any:
+    """The model of an `Implementation` or `Subprocess` class; anything else as it is."""
+    return cls.__protocol__() if isinstance(cls, type) and hasattr(cls, "__protocol__") else cls
 
 
 #: The modules of users' files, by path, each with the text that it was made of.

@@ -108,6 +108,8 @@ class Report:
     searches: tuple[Search, ...] = ()
     #: The reductions that were given up during the check, each with the reason.
     dropped: Mapping[str, str] = attrs.field(factory=dict)
+    #: What the check of an implementation has confirmed, and what it has left unexplored.
+    notes: tuple[str, ...] = ()
 
     @property
     def reductions(self) -> list[str]:

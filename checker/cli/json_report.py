@@ -65,6 +65,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "stored_bytes": exploration.stored,
         "coverage": counts.coverage,
         "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
+        "notes": list(report.notes),
         "without_effect": report.idle_budgets,
         "livelock": livelock_of(report, pictures),
         **walked(report),

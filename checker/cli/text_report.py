@@ -289,6 +289,8 @@ def _print_search(console: Console, report: Report) -> None:
             " cover what follows"
         )
     _print_reductions(console, report)
+    for note in report.notes:
+        console.print(escape(note))
     fired, silent = report.handlers
     if report.missing and exploration.complete:
         missing = ", ".join(report.missing)

@@ -225,7 +225,7 @@ class Handler(NamedTuple):
     back by it alone is not at rest. reply: the method whose value a poll or meeting reads of a peer;
     without one it is given the local state, and may change that. roles: the classes of local states
     that it is for; met: those of the other process in a meeting.
-    shares: the shared components that it takes. anonymous: see `upon`.
+    shares: the shared components that it takes. anonymous: see `upon`. times: see `timeout`.
     """
 
     kind: Kind
@@ -238,6 +238,7 @@ class Handler(NamedTuple):
     met: Roles = ()
     shares: tuple[Share, ...] = ()
     anonymous: bool = False
+    times: int | str | None = None
 
 
 def _mark(make: Callable[[str], Sequence[Handler]]) -> Callable[[F], F]:
@@ -293,13 +294,18 @@ def upon(*events: type, anonymous: bool = False) -> Callable[[F], F]:
 
 
 def timeout(
-    when: Callable[..., bool] | None = None, limit: Callable[[Any, Any], bool] | None = None
+    when: Callable[..., bool] | None = None,
+    limit: Callable[..., bool] | None = None,
+    times: int | str | None = None,
 ) -> Callable[[F], F]:
     """Declare a local event, (self, s), enabled while `when(s)` holds, within `limit(self, s)`.
 
     In every decorator, `when` may also take (self, s).
+
+    times: in an `Implementation` or `Subprocess`, how often the event may occur at each node, as a
+    number or the name of a parameter.
     """
-    return _mark(lambda name: [Handler("timeout", name, when=when, limit=limit)])
+    return _mark(lambda name: [Handler("timeout", name, when=when, limit=limit, times=times)])
 
 
 def request(when: Callable[..., bool] | None = None) -> Callable[[F], F]:
@@ -454,8 +460,8 @@ class Protocol(Generic[State]):
         return tuple(id for id in self.processes() if id != s.id)
 
 
-def handlers(protocol: type[Protocol]) -> tuple[Handler, ...]:
-    """The handlers of a protocol, those of a base class first, each in the order of definition."""
+def declared_handlers(protocol: type) -> tuple[Handler, ...]:
+    """The decorated methods of a class, those of a base class first, in the order of definition."""
     found: dict[str, tuple[Handler, ...]] = {}
     for cls in reversed(protocol.__mro__):
         for name, member in vars(cls).items():
@@ -473,7 +479,7 @@ def handlers(protocol: type[Protocol]) -> tuple[Handler, ...]:
                     f"{cls.__name__}.{name} has a decorator that hides its handler: put"
                     " splitbrain's decorator above it, or use functools.wraps"
                 )
-    table = tuple(
+    return tuple(
         handler._replace(
             name=handler.name if hasattr(protocol, handler.name) else name,
             when=_overridden(protocol, handler.when),
@@ -485,7 +491,17 @@ def handlers(protocol: type[Protocol]) -> tuple[Handler, ...]:
         for name, marked in found.items()
         for handler in marked
     )
+
+
+def handlers(protocol: type[Protocol]) -> tuple[Handler, ...]:
+    """The handlers of a protocol. Raises ModelError if two handle the same event."""
+    table = declared_handlers(protocol)
     for at, handler in enumerate(table):
+        if handler.times is not None:
+            raise ModelError(
+                f"{protocol.__name__}.{handler.name}: times= is for implementations: count the"
+                " events in the local state, and write limit="
+            )
         for other in table[:at]:
             if _same_event(handler, other) and overlap(other.roles, handler.roles):
                 raise ModelError(f"{protocol.__name__}: {_both(other, handler)}")

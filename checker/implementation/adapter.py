@@ -1,0 +1,154 @@
+"""What `Implementation` and `Subprocess` share: declarations, and the model generated from them."""
+
+import inspect
+from collections.abc import Callable, Mapping, Sequence
+from difflib import get_close_matches
+from functools import cache
+from typing import Any, ClassVar, get_origin, get_type_hints
+
+import attrs
+
+from splitbrain.errors import ModelError, did_you_mean
+from splitbrain.implementation.model import Replayed, event_handler
+from splitbrain.implementation.node import Runtime, place_of
+from splitbrain.spec.protocol import Handler, Protocol, declared_handlers
+from splitbrain.spec.signatures import check_signature
+from splitbrain.spec.values import Id
+
+
+class Adapter:
+    """Declares how to drive one node. Annotated class attributes with a default are parameters."""
+
+    #: The number of nodes.
+    nodes: int
+    #: The name of this node: "n1", "n2" and so on.
+    id: str
+    #: The default fault model, an `Environment`.
+    environment: ClassVar[Any] = None
+    #: The properties to check, over the views.
+    properties: ClassVar[tuple[Any, ...]] = ()
+
+    @classmethod
+    def model(cls, **parameters: Any) -> Protocol:
+        """The model with these parameters, for `splitbrain.check` and `Simulation`."""
+        return cls.__protocol__()(**parameters)
+
+    @classmethod
+    def __protocol__(cls) -> type[Protocol]:
+        adapter: Any = cls
+        return _generate(adapter)
+
+    @classmethod
+    def _runtime(cls, setup: "Setup") -> Runtime:
+        raise NotImplementedError
+
+
+@attrs.frozen
+class Setup:
+    """An adapter with the values of its parameters. ids: the processes by name."""
+
+    adapter: Any
+    parameters: Mapping[str, Any]
+    ids: Mapping[str, Id]
+    events: Sequence[Handler]
+
+    def blank(self, id: Id) -> Any:
+        """An instance that has its id and parameters, before `__init__`."""
+        instance = object.__new__(self.adapter)
+        vars(instance).update(self.parameters, id=str(id))
+        return instance
+
+    def guards(self, instance: Any) -> tuple[frozenset[str], frozenset[str]]:
+        """The events whose `when` holds, and those of them whose `limit` does not."""
+        enabled = [e for e in self.events if e.when is None or _is_true(e.when, instance)]
+        limited = [e for e in enabled if e.limit and not _is_true(e.limit, instance)]
+        return frozenset(e.name for e in enabled), frozenset(e.name for e in limited)
+
+    def process(self, name: Any) -> Id:
+        """The process that the code addresses. Raises ValueError."""
+        if not isinstance(name, str) or name not in self.ids:
+            raise ValueError(f"the destination {name!r} is not one of {', '.join(self.ids)}")
+        return self.ids[name]
+
+
+def _is_true(condition: Callable[..., Any], instance: Any) -> bool:
+    result = condition(instance)
+    if callable(result):
+        raise TypeError(f"a guard or limit returned {result!r}, which is always true: call it")
+    return bool(result)
+
+
+#: The names by which a model is run, which an adapter cannot give to its events and parameters.
+_RESERVED = frozenset(dir(Replayed)) - {"nodes"} | {"id", "clock", "model"}
+
+
+@cache
+def _generate(adapter: Any) -> type[Protocol]:
+    where = f"{place_of(adapter)}: {adapter.__name__}"
+    types, events = _parameter_types(adapter, where), declared_handlers(adapter)
+    _check_events(adapter, events, types, where)
+    for name in (*types, *(event.name for event in events)):
+        if name in _RESERVED:
+            raise ModelError(f"{where}.{name} has a name that splitbrain uses: rename it")
+    for name in vars(adapter).keys() - {*dir(Adapter), *types}:
+        near = get_close_matches(name, ("environment", "properties"), cutoff=0.85)
+        if near and not callable(getattr(adapter, name)):
+            raise ModelError(f"{where}.{name} is not used{did_you_mean(name, near)}")
+
+    def runtime(self: Replayed) -> tuple[type, Runtime]:
+        ids = {str(id): id for id in self.processes()}
+        return adapter, adapter._runtime(
+            Setup(adapter, attrs.asdict(self, recurse=False), ids, events)
+        )
+
+    # With the adapter's name and position, messages and `show` refer to the user's source.
+    copied = "__module__", "__doc__", "__firstlineno__"
+    body = {name: vars(adapter)[name] for name in copied if name in vars(adapter)}
+    body |= {name: getattr(adapter, name) for name in ("environment", "properties")}
+    body |= {name: _default(adapter, name) for name in types}
+    body |= {e.name: event_handler(e, getattr(adapter, e.name).__doc__) for e in events}
+    body |= {"__qualname__": adapter.__qualname__, "__annotations__": types, "_runtime": runtime}
+    return attrs.frozen(slots=False)(type(adapter.__name__, (Replayed,), body))
+
+
+def _parameter_types(adapter: Any, where: str) -> dict[str, Any]:
+    try:
+        hints = get_type_hints(adapter, include_extras=True)
+    except NameError as error:
+        raise ModelError(f"{where}: cannot resolve an annotation: {error}") from error
+    ours = {n for c in adapter.__mro__ if c.__module__.startswith(__package__) for n in vars(c)}
+    return {
+        name: hint
+        for name, hint in hints.items()
+        if hasattr(adapter, name) and name not in ours and ClassVar not in (hint, get_origin(hint))
+    }
+
+
+def _default(adapter: Any, name: str) -> Any:
+    """A plain value that overrides `bound(...)` or `setting(...)` keeps that role."""
+    value, field = getattr(adapter, name), type(attrs.field())
+    for cls in () if isinstance(value, field) else adapter.__mro__:
+        if isinstance(declared := vars(cls).get(name), field):
+            return attrs.field(default=value, metadata=declared.metadata)
+    return value
+
+
+def _check_events(
+    adapter: Any, events: Sequence[Handler], types: Mapping[str, Any], where: str
+) -> None:
+    for event in events:
+        name, times = f"{adapter.__name__}.{event.name}", event.times
+        if event.kind not in ("timeout", "request"):
+            raise ModelError(
+                f"{where}.{event.name}: an implementation has only @timeout and @request methods;"
+                " messages go to receive(self, src, message)"
+            )
+        check_signature(inspect.getattr_static(adapter, event.name), name, "self")
+        for what, condition in ("guard (when)", event.when), ("limit", event.limit):
+            if condition is not None:
+                check_signature(condition, f"the {what} of {name}", "self")
+        is_count = type(times) is int and times >= 0
+        if not (times is None or is_count or (isinstance(times, str) and times in types)):
+            raise ModelError(
+                f"{where}.{event.name}: times={times!r} is neither a number nor the name of a parameter"
+            )

@@ -1,0 +1,116 @@
+"""The interface to one node of the code under test: its inputs and what can be observed of it."""
+
+import inspect
+import typing
+from collections.abc import Callable, Sequence
+from typing import Any, Literal, NamedTuple
+
+import attrs
+
+from splitbrain.errors import CallError
+from splitbrain.spec.values import Id
+
+
+@attrs.frozen(cache_hash=True)
+class Message:
+    """A message in flight. label: its text in traces. digest: identifies its content."""
+
+    label: str
+    digest: str = attrs.field(repr=False)
+
+    def __trace__(self) -> str:
+        return self.label
+
+
+@attrs.frozen(cache_hash=True)
+class Input:
+    """An event at a node. `start` replaces the node by a new one that has only the disk.
+
+    name: of the timeout or request, or the sender. payload: the message as the node takes it.
+    """
+
+    kind: Literal["start", "timeout", "request", "message"]
+    name: str = ""
+    message: Message | None = None
+    payload: Any = attrs.field(default=None, eq=False)
+
+    def __str__(self) -> str:
+        return f"{self.message.label} from {self.name}" if self.message else self.name or self.kind
+
+
+START = Input("start")
+#: The inputs of one node, from an empty disk.
+History = tuple[Input, ...]
+
+
+@attrs.frozen
+class Sent:
+    """A message that a node has sent."""
+
+    dst: Id
+    message: Message
+    payload: Any = attrs.field(eq=False)
+
+
+class Observation(NamedTuple):
+    """A node after an input.
+
+    key, disk: digests of its whole state, and of the part that survives a crash.
+    enabled: the timeouts and requests whose guard holds. limited: those beyond their `limit`.
+    sends: the messages of the last input, ordered by destination.
+    """
+
+    key: str
+    disk: str
+    view: Any
+    enabled: frozenset[str]
+    limited: frozenset[str]
+    sends: tuple[Sent, ...]
+
+
+class Node(typing.Protocol):
+    """A live node, which begins with an empty disk and has not started."""
+
+    def run(self, inputs: Sequence[Input]) -> Observation:
+        """Apply at least one more input. Raises CallError if the code fails."""
+
+
+class Runtime(typing.Protocol):
+    """Creates the nodes of one implementation with fixed parameters."""
+
+    #: How to repair an incomplete key.
+    key_advice: str
+
+    def node(self, id: Id) -> Node:
+        """A new node."""
+
+    def explain(self, id: Id, history: History) -> str:
+        """The likely reason why one history gives different results."""
+
+    def finish(self) -> tuple[str, ...]:
+        """Release resources until the next use. Returns what the runs so far have left unexplored."""
+
+
+def in_order(sends: Sequence[Sent]) -> tuple[Sent, ...]:
+    """Only the order of the messages to one destination is behaviour."""
+    return tuple(sorted(sends, key=lambda sent: sent.dst))
+
+
+def history_text(history: History) -> str:
+    """The inputs, one on each line."""
+    return "".join(f"\n    {number}. {input}" for number, input in enumerate(history, 1))
+
+
+def call_error(place: str, what: str, message: str) -> CallError:
+    """A failure with a longer message than the line that a trace shows."""
+    error = CallError(place, what)
+    error.args = (message,)
+    return error
+
+
+def place_of(definition: Callable[..., Any]) -> str:
+    """The file and line of a class or function."""
+    try:
+        return f"{inspect.getfile(definition)}:{inspect.getsourcelines(definition)[1]}"
+    except (OSError, TypeError):
+        return definition.__qualname__

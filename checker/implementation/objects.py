@@ -1,0 +1,209 @@
+"""`Implementation`: a node that is an ordinary Python object."""
+
+import os
+import pickle
+import traceback
+from collections.abc import Callable, Mapping, Sequence
+from copy import deepcopy
+from functools import partial
+from typing import Any, ClassVar
+
+import attrs
+
+from splitbrain.errors import CallError, ModelError
+from splitbrain.implementation.adapter import Adapter, Setup
+from splitbrain.implementation.fingerprint import Fingerprint, OpaqueError
+from splitbrain.implementation.isolation import Clock, Isolation
+from splitbrain.implementation.labels import label_of
+from splitbrain.implementation.node import (
+    History,
+    Input,
+    Message,
+    Observation,
+    Runtime,
+    Sent,
+    in_order,
+    place_of,
+)
+from splitbrain.implementation.views import make_view
+from splitbrain.spec.signatures import check_signature
+from splitbrain.spec.values import Id
+
+
+class Implementation(Adapter):
+    """One node of real code, as a mutable object. Subclass it; `model()` returns its model.
+
+    Methods with `@timeout` or `@request` are its local events. They and their guards take only `self`.
+    While they run, the functions of `time` read `self.clock`, and those of `random` are seeded.
+    """
+
+    #: The node's clock, which only `self.clock.advance(seconds)` and `time.sleep` move.
+    clock: Clock
+    #: The names of the attributes, at any depth, that are not state.
+    ignore: ClassVar[tuple[str, ...]] = ()
+
+    def __init__(
+        self, id: str, peers: list[str], disk: dict[Any, Any], send: Callable[[str, Any], None]
+    ) -> None:
+        """Start or restart the node. `disk` survives crashes. `send(dst, message)` sends a copy."""
+
+    def receive(self, src: str, message: Any) -> None:
+        """Handle a message."""
+        raise NotImplementedError("add a method receive(self, src, message)")
+
+    def view(self) -> Any:
+        """What properties and traces see: an instance of a view class, such as `LeaderView`."""
+        raise NotImplementedError("add a method view(self)")
+
+    def label(self, message: Any) -> str:
+        """The text of a message in traces."""
+        return label_of(message)
+
+    @classmethod
+    def _runtime(cls, setup: Setup) -> Runtime:
+        ignore: Any = cls.ignore
+        if isinstance(ignore, str) or not all(isinstance(name, str) for name in ignore):
+            raise ModelError(f'{place_of(cls)}: ignore is {ignore!r}: write ignore = ("name",)')
+        check_signature(cls.__init__, f"{cls.__name__}.__init__", "self, id, peers, disk, send")
+        check_signature(cls.receive, f"{cls.__name__}.receive", "self, src, message")
+        return _Objects(setup)
+
+
+class _Objects:
+    def __init__(self, setup: Setup) -> None:
+        self.setup, self.ignore = setup, frozenset(setup.adapter.ignore)
+        self.drew = False
+        self.labels: dict[str, Message] = {}
+        ignored = f"in an ignored attribute ({', '.join(sorted(self.ignore))}), or "
+        self.key_advice = (
+            f"Look for state {ignored if self.ignore else ''}outside the node, such as a global"
+            " variable, a class attribute or a file, and for a dependence on the order of a set."
+        )
+
+    def node(self, id: Id) -> "_Node":
+        return _Node(self, id)
+
+    def explain(self, id: Id, history: History) -> str:
+        nodes = self.node(id), self.node(id)
+        for node in nodes:
+            node.run(history)
+        name = _differing(nodes[0].instance, nodes[1].instance, self.ignore)
+        return (
+            f"{f'The value of self{name} varies. ' if name else ''}Look for id(),"
+            " an unseeded Random(), or a global variable that outlives the node."
+        )
+
+    def finish(self) -> tuple[str, ...]:
+        return ("other values of the random numbers that the code drew",) if self.drew else ()
+
+
+def _differing(one: Any, other: Any, ignore: frozenset[str], depth: int = 5) -> str:
+    """The path to the first attribute with plain data in which two objects differ."""
+    attributes = getattr(other, "__dict__", {})
+    for name, value in getattr(one, "__dict__", {}).items() if depth else ():
+        if name in ignore or callable(value):
+            continue
+        if hasattr(value, "__dict__"):
+            if inner := _differing(value, attributes.get(name), ignore, depth - 1):
+                return f".{name}{inner}"
+        elif label_of(value) != label_of(attributes.get(name)):
+            return f".{name}"
+    return ""
+
+
+class _Node:
+    def __init__(self, runtime: _Objects, id: Id) -> None:
+        self._runtime, self._setup, self._id = runtime, runtime.setup, id
+        self._isolation = Isolation(id.number)
+        self._disk: dict[Any, Any] = {}
+        self._outbox: list[tuple[Id, Callable[[], Any]]] = []
+        self.instance: Any = None
+
+    def run(self, inputs: Sequence[Input]) -> Observation:
+        isolation, adapter = self._isolation, self._setup.adapter
+        try:
+            with isolation.active():
+                for input in inputs:
+                    self._outbox.clear()
+                    isolation.next_event()
+                    self._apply(input)
+                observation = self._observe()
+            if not isolation.threaded:
+                self._runtime.drew |= isolation.drew
+                return observation
+        except MemoryError:
+            raise
+        except OpaqueError as error:
+            path = "".join(f".{name}" for name in reversed(error.path))
+            raise CallError(
+                place_of(adapter),
+                f"the state of {f'the attribute {path[1:]}' if path else 'a value'} cannot be read: it"
+                f" holds a {error.cls.__name__}. Replace it, or list it in `ignore` if it is not state",
+            ) from error
+        except (Exception, SystemExit) as error:
+            if not isolation.threaded:
+                what = f"{adapter.__name__} raised {type(error).__name__}: {error}"
+                raise CallError(_origin(error) or place_of(adapter), what) from error
+        raise CallError(
+            place_of(adapter),
+            f"{adapter.__name__} starts a thread, which cannot be explored: turn it off, and do its"
+            " work in a @timeout method",
+        )
+
+    def _apply(self, input: Input) -> None:
+        if input.kind == "message":
+            self.instance.receive(input.name, input.payload())
+        elif input.kind == "start":
+            name = str(self._id)
+            self.instance = self._setup.blank(self._id)
+            self.instance.clock = self._isolation.clock
+            peers = [peer for peer in self._setup.ids if peer != name]
+            self.instance.__init__(name, peers, self._disk, self._send)
+        else:
+            getattr(self.instance, input.name)()
+
+    def _send(self, dst: str, message: Any) -> None:
+        """The payload is a function that returns a new copy of the message as it is now."""
+        try:
+            payload = partial(pickle.loads, pickle.dumps(message))
+        except (pickle.PicklingError, AttributeError):  # An instance of a local class.
+            payload = partial(deepcopy, deepcopy(message))
+        self._outbox.append((self._setup.process(dst), payload))
+
+    def _observe(self) -> Observation:
+        state = Fingerprint(self._runtime.ignore, outside=[self])
+        disk = state.digest((self._isolation.clock, self._disk))
+        key = state.digest(self.instance)
+        sends = [Sent(dst, self._message(payload()), payload) for dst, payload in self._outbox]
+        return Observation(
+            key, disk, self._view(), *self._setup.guards(self.instance), in_order(sends)
+        )
+
+    def _message(self, content: Any) -> Message:
+        digest, labels = Fingerprint().digest(content), self._runtime.labels
+        if digest not in labels:
+            labels[digest] = Message(" ".join(str(self.instance.label(content)).split()), digest)
+        return labels[digest]
+
+    def _view(self) -> Any:
+        view = self.instance.view()
+        if not attrs.has(type(view)):
+            raise TypeError(
+                f"view() returned {view!r}: return a view, such as LeaderView(id=self.id)"
+            )
+        fields: Mapping[str, Any] = {
+            field.alias: getattr(view, field.name)
+            for field in attrs.fields(type(view))
+            if field.init
+        }
+        return make_view(type(view), fields, self._setup.ids)
+
+
+def _origin(error: BaseException) -> str:
+    """The file and line of the innermost frame outside splitbrain and the standard library."""
+    ours = os.path.dirname(os.path.dirname(__file__)) + os.sep
+    for frame in reversed(traceback.extract_tb(error.__traceback__)):
+        is_standard = os.path.dirname(frame.filename) == os.path.dirname(os.__file__)
+        if not (frame.filename.startswith((ours, "<")) or is_standard):
+            return f"{frame.filename}:{frame.lineno}"
+    return ""

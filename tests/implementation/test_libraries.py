@@ -1,0 +1,110 @@
+"""The worked examples, on the real libraries. They need Go, and pip's access to PyPI.
+
+PySyncObj's issues 84 (two leaders after a restart) and 166 (a falling commit index) are the
+independent record of the two bugs in old releases.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from tests.support.places import ROOT
+
+pytestmark = pytest.mark.slow
+EXAMPLES = ROOT / "examples/implementations"
+RESTART = "--crashes 1 --restarts 1"
+TWO_TERMS = "--set terms=2 --set beats=2 --requests 0"
+TWO_WRITES = "--set beats=4 --requests 2 --drops 1"
+
+
+@pytest.fixture(scope="module")
+def release(tmp_path_factory):
+    """Install a release of PySyncObj in a folder of its own, and return the environment for it."""
+
+    def install(version):
+        folder = tmp_path_factory.getbasetemp() / f"pysyncobj-{version}"
+        if not folder.exists():
+            pip = sys.executable, "-m", "pip", "install", "--quiet", "--target", folder
+            subprocess.run([*pip, f"pysyncobj=={version}"], check=True)
+        return os.environ | {"PYTHONPATH": str(folder)}
+
+    return install
+
+
+@pytest.fixture
+def go(tmp_path_factory):
+    if not shutil.which("go"):
+        pytest.skip("needs go")
+    # Go's build cache would be under XDG_CACHE_HOME, which the tests point at /dev/null.
+    return {name: value for name, value in os.environ.items() if name != "XDG_CACHE_HOME"}
+
+
+def check(example, options, environment):
+    main = sys.executable, "-c", "from splitbrain.cli.main import main; main()"
+    words = [*main, "check", EXAMPLES / example, "--json", *options.split()]
+    return json.loads(subprocess.run(words, env=environment, stdout=subprocess.PIPE).stdout)
+
+
+def violations(found):
+    broken = (p for p in found["properties"] if p["verdict"] == "violated")
+    return {p["name"]: p["trace_length"] for p in broken}
+
+
+@pytest.mark.parametrize(
+    ("version", "options", "expected"),
+    [
+        pytest.param(
+            "0.3.15",
+            f"{RESTART} --requests 0 --set beats=0 --property election_safety",
+            {"election_safety": 8},
+            id="two-leaders",
+        ),
+        pytest.param("0.3.17", f"{RESTART} --requests 0 --set beats=0", {}, id="one-leader"),
+        pytest.param("0.3.11", TWO_TERMS, {"applied_versions_never_fall": 12}, id="commit-falls"),
+        pytest.param("0.3.17", TWO_TERMS, {}, id="commit-stays"),
+        pytest.param(
+            "0.3.17",
+            f"{TWO_WRITES} --set batch=7",
+            {"committed_entries_are_durable": 19},
+            id="two-batches",
+        ),
+        pytest.param("0.3.17", TWO_WRITES, {}, id="one-batch"),
+    ],
+)
+def test_pysyncobj(release, version, options, expected):
+    found = check("syncobj.py", options, release(version))
+    assert (found["exit_code"], violations(found)) == (12 if expected else 0, expected)
+
+
+@pytest.mark.parametrize(("size", "lost"), [("40000", "['z']"), ("100", "[]")])
+def test_pysyncobj_loses_a_write_without_the_checker(release, size, lost):
+    words = [sys.executable, EXAMPLES / "syncobj_lost_write.py", size]
+    printed = subprocess.run(words, env=release("0.3.17"), capture_output=True, text=True).stdout
+    assert "acknowledged ['x', 'y', 'z']" in printed
+    assert "b leads: True" in printed
+    assert printed.endswith(f"lost: {lost}\n")
+
+
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        pytest.param(
+            f"{RESTART} --set stores_vote=false", {"election_safety": 8}, id="two-leaders"
+        ),
+        pytest.param(RESTART, {}, id="one-leader"),
+        pytest.param("--set terms=2", {}, id="two-terms"),
+    ],
+)
+def test_etcd(go, options, expected):
+    found = check("etcd_raft/etcd_raft.py", options, go)
+    assert (found["exit_code"], violations(found)) == (12 if expected else 0, expected)
+
+
+def test_etcd_status_is_an_incomplete_key(go):
+    found = check("etcd_raft/etcd_raft.py", "--set status_key=true", go)
+    assert found["exit_code"] == 75
+    assert "incomplete state key" in found["error"]["message"]
