@@ -49,6 +49,9 @@ nav:
       - Properties: properties.md
       - Coming from TLA+: tla.md
       - Step through a model: stepping.md
+      - Check real code: implementations.md
+      - Drivers for other languages: drivers.md
+      - Two libraries, checked: libraries.md
       - From Python: python.md
       - Searches larger than memory: large-searches.md
       - API reference: api-reference.md
