@@ -4,6 +4,7 @@ import gc
 import os
 import sys
 from collections import defaultdict
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -89,10 +90,12 @@ def no_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)
 
 
-@pytest.fixture(autouse=True)
-def one_hash_seed(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.fixture(autouse=True, scope="session")
+def one_hash_seed() -> Iterator[None]:
     """Start no processes with other seeds for each of many small models: see test_hash_seeds.py."""
-    monkeypatch.setenv(hash_seeds.MARK, "1")
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setenv(hash_seeds.MARK, "1")
+        yield
 
 
 @pytest.fixture

@@ -13,11 +13,12 @@ from tests.support.places import ROOT
 pytestmark = pytest.mark.smoke
 
 
-def sources(*folders: str) -> Iterator[tuple[Path, ast.Module]]:
-    """Every file of these folders, and what stands in it."""
+def sources(*folders: str, containing: str) -> Iterator[tuple[Path, ast.Module]]:
+    """The syntax tree of every file in these folders that contains a text."""
     for folder in folders:
         for file in sorted((ROOT / folder).rglob("*.py")):
-            yield file.relative_to(ROOT), ast.parse(file.read_bytes())
+            if containing.encode() in (source := file.read_bytes()):
+                yield file.relative_to(ROOT), ast.parse(source)
 
 
 def test_no_kernel_takes_more_than_nine_parameters() -> None:
@@ -31,7 +32,9 @@ def test_a_docstring_stands_alone() -> None:
     kinds = (ast.Module, ast.ClassDef, ast.FunctionDef)
     found = [
         f"{file}: {words.splitlines()[0]}"
-        for file, tree in sources("checker", "deployments", "models", "properties", "traces")
+        for file, tree in sources(
+            "checker", "deployments", "models", "properties", "traces", containing="The same"
+        )
         for node in ast.walk(tree)
         if isinstance(node, kinds)
         and (words := ast.get_docstring(node) or "").startswith("The same")
@@ -43,7 +46,7 @@ def test_no_test_imports_from_another() -> None:
     """What several tests need lies in tests/support, or beside them in a file that has no tests."""
     found = [
         f"{file} imports {node.module}"
-        for file, tree in sources("tests")
+        for file, tree in sources("tests", containing=".test_")
         for node in ast.walk(tree)
         if isinstance(node, ast.ImportFrom)
         and str(node.module).startswith("tests.")

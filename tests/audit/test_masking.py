@@ -50,6 +50,7 @@ LIST = ("audit", "compose.yml", "--list", "--verbose")
 CHECK = ("check", "elasticsearch", "--config", "compose.yml", "--workers", 1)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("name", "value"),
     [

@@ -139,6 +139,7 @@ def test_every_limit_that_cuts_a_run_short_is_named(engine):
     assert check(free(nodes=1, most=99), engine=engine).limits_reached == ("tick",)
 
 
+@pytest.mark.extended
 def test_the_reports_name_limits_also_with_cached_tables(command, monkeypatch, tmp_path):
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     for _ in range(2):

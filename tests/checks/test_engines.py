@@ -168,6 +168,7 @@ def many() -> tuple[Property, ...]:
     return tuple(evolve(invariant()(never), name=f"never_{n}") for n in range(31))
 
 
+@pytest.mark.extended
 def test_what_outgrows_the_tables_stays_with_the_reference(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(engines, "SMALL", 100)
     report = check(evolve(plan(), properties=many()))

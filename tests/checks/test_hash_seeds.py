@@ -86,6 +86,7 @@ def first_is_fast(*values):
     ]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("source", [True, False])
 @pytest.mark.parametrize(
     "expression",
@@ -106,6 +107,7 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
         check(choosing(expression, source=source), engine="table" if source else "reference")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "expression",
     first_is_fast(
@@ -141,6 +143,7 @@ def test_a_property_may_not_depend_on_it(engine):
         check(variant(properties=(arbitrary,))(), engine=engine)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("constants", "expression"),
     first_is_fast(

@@ -131,6 +131,7 @@ def test_what_a_model_asks_of_its_world_in_vain_is_told(command: Command, tmp_pa
     assert idle == {"requests": "the model has no handler with @request"}
 
 
+@pytest.mark.extended
 def test_every_world_of_the_catalogues_has_an_effect(capsys) -> None:
     """So the commands that `bugs show` prints are accepted."""
     rows = 0

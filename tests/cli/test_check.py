@@ -37,8 +37,9 @@ def test_what_holds_ends_with_0(command: Command, ring: str, monkeypatch) -> Non
     verdict, name, sentence = lines[2].split(maxsplit=2)
     assert (verdict, name) == ("holds", "one_leader")
     assert sentence.startswith("At most one process considers itself leader at any time")
-    assert lines[-1].startswith("7 distinct states, 6 transitions, depth 6, ")
-    assert lines[-1].endswith(" s, reference engine, complete")
+    assert lines[-2].startswith("7 distinct states, 6 transitions, depth 6, ")
+    assert lines[-2].endswith(" s, reference engine, complete")
+    assert lines[-1].startswith("runs were cut short by the limit of pass_on")
 
 
 def test_what_is_violated_ends_with_12(command: Command, ring: str) -> None:

@@ -11,6 +11,7 @@ from tests.support.cli_samples import Command, write_model
 # -- usage: exit 2 ---------------------------------------------------------------------------------
 
 
+@pytest.mark.sampled(8)
 @pytest.mark.parametrize(
     ("args", "message"),
     [

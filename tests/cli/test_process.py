@@ -69,6 +69,7 @@ def start(*args: Any, **more: Any) -> "subprocess.Popen[str]":
     )
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("as_json", [False, True])
 def test_ctrl_c_prints_what_was_found_and_ends_with_130(tmp_path: Path, as_json: bool) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
@@ -103,6 +104,7 @@ def test_ctrl_c_ends_a_run_of_rows(tmp_path: Path) -> None:
     assert "Traceback" not in out + err and "interrupted" in err
 
 
+@pytest.mark.extended
 def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
     found = []
     for seed in ("0", "1"):

@@ -18,6 +18,7 @@ def regress(command: Command, blessed: str, *options: str) -> int:
 # -- regress ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_rows_as_expected_end_with_0(command: Command, blessed: str, jobs: str) -> None:
     assert command("regress", "--model", blessed, "--jobs", jobs) == 0

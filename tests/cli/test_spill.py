@@ -61,6 +61,7 @@ def states_within(command, depth):
     return command.json(*CHECK, "--depth", depth)["distinct"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("depth", [1, 5], ids=["in memory", "on disk"])
 def test_a_depth_limit_leaves_a_checkpoint(command, tmp_path, early, depth):
     saved = tmp_path / "saved"
@@ -172,6 +173,7 @@ def test_a_newer_checkpoint_is_rejected_and_kept(command, tmp_path, early):
     assert "99" in command.err and contents(tmp_path) == before
 
 
+@pytest.mark.extended
 def test_an_interrupt_keeps_only_a_requested_checkpoint(command, tmp_path, early):
     with at_level(6, lambda *_: signal.getsignal(signal.SIGTERM)(signal.SIGTERM, None)):
         assert command(*CHECK, "--spill", tmp_path) == 130

@@ -5,6 +5,7 @@ import pytest
 from splitbrain.search.checkpoint import REVISION
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("release", "model", "name"),
     [
@@ -27,6 +28,7 @@ def test_resume(model, name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["7604aed"])
 @pytest.mark.parametrize("name", ["memory", "spill", "cluster", "shipped"])
 def test_resume_with_the_same_search_rules(name, project, command):

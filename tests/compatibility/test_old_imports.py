@@ -22,6 +22,7 @@ def python(source):
     return done.stdout.strip()
 
 
+@pytest.mark.extended
 def test_a_script_needs_one_import(project):
     (project / "models").mkdir()
     everything = "".join(f"from {name} import *\n" for name in MODULES)

@@ -25,6 +25,7 @@ def test_simple_broadcast(engine: str) -> None:
     assert counted_by(engine, Committing(), (consistent,)) == (54_944, 21)
 
 
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("engine", [pytest.param("table", marks=pytest.mark.slow), "reference"])
 def test_non_blocking_broadcast(engine: str) -> None:
     model = Committing(nodes=2, broadcast="non-blocking")

@@ -90,6 +90,7 @@ class Generous(Zen):
         return tuple(Outcome(o.state, to(self.processes(), o.sends[0].message)) for o in first)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("model", "broken"),
     [

@@ -21,6 +21,7 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.slow)
 
 
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("model", "holding", "distinct"),
     [

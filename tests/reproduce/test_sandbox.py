@@ -100,6 +100,7 @@ def test_no_process_survives_the_command(name, install, tmp_path):
         assert process.wait() not in (0, 12)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("version", "message"),
     [("etcd Version: 3.2.9", "is etcd 3.2.9; put version 3.4 or later"), ("?", "no known version")],

@@ -151,6 +151,7 @@ SYSTEMS = [
 ]
 
 
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize(("model", "environment"), SYSTEMS)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_keys_are_equal_just_for_states_of_one_orbit(

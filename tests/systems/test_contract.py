@@ -51,6 +51,7 @@ def test_each_system_has_contract_deployments(name):
         assert any(folder.startswith(wanted) for folder in present), wanted
 
 
+@pytest.mark.sampled(9)
 @pytest.mark.parametrize("folder", cases(""))
 def test_checks_are_plain_data_and_cover_every_cell(folder):
     for check in cluster_in(folder).checks:

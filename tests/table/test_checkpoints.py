@@ -173,6 +173,7 @@ def test_a_signal_leaves_a_checkpoint(
     assert (found["distinct"], found["transitions"], found["depth"]) == (301, 300, 300)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("depth", "symmetry"), [(0, "--no-symmetry"), (4, "--symmetry")])
 def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry):
     scope, resumed = (symmetry, "--engine", "table"), ("--resume", tmp_path)
@@ -185,6 +186,7 @@ def test_a_search_resumes_from_its_depth_limit(capsys, tmp_path, depth, symmetry
     assert checked(capsys, *scope, *resumed) == checked(capsys, *scope)
 
 
+@pytest.mark.extended
 def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     resumed = ("--resume", tmp_path)

@@ -90,6 +90,7 @@ def stale_rename(search: BreadthFirst) -> None:
         ops[begin + 3 :][:3] = ops[table[0, 0] + 3 :][:3]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("question", [PLAIN, SYMMETRIC], ids=["plain", "symmetric"])
 def test_unspoilt_it_agrees(question: Question) -> None:
     assert spoilt(question, nothing) == expected(question)
@@ -142,6 +143,7 @@ def test_a_stale_rename_table_is_caught() -> None:
     assert spoilt(SYMMETRIC, stale_rename) != expected(SYMMETRIC)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("local", [False, True])
 def test_a_word_that_hides_a_violation_is_caught(local) -> None:
     model = RaftElection(nodes=3, max_term=1, broken=True)

@@ -30,6 +30,7 @@ def step(tab):
     return number
 
 
+@pytest.mark.extended
 def test_stepping(visit):
     tab = visit(split_brain(), "#step-4")
     assert step(tab) == 4

@@ -443,6 +443,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(("files", "nodes", "expect"), READ.values(), ids=READ)
 def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     write(tmp_path, files)
@@ -455,6 +456,7 @@ def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
     )
 
 
+@pytest.mark.sampled(9)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
 def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
     write(tmp_path, files)

@@ -49,6 +49,7 @@ def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
         assert [file.text for file in interpreted(script)] == real(script, tmp_path), script
 
 
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_undecidable_scripts_cover_every_real_outcome(seeds, tmp_path):
     compared = 0

@@ -153,6 +153,7 @@ def test_parameters(tmp_path, files, expected):
     assert prepared.checks[0].values.items() >= expected.items()
 
 
+@pytest.mark.sampled(7)
 @pytest.mark.parametrize(
     ("files", "line", "message"),
     [

@@ -179,6 +179,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.sampled(7)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     text, expected = READ[name]
@@ -186,6 +187,7 @@ def test_parameters(name):
     assert {key: values[key] for key in expected} == expected
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("problem", REFUSED)
 def test_no_verdict(problem):
     message = refusal(REFUSED[problem])

@@ -40,6 +40,7 @@ def stored(every=(), last=(), **keys):
     return compose(every, last, **{"volumes": [f"data-@:{DATA}"], **keys})
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("text", "severity", "phrase"),
     [

@@ -96,6 +96,7 @@ def test_every_file_has_an_expectation():
     assert {path.name for path in CONTROLLERS.iterdir()} == {*QUORUMS, *REJECTED_QUORUMS}
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", READ)
 def test_parameters(name):
     prepared = configured("kafka", BROKERS / name)
@@ -118,6 +119,7 @@ def test_single_broker(name):
     assert prepared.checks[0].spec.single and rules(prepared) == SINGLE[name]
 
 
+@pytest.mark.sampled(7)
 @pytest.mark.parametrize(
     ("model", "name"), [("kafka", n) for n in REJECTED] + [("kraft", n) for n in REJECTED_QUORUMS]
 )

@@ -128,6 +128,7 @@ data: {redis-additional.conf: min-replicas-to-write 1}
 BITNAMI = "architecture: replication\nsentinel: {enabled: true}\n"
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

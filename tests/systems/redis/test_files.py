@@ -102,6 +102,7 @@ def rows(kind):
     )
 
 
+@pytest.mark.sampled(7)
 @rows(str)
 def test_rejected_with_its_location(model, path, expected):
     with pytest.raises(ConfigurationError, match=expected) as error:
@@ -109,6 +110,7 @@ def test_rejected_with_its_location(model, path, expected):
     assert path.name in str(error.value)
 
 
+@pytest.mark.sampled(9)
 @rows(tuple)
 def test_sizes(model, path, expected):
     _, voters, replicas = expected

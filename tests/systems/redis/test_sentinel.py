@@ -87,6 +87,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("name", CHANGES)
 def test_parameters(tmp_path, name):
     lines, parameters, _ = CHANGES[name]

@@ -59,6 +59,7 @@ def test_accepted(tmp_path, line):
     assert configured(*settings(tmp_path, line)).checks
 
 
+@pytest.mark.sampled(8)
 @pytest.mark.parametrize("line", REJECTED)
 def test_rejected(tmp_path, line):
     with pytest.raises(ConfigurationError, match=r"redis\.conf:2: "):

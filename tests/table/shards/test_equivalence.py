@@ -155,6 +155,7 @@ def all_reach_four(views):
     return min(views) == 4
 
 
+@pytest.mark.sampled(3)
 @each_mode
 @pytest.mark.parametrize(
     ("fails_at", "prop", "ending"),
@@ -212,6 +213,7 @@ def compare_random(protocol, environment, properties, until, random):
     assert random.choice(MODES)(question, *sizes, capacities=capacities) == in_memory(question)
 
 
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("examples", [8, pytest.param(400, marks=pytest.mark.slow)])
 def test_random_models(examples):
     randoms = st.randoms(use_true_random=True)
