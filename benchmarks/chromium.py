@@ -10,3 +10,5 @@ OFFLINE = (
     "--no-first-run",
     "--no-proxy-server",
 )
+#: The same, for pages that a local server provides.
+LOOPBACK_ONLY = tuple(arg.replace("~NOTFOUND", "~NOTFOUND, EXCLUDE 127.0.0.1") for arg in OFFLINE)

@@ -1,4 +1,4 @@
-"""A trace as one self-contained HTML page that steps through the space-time diagram."""
+"""A trace as one self-contained HTML page, and the parts that the explorer shares with it."""
 
 from functools import cache
 from typing import TYPE_CHECKING, Any
@@ -8,53 +8,53 @@ from splitbrain.traces.characters import printable
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.partitions import label
-from splitbrain.traces.picture import Picture
-from splitbrain.traces.story import Story, action_text, envelope_text, story
+from splitbrain.traces.story import action_text, envelope_text, story
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Trace
 
 if TYPE_CHECKING:
-    from jinja2 import Template
+    from jinja2 import Environment
 
 
 def to_html(trace: Trace) -> str:
     """The source of the page. The address fragment `#step-N` selects a step."""
-    from markupsafe import Markup
-
     trace = with_roles(trace)
     content, picture = story(trace), draw(trace)
-    return _template().render(
-        story=content,
-        picture=picture,
-        # The XML writer has escaped all text.
-        svg=Markup(to_svg(picture)),
-        steps=[_step(trace, content, picture, row) for row in range(content.rows)],
-    )
+    steps = [step_details(trace, content.lanes, row) for row in range(content.rows)]
+    page = templates().get_template("trace.html")
+    return page.render(story=content, picture=picture, steps=steps)
 
 
 @cache
-def _template() -> "Template":
-    from jinja2 import Environment, PackageLoader, StrictUndefined
+def templates(*packages: str) -> "Environment":
+    """The templates of this package and of others. They escape all text."""
+    from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
+    from markupsafe import Markup
 
     environment = Environment(
-        loader=PackageLoader("splitbrain.traces"),
+        loader=ChoiceLoader([PackageLoader(name) for name in (*packages, "splitbrain.traces")]),
         autoescape=True,
         undefined=StrictUndefined,
         finalize=lambda value: printable(value) if type(value) is str else value,
         trim_blocks=True,
         lstrip_blocks=True,
+        auto_reload=False,
     )
-    return environment.get_template("trace.html")
+    # The XML writer has escaped all text.
+    environment.filters["svg"] = lambda picture: Markup(to_svg(picture))
+    return environment
 
 
-def _step(trace: Trace, content: Story, picture: Picture, row: int) -> dict[str, Any]:
+def step_details(trace: Trace, lanes: tuple[str, ...], row: int) -> dict[str, Any]:
+    """A step and the state after it, for the macro `state`."""
     action, state = trace.steps[row].action, trace.steps[row].state
     return {
-        "title": action_text(action, content.lanes, state.blocked) if action else "initial state",
-        "x": next((x for lane, x in picture.columns if action and lane == action.process), 0),
+        "number": row,
+        "title": action_text(action, lanes, state.blocked) if action else "initial state",
+        "lane": action.process if action and action.process else "",
         "note": action.note if action and action.process else "",
-        "partition": label(content.lanes, frozenset(state.blocked)) if state.blocked else "",
-        "processes": [_process(trace, lane, row) for lane in content.lanes],
+        "partition": label(lanes, frozenset(state.blocked)) if state.blocked else "",
+        "processes": [_process(trace, lane, row) for lane in lanes],
         "messages": [envelope_text(envelope) for envelope in state.network],
     }
 

@@ -6,6 +6,7 @@ Arial). A label may come out narrower than its box, never wider.
 """
 
 import unicodedata
+from functools import lru_cache
 
 from splitbrain.traces.characters import printable
 
@@ -40,6 +41,7 @@ def width(text: str, size: float, *, bold: bool = False, mono: bool = False) -> 
     return total * size / 100
 
 
+@lru_cache(maxsize=4096)
 def wrapped(
     text: str, limit: float, size: float, *, bold: bool = False, mono: bool = False
 ) -> tuple[str, ...]:

@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 from attrs import frozen
 
-from splitbrain.traces.changes import changes, known, value_text
+from splitbrain.traces.changes import known, value_text
 from splitbrain.traces.characters import printable
 from splitbrain.traces.messages import Fate, Flight, flights
 from splitbrain.traces.naming import with_roles
@@ -23,7 +23,7 @@ from splitbrain.traces.trace import Action, Ending, Envelope, State, Trace, Trap
 Mark = Literal["dot", "crash", "restart", "pause", "resume"]
 
 #: A diagram omits the fields that no view shows if a process has more changes than this in a step.
-MANY_CHANGES = 4
+MANY_CHANGES = 5
 
 #: What the marks of faults say in words.
 MARKS: Mapping[Mark | None, str] = {
@@ -297,8 +297,7 @@ def _cell(trace: Trace, lane: str, row: int, ways: list[Flight], sent: int | Non
     if before is None:
         changed = shown = _unlike_others(after, lane)
     else:
-        old, new = before.processes[lane], after.processes[lane]
-        changed = shown = () if old == new else changes(old, new)
+        changed = shown = after.changes_since(before).get(lane, ())
         if len(changed) > MANY_CHANGES:
             shown = _shown(changed, [name for owner, name in step.unseen if owner == lane])
     lines = _sent(ways) if ways else ()

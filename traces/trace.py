@@ -15,6 +15,7 @@ from typing import Any, Literal
 
 from attrs import field, frozen
 
+from splitbrain.traces.changes import changes
 from splitbrain.traces.plain import short
 
 #: What the end of a run shows of its property.
@@ -92,6 +93,18 @@ class State:
     blocked: tuple[tuple[str, str], ...] = ()
     leads: Mapping[str, str] = field(factory=dict)
     extra: Mapping[str, Any] = field(factory=dict)
+
+    def changes_since(self, before: "State") -> Mapping[str, tuple[str, ...]]:
+        """The changes of each process in words. Cached, because a growing run is drawn repeatedly."""
+        if not self._changes or self._changes[0] is not before.processes:
+            lanes = (lane for lane, new in self.processes.items() if before.processes[lane] != new)
+            found = {lane: changes(before.processes[lane], self.processes[lane]) for lane in lanes}
+            self._changes[:] = before.processes, found
+        return self._changes[1]  # type: ignore[no-any-return]
+
+    @cached_property
+    def _changes(self) -> list[Any]:
+        return []
 
     @cached_property
     def copies(self) -> dict[str, int]:

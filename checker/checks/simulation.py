@@ -131,14 +131,14 @@ class Simulation:
             runs, why = cls.from_plan(plan, system).follow(trace)
             for run in () if why else runs:
                 if end is None or not differences(end, run._position.recorded.state):
-                    return run._unreduced(attrs.evolve(plan, properties=wanted))
+                    return run.with_plan(attrs.evolve(plan, properties=wanted))
             at = trace.length if not why else runs[0].length + 1 if runs else 0
             departures.append((at, why or "the run ends in another state"))
         at, why = max(departures, key=lambda departure: departure[0])
         raise StepError(f"{name} departs from {model.name} at step {at}: {why}")
 
-    def _unreduced(self, plan: Plan) -> "Simulation":
-        """This run with the plan's properties, and with no reduction that it can do without."""
+    def with_plan(self, plan: Plan) -> "Simulation":
+        """This run with another plan's properties, and with no reduction that it can do without."""
         # A state that is quiescent under reductions may still send messages that they discard.
         claimed = self.violations.keys() & {prop.name for prop in plan.properties}
         for observed in UNREDUCED, self.system.observed | observed_by(plan.properties):
@@ -292,15 +292,15 @@ class Simulation:
     def trace(self, property: str | None = None) -> Trace:
         """The run as a trace, to draw or store with `splitbrain.traces.render.render`.
 
-        property: the claim of the trace; by default the first of `violations`, or else none.
+        property: the claim of the trace, or "" for none; by default the first of `violations`.
         """
-        decided = self._decided(self._position)
-        name = property or next(iter(self.violations), None)
-        if name is not None and name not in decided:
+        name = next(iter(self.violations), "") if property is None else property
+        decided = self._decided(self._position) if name else {}
+        if name and name not in decided:
             raise UsageError(f"the end of the run neither violates nor reaches {name}")
         prop = next((p for p in self.plan.properties if p.name == name), None)
         steps = tuple(position.recorded for position in self._position.path())
-        return trace_with(self.plan, steps, prop, decided.get(name or "", ""))
+        return trace_with(self.plan, steps, prop, decided.get(name, ""))
 
     # -- stepping --------------------------------------------------------------------------
 
@@ -327,7 +327,7 @@ class Simulation:
         wanted = {name: value for name, value in wanted.items() if value is not None}
         steps: Iterable[Step] = self._position.steps
         if message is None and not fields and {*wanted.values()} <= {"cut"}:
-            steps = chain(steps, self._position.cuts())
+            steps = self.iter_enabled()
         return tuple(
             step
             for step in steps
@@ -335,6 +335,10 @@ class Simulation:
             and _is_message(step.message, message, fields)
             and (outcome is None or outcome in step.label)
         )
+
+    def iter_enabled(self) -> Iterator[Step]:
+        """All enabled steps, one at a time. Partitions come last: there can be millions."""
+        return chain(self._position.steps, self._position.cuts())
 
     def step(self, which: Step | str | None = None, /, **selection: Any) -> Step:
         """Take one of `enabled()`, the step with a label, or the step that the keywords select.
@@ -361,7 +365,7 @@ class Simulation:
         where = f"after step {self.length}" if self.length else "in the initial state"
         if steps:
             raise StepError(f"{where}, {len(steps)} steps match {wanted}:{_listing(steps)}")
-        listing = _listing(chain(self._position.steps, self._position.cuts()))
+        listing = _listing(self.iter_enabled())
         enabled = f"the enabled steps are:{listing}" if listing else "no step is enabled"
         raise StepError(f"{where}, no enabled step matches {wanted}; {enabled}")
 

@@ -6,11 +6,15 @@ from typing import Any
 import attrs
 
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.stateful import Stateful
 from splitbrain.spec.values import same
 
 
 def unseen_fields(protocol: Protocol, old: Any, new: Any) -> Iterator[str]:
     """The changed fields, as `log` or `accepted.term`, that change no view if set first or last."""
+    if isinstance(protocol, Stateful):
+        # Its traces show views only, and it cannot be called with mixed states.
+        return
     for path in _changed(old, new, ()):
         try:
             pairs = (old, _mixed(old, new, path)), (new, _mixed(new, old, path))
@@ -35,4 +39,5 @@ def _mixed(base: Any, other: Any, path: tuple[str, ...]) -> Any:
     if not path:
         return other
     value = _mixed(getattr(base, path[0]), getattr(other, path[0]), path[1:])
-    return attrs.evolve(base, **{attrs.fields_dict(type(base))[path[0]].alias: value})
+    field = attrs.fields_dict(type(base))[path[0]]
+    return attrs.evolve(base, **{field.alias or field.name: value})

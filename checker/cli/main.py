@@ -41,6 +41,7 @@ for name, place, summary in (
     ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),
     ("bugs", "bugs:bugs", "List the catalogued bugs; `bugs show NAME` describes one."),
     ("regress", "regress:regress", "Run catalogue rows, each with its control."),
+    ("explore", "explore:explore", "Step through MODEL, or a stored trace, in the browser."),
     ("simulate", "simulate:simulate", "Print or draw one random run of MODEL."),
     ("replay", "replay:replay", "Replay a stored TRACE and check its claim."),
     ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),

@@ -1,5 +1,6 @@
 """The stepping API."""
 
+import re
 import runpy
 from pathlib import Path
 from random import Random
@@ -214,3 +215,10 @@ def test_a_counterexample_opens_at_its_end(name):
 def test_every_counterexample_opens_at_its_end():
     for file in ROOT.glob("models/*/counterexamples/*.trace"):
         opens_with_its_violation(file)
+
+
+def test_the_example_in_the_manual():
+    (example,) = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/stepping.md").read_text())
+    names = {}
+    exec(example, names)
+    assert names["sim"].length > 5

@@ -510,6 +510,7 @@ def test_version_and_help(command: Command) -> None:
             "show",
             "bugs",
             "regress",
+            "explore",
             "simulate",
             "replay",
             "reproduce",

@@ -16,8 +16,8 @@ from tests.support.systems import write
 
 COMMAND = re.compile(r"(?m)^(?:(#.*)\n)?(?:[^#\n]*\|)? *splitbrain ([^#\n]*)(#.*)?")
 EXIT = {"holds": {0}, "violated": {12, 13}, "undetermined": {20}}
-#: These need servers or other machines, or rewrite the catalogue. They have their own tests.
-PARSED_ONLY = {"reproduce", "--cluster", "bless"}
+#: These need servers or other machines, rewrite the catalogue, or never end. They have their own tests.
+PARSED_ONLY = {"reproduce", "--cluster", "bless", "explore"}
 LONG_SEARCH = {"--checkpoint", "--spill", "--resume"}
 
 

@@ -1,5 +1,6 @@
 """An offline Chromium for tests of HTML output. They are skipped if it is not installed."""
 
+from contextlib import contextmanager
 from shutil import which
 
 import pytest
@@ -7,14 +8,20 @@ import pytest
 from benchmarks.chromium import OFFLINE
 
 
-@pytest.fixture(scope="module")
-def browser():
+@contextmanager
+def launched(arguments):
     api = pytest.importorskip("playwright.sync_api")
     program = (
         which("chromium") or which("google-chrome") or pytest.skip("Chromium is not installed")
     )
     with api.sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=program, args=OFFLINE)
+        yield playwright.chromium.launch(executable_path=program, args=arguments)
+
+
+@pytest.fixture(scope="module")
+def browser():
+    with launched(OFFLINE) as chromium:
+        yield chromium
 
 
 @pytest.fixture

@@ -1,0 +1,108 @@
+"""The content of the explorer's panels: the enabled steps, and the properties."""
+
+from collections.abc import Mapping
+from itertools import islice
+from typing import NamedTuple
+
+from splitbrain.checks.positions import Step
+from splitbrain.checks.simulation import Simulation
+from splitbrain.spec.properties import Property
+from splitbrain.traces.naming import rename_text
+
+#: The number of partitions or initial states that the page offers.
+MOST_OFFERED = 512
+NO_EFFECT = "No effect"
+#: The kinds of steps under each heading, in the order of the page. All other steps are faults.
+_HEADINGS = {
+    "Messages": ("deliver",),
+    "Timers": ("timeout", "poll", "meet"),
+    "Failure detection": ("suspect", "trust", "expire"),
+    "Client requests": ("request",),
+    "Recovery": ("heal", "restart", "resume"),
+    "Faults": (),
+    "Partitions": ("cut",),
+    NO_EFFECT: (),
+}
+_BY_KIND = {kind: heading for heading, kinds in _HEADINGS.items() for kind in kinds}
+
+
+class Choice(NamedTuple):
+    """An enabled step: its index in a path, and its label in three parts."""
+
+    number: int
+    process: str
+    name: str
+    rest: str
+
+
+class Choices(NamedTuple):
+    """groups: by heading. ignored: the number of self-loops. cut_short: partitions are missing."""
+
+    groups: dict[str, list[Choice]]
+    ignored: int = 0
+    cut_short: bool = False
+
+
+class Status(NamedTuple):
+    """What a run shows of a property. look: violated, reached or open."""
+
+    property: Property
+    look: str
+    text: str
+    reason: str = ""
+
+
+def choices(simulation: Simulation, names: Mapping[str, str], self_loops: bool) -> Choices:
+    """The enabled steps by heading. self_loops: list those without effect too."""
+    groups: dict[str, list[Choice]] = {heading: [] for heading in _HEADINGS}
+    ignored, cut_short = 0, False
+    for number, step in enumerate(simulation.iter_enabled()):
+        heading = _heading(step)
+        if step.kind == "cut" and len(groups[heading]) == MOST_OFFERED:
+            cut_short = True
+            break
+        ignored += heading == NO_EFFECT
+        if heading != NO_EFFECT or self_loops:
+            groups[heading].append(_choice(number, step, names))
+    return Choices({name: group for name, group in groups.items() if group}, ignored, cut_short)
+
+
+def _heading(step: Step) -> str:
+    if not step.changes_state:
+        return NO_EFFECT
+    # These are faults if the process is well.
+    if step.kind in ("suspect", "expire") and step.is_external:
+        return "Faults"
+    return _BY_KIND.get(step.kind, "Faults")
+
+
+def _choice(number: int, step: Step, names: Mapping[str, str]) -> Choice:
+    if step.kind == "heal":
+        return Choice(number, "", "heal", "the network")
+    process, label = str(step.process or ""), step.label
+    name, _, rest = label.removeprefix(f"{process} ").partition(" ")
+    return Choice(number, names.get(process, process), name, rename_text(rest, names))
+
+
+def starts(simulations: list[Simulation], names: Mapping[str, str]) -> list[str]:
+    """What distinguishes each initial state; empty if there is only one."""
+    offered = islice(simulations, MOST_OFFERED if len(simulations) > 1 else 0)
+    return [rename_text(each.trace(property="").steps[0].choice, names) for each in offered]
+
+
+def statuses(simulation: Simulation, names: Mapping[str, str]) -> list[Status]:
+    """The status of each property, violations first. One run never shows that a property holds."""
+    first, violations = simulation.decided_at(), simulation.violations
+    found = []
+    for prop in simulation.plan.properties:
+        at = first.get(prop.name)
+        if prop.name in violations:
+            status = Status(prop, "violated", "violated", rename_text(violations[prop.name], names))
+        elif at is not None:
+            look = "reached" if prop.kind == "reachable" else "violated"
+            status = Status(prop, look, f"{look} at step {at}")
+        else:
+            texts = {"reachable": "not reached", "recoverable": "needs a search"}
+            status = Status(prop, "open", texts.get(prop.kind, "true so far"))
+        found.append(status)
+    return sorted(found, key=lambda status: status.look != "violated")

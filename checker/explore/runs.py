@@ -1,0 +1,119 @@
+"""The runs of the explorer, each named by its path: the choices that it makes."""
+
+import re
+from collections.abc import Mapping
+from contextlib import suppress
+from functools import lru_cache
+from itertools import islice
+
+from attrs import evolve
+
+from splitbrain.checks.simulation import Simulation
+from splitbrain.errors import CallError, StepError
+from splitbrain.traces.drawing import Diagram
+from splitbrain.traces.naming import rename, role_names
+from splitbrain.traces.story import story
+from splitbrain.traces.trace import Step, Trace
+
+#: The index of the initial state, then the index of each step among the enabled ones.
+Path = tuple[int, ...]
+
+#: The cache of runs is emptied when it has this many.
+MOST_CACHED = 3_000
+#: The longest run. Its path must fit into an address.
+MOST_STEPS = 2_000
+
+
+def parse_path(text: str) -> Path:
+    """The path in an address, such as `0.3.1`. Raises StepError."""
+    if not re.fullmatch(r"[0-9]{1,6}(\.[0-9]{1,6})*", text):
+        raise StepError("the address does not name a run")
+    return tuple(map(int, text.split(".")))
+
+
+def path_text(path: Path) -> str:
+    """The inverse of `parse_path`."""
+    return ".".join(map(str, path))
+
+
+class Runs:
+    """The runs of one model. Not thread-safe.
+
+    names: the names that people see, by process; by default those of the roles.
+    """
+
+    def __init__(self, simulation: Simulation, names: Mapping[str, str]) -> None:
+        self.plan = simulation.plan
+        self.starts = simulation.initial_states()
+        self.names = names or role_names([*map(str, simulation.processes)])
+        self._runs: dict[Path, Simulation] = {}
+        self._renamed: dict[int, tuple[Step, Step]] = {}
+        #: Counterexamples by path. They can claim what a run alone cannot show, such as a trap.
+        self.claims: dict[Path, Trace] = {}
+        self.drawn = lru_cache(maxsize=4)(self._drawn)
+
+    def at(self, path: Path) -> Simulation:
+        """A simulation at the end of a path. Raises StepError if there is no such run."""
+        if path[0] >= len(self.starts):
+            raise StepError("the address names an initial state that the model does not have")
+        if len(path) > MOST_STEPS + 1:
+            raise StepError(f"the explorer shows at most {MOST_STEPS:,} steps")
+        if len(self._runs) > MOST_CACHED:
+            self._runs.clear()
+            self._renamed.clear()
+        known = next((n for n in range(len(path), 1, -1) if path[:n] in self._runs), 1)
+        simulation = self._runs.get(path[:known], self.starts[path[0]]).copy()
+        for number, index in enumerate(path[known:], known):
+            step = next(islice(simulation.iter_enabled(), index, None), None)
+            if step is None:
+                raise StepError(f"step {number} of the address is not enabled in this model")
+            simulation.step(step)
+            self._runs[path[: number + 1]] = simulation.copy()
+        return simulation
+
+    def path_of(self, simulation: Simulation) -> Path:
+        """The path of a run of this model."""
+        first = simulation.run[0][1]
+        path = [next(index for index, start in enumerate(self.starts) if start.state == first)]
+        follower = self.starts[path[0]].copy()
+        for step in simulation.steps:
+            index, same = next(
+                pair for pair in enumerate(follower.iter_enabled()) if pair[1] == step
+            )
+            path.append(index)
+            follower.step(same)
+        return tuple(path)
+
+    def claim(self, path: Path, trace: Trace) -> None:
+        """Show and save this counterexample for the path from now on."""
+        self.claims[path] = trace
+        self.drawn.cache_clear()
+
+    def trace(self, path: Path) -> Trace:
+        """The trace of a path, as it is saved."""
+        if path in self.claims:
+            return self.claims[path]
+        simulation = self.at(path)
+        with suppress(CallError):
+            return simulation.trace()
+        # A property fails in the last state. The panel reports that.
+        return simulation.trace(property="")
+
+    def readable(self, trace: Trace) -> Trace:
+        """The trace with the names that people see."""
+        if not self.names:
+            return evolve(trace, renamed=True)
+        for step in trace.steps:
+            if id(step) not in self._renamed:
+                renamed = rename(evolve(trace, steps=(step,)), self.names).steps[0]
+                self._renamed[id(step)] = step, renamed
+        steps = tuple(self._renamed[id(step)][1] for step in trace.steps)
+        return evolve(rename(evolve(trace, steps=()), self.names), steps=steps)
+
+    def _drawn(self, path: Path) -> tuple[Trace, Diagram]:
+        trace = self.trace(path)
+        if trace.length >= len(path):
+            # The last step of a model error leads to no state, so it cannot be selected.
+            trace = evolve(trace, steps=trace.steps[: len(path)])
+        trace = self.readable(trace)
+        return trace, Diagram(story(trace))

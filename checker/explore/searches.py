@@ -1,0 +1,132 @@
+"""Runs the explorer's searches, one at a time, in the main thread.
+
+Only there can the watchdog end a search whose model does not return. Cancelling is an interrupt.
+"""
+
+from _thread import interrupt_main
+from contextlib import suppress
+from queue import Empty, SimpleQueue
+from threading import Lock
+from typing import NoReturn
+
+import attrs
+
+from splitbrain.checks.check import Report
+from splitbrain.checks.continuation import check_from
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.recording import record
+from splitbrain.errors import UsageError
+from splitbrain.search.api import Counts
+from splitbrain.search.monitor import Verdict
+from splitbrain.search.runs import Run
+from splitbrain.traces.trace import Trace
+
+
+@attrs.define
+class Search:
+    """A search from the end of `run`. It has ended once it has a message.
+
+    found, trace: the counterexample, as a run and as a trace.
+    """
+
+    plan: Plan
+    run: Run
+    counts: Counts = attrs.field(factory=Counts)
+    cancelled: bool = False
+    message: str = ""
+    found: Run | None = None
+    trace: Trace | None = None
+
+    @property
+    def progress(self) -> str:
+        """How far it has come."""
+        counts = self.counts
+        return f"{counts.phase.capitalize()}: {counts.distinct:,} states, depth {counts.depth}"
+
+    def perform(self) -> None:
+        """Search. Raises KeyboardInterrupt if it is interrupted."""
+        try:
+            report = check_from(self.run, self.plan, lambda counts: setattr(self, "counts", counts))
+            if report.exploration.interrupted:
+                raise KeyboardInterrupt
+            self.message = self._conclude(report)
+        except Exception as error:
+            # The page shows it, and the explorer keeps running.
+            self.message = f"The search failed: {error}"
+
+    def _conclude(self, report: Report) -> str:
+        states = f"{report.exploration.counts.distinct:,}"
+        if not report.decisive:
+            unknown = [r for r in report.results if r.verdict is Verdict.UNDETERMINED]
+            if unknown:
+                names = ", ".join(result.property.name for result in unknown)
+                return f"Undetermined after {states} states: {names}: {unknown[0].reason}."
+            return (
+                f"No violation in the {states} states that can follow step {len(self.run) - 1}."
+                " This covers only these continuations, within the scope."
+            )
+        result = report.decisive[0]
+        assert result.run is not None
+        self.trace = record(report, result)
+        failed = result.property.kind == "error"
+        # The last step of a model error is the one that fails.
+        self.found = result.run[:-1] if failed else result.run
+        steps = len(self.found) - len(self.run)
+        what = "The model fails" if failed else f"{result.property.name} is violated"
+        why = f": {self.trace.reason}" if self.trace.reason else ""
+        return f"{what} after {steps} more step{'s' * (steps != 1)}{why}."
+
+
+class Searches:
+    """The queue between the server's threads and the main thread."""
+
+    def __init__(self) -> None:
+        self.latest: Search | None = None
+        self._queue: SimpleQueue[Search] = SimpleQueue()
+        self._lock = Lock()
+        self._running: Search | None = None
+        #: Whether the next KeyboardInterrupt comes from `cancel`, and not from the user.
+        self._cancelling = False
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether a search is queued or running."""
+        return self.latest is not None and not self.latest.message
+
+    def start(self, search: Search) -> None:
+        """Queue a search. Raises UsageError if one has not ended."""
+        with self._lock:
+            if self.is_busy:
+                raise UsageError("another search is running: cancel it first")
+            self.latest = search
+        self._queue.put(search)
+
+    def cancel(self) -> None:
+        """End the search, if there is one."""
+        with self._lock:
+            if self.latest and not self.latest.cancelled:
+                self.latest.cancelled = True
+                if self._running is self.latest:
+                    self._cancelling = True
+                    interrupt_main()
+
+    def serve(self) -> NoReturn:
+        """Perform searches until the user interrupts. Must be called in the main thread."""
+        while True:
+            # A wait without a timeout cannot be interrupted on Windows.
+            with suppress(Empty):
+                self._perform(self._queue.get(timeout=1))
+
+    def _perform(self, search: Search) -> None:
+        try:
+            with self._lock:
+                self._running = search
+            if not search.cancelled:
+                search.perform()
+            with self._lock:
+                self._running = None
+        except KeyboardInterrupt:
+            if not self._cancelling:
+                raise
+        self._running, self._cancelling = None, False
+        search.message = search.message or f"Cancelled after {search.counts.distinct:,} states."

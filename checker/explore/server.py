@@ -1,0 +1,214 @@
+"""The explorer's web application. A request names a run only by numbers, never a file or code."""
+
+import secrets
+from collections.abc import Callable
+from functools import wraps
+from threading import Lock
+from typing import Any
+from urllib.parse import urlsplit
+
+import attrs
+from flask import Flask, Response, request
+from flask.typing import ResponseReturnValue
+
+from splitbrain.errors import CallError, SplitbrainError, StepError, UsageError
+from splitbrain.explore import panels
+from splitbrain.explore.runs import MOST_STEPS, Path, Runs, parse_path, path_text
+from splitbrain.explore.searches import Search, Searches
+from splitbrain.search.api import Limits
+from splitbrain.spec.stateful import Stateful
+from splitbrain.traces import schedule
+from splitbrain.traces.drawing import draw
+from splitbrain.traces.errors import TraceError
+from splitbrain.traces.html import step_details, templates, to_html
+from splitbrain.traces.naming import rename_text
+from splitbrain.traces.svg import to_svg
+
+#: The port may differ behind an SSH tunnel.
+HOSTS = ("127.0.0.1", "localhost", "::1")
+#: The diagram is sent in parts, with this many rows around those in view.
+SPARE_ROWS = 15
+#: "Run until quiescent" stops after this many steps, and can be continued.
+MOST_AT_ONCE = 200
+
+
+class Explorer:
+    """The pages and actions for the runs of one model.
+
+    first: the path that the page opens. scope: the fault model in words. limits: of searches.
+    """
+
+    def __init__(self, runs: Runs, first: Path, scope: str, limits: Limits) -> None:
+        self.token = secrets.token_urlsafe(24)
+        self.searches = Searches()
+        self._runs, self._first, self._scope, self._limits = runs, first, scope, limits
+        self._nonce = secrets.token_urlsafe(16)
+        self._lock = Lock()
+        self._templates = templates("splitbrain.explore")
+        self.app = app = Flask(__name__, static_folder=None)
+        app.before_request(self._authorize)
+        app.after_request(self._protect)
+        for kind in SplitbrainError, TraceError:
+            app.register_error_handler(kind, lambda error: ({"error": str(error)}, 400))
+        app.get("/")(self._page)
+        app.get("/view")(self._serial(self._view))
+        app.get("/diagram")(self._serial(self._diagram))
+        app.get("/quiescent")(self._serial(self._quiescent))
+        app.get("/run.<any(trace, svg, html):extension>")(self._serial(self._save))
+        app.post("/search")(self._serial(self._search))
+        app.get("/search")(self._search_status)
+        app.post("/cancel")(self._cancel)
+
+    def _serial(self, view: Callable[..., Any]) -> Callable[..., Any]:
+        """Let one thread at a time call the model. Only a pure one may also be searched meanwhile."""
+
+        @wraps(view)
+        def locked(**arguments: Any) -> Any:
+            with self._lock:
+                if self.searches.is_busy and isinstance(self._runs.plan.protocol, Stateful):
+                    raise UsageError("the search is using the implementation: wait, or cancel it")
+                return view(**arguments)
+
+        return locked
+
+    def _authorize(self) -> ResponseReturnValue | None:
+        """Reject other sites, which can reach a local port directly or by DNS rebinding."""
+        try:
+            host = urlsplit(f"//{request.headers.get('Host', '')}")
+        except ValueError:
+            host = None
+        if host is None or host.hostname not in HOSTS or host.username is not None:
+            return Response("This server answers only as localhost.\n", 403, mimetype="text/plain")
+        if not secrets.compare_digest(request.args.get("token", "").encode(), self.token.encode()):
+            message = "Open the whole address that `splitbrain explore` printed, with its token.\n"
+            return Response(message, 403, mimetype="text/plain")
+        return None
+
+    def _protect(self, response: Response) -> Response:
+        response.headers["Content-Security-Policy"] = (
+            f"default-src 'none'; script-src 'nonce-{self._nonce}'; style-src 'unsafe-inline';"
+            " connect-src 'self'; img-src data:; base-uri 'none'; frame-ancestors 'none'"
+        )
+        response.headers["Cache-Control"] = "no-store"
+        response.headers["Referrer-Policy"] = "no-referrer"
+        response.headers["X-Content-Type-Options"] = "nosniff"
+        return response
+
+    def _page(self) -> str:
+        return self._templates.get_template("explore.html").render(
+            model=self._runs.plan.model.name,
+            scope=self._scope,
+            first=path_text(self._first),
+            nonce=self._nonce,
+        )
+
+    def _macro(self, file: str, name: str, *arguments: Any) -> str:
+        return str(getattr(self._templates.get_template(file).module, name)(*arguments))
+
+    def _view(self) -> ResponseReturnValue:
+        """The diagram of a run, and the panels after its step `at`."""
+        path, runs = _path(), self._runs
+        at = min(_number("at", len(path)), len(path) - 1)
+        trace, diagram = runs.drawn(path)
+        simulation = runs.at(path[: at + 1])
+        choices, statuses, error = panels.Choices({}), [], ""
+        try:
+            statuses = panels.statuses(simulation, runs.names)
+            choices = panels.choices(simulation, runs.names, "self-loops" in request.args)
+        except CallError as failure:
+            error = str(failure)
+        starts = [] if at else panels.starts(runs.starts, runs.names)
+        details = step_details(trace, diagram.story.lanes, at)
+        budget = simulation.state.world.budget.plain()
+        left = {name: budget[name] for name, n in runs.plan.environment.budget.plain().items() if n}
+        rows = range(at - SPARE_ROWS, at + SPARE_ROWS + 1)
+        return {
+            "at": at,
+            "lane": details["lane"],
+            "title": f"Step {at}: {details['title']}",
+            "violated": [status.property.name for status in statuses if status.text == "violated"],
+            "drawn": [rows[0], rows[-1]],
+            "canvas": self._macro("parts.html", "canvas", diagram.picture(rows)),
+            "state": self._macro("parts.html", "state", details),
+            "messages": self._macro("parts.html", "messages", details),
+            "properties": self._macro("panels.html", "properties", statuses),
+            "choices": self._macro(
+                "panels.html", "steps", choices, starts, path[0], left, error, simulation
+            ),
+        }
+
+    def _diagram(self) -> ResponseReturnValue:
+        """The diagram of a run, around the rows from `first` to `last`."""
+        first, last = _number("first", 0) - SPARE_ROWS, _number("last", 0) + SPARE_ROWS
+        picture = self._runs.drawn(_path())[1].picture(range(first, last + 1))
+        return {"drawn": [first, last], "svg": to_svg(picture)}
+
+    def _quiescent(self) -> ResponseReturnValue:
+        """A run, extended by the steps that the cluster takes without faults or requests."""
+        simulation = self._runs.at(_path())
+        before, timers = simulation.length, "timers" in request.args
+        most = min(MOST_AT_ONCE, MOST_STEPS - before)
+        try:
+            simulation.run_until_quiescent(timers=timers, max_steps=most)
+        except (StepError, CallError) as error:
+            message = f"Stopped: {error}."
+        else:
+            steps = simulation.length - before
+            message = f"Took {steps} step{'s' * (steps != 1)}. " if steps else ""
+            if simulation.quiescent:
+                message += "The cluster is quiescent."
+            elif timers:
+                message += "The cluster waits for a paused process, or is at a limit of the scope."
+            else:
+                message += "No message can change anything."
+        return {"run": path_text(self._runs.path_of(simulation)), "message": message}
+
+    def _save(self, extension: str) -> ResponseReturnValue:
+        trace = self._runs.trace(_path())
+        if extension == "trace":
+            text = schedule.dump(trace)
+        else:
+            trace = self._runs.readable(trace)
+            text = to_html(trace) if extension == "html" else to_svg(draw(trace))
+        headers = {"Content-Disposition": f"attachment; filename=run.{extension}"}
+        return Response(text, mimetype="application/octet-stream", headers=headers)
+
+    def _search(self) -> ResponseReturnValue:
+        """Start a search for the properties that the end of a run does not violate yet."""
+        simulation, plan = self._runs.at(_path()), self._runs.plan
+        violated = simulation.violations
+        left = (p for p in plan.properties if p.kind != "reachable" and p.name not in violated)
+        plan = attrs.evolve(plan.searched(limits=self._limits), properties=tuple(left))
+        if not plan.properties:
+            raise UsageError("no property is left that a further step could violate")
+        self.searches.start(Search(plan, simulation.run))
+        return {}
+
+    def _search_status(self) -> ResponseReturnValue:
+        search = self.searches.latest
+        if search is None or not search.message:
+            return {"running": search is not None, "message": search.progress if search else ""}
+        return self._serial(self._search_result)(search=search)  # type: ignore[no-any-return]
+
+    def _search_result(self, search: Search) -> ResponseReturnValue:
+        answer = {"running": False, "message": rename_text(search.message, self._runs.names)}
+        if search.found and search.trace:
+            simulation = self._runs.starts[0].retrace(search.found)
+            if simulation is None:
+                raise StepError("the counterexample depends on a reduction: use `check --from`")
+            path = self._runs.path_of(simulation)
+            self._runs.claim(path, search.trace)
+            answer["run"] = path_text(path)
+        return answer
+
+    def _cancel(self) -> ResponseReturnValue:
+        self.searches.cancel()
+        return {}
+
+
+def _path() -> Path:
+    return parse_path(request.args.get("run", ""))
+
+
+def _number(name: str, default: int) -> int:
+    return max(0, request.args.get(name, default, type=int))

@@ -1,0 +1,152 @@
+"""The explorer's server, without a browser."""
+
+import re
+import socket
+from random import Random
+
+import pytest
+
+from splitbrain import Simulation
+from splitbrain.checks.entry_points import entry_points
+from splitbrain.checks.registry import find
+from splitbrain.checks.rerun import rerun
+from splitbrain.cli.main import run
+from splitbrain.explore.runs import Runs
+from splitbrain.explore.server import Explorer
+from splitbrain.models.raft.model import Raft
+from splitbrain.search.api import Limits
+from splitbrain.traces import schedule
+from tests.cli.test_simulate import BROKEN
+from tests.support.places import ROOT
+
+ROUTES = [
+    *(("GET", f"/{name}") for name in ("", "view", "diagram", "quiescent", "run.trace", "search")),
+    ("POST", "/search"),
+    ("POST", "/cancel"),
+]
+
+
+class Client:
+    def __init__(self, simulation):
+        self.explorer = Explorer(Runs(simulation, {}), (0,), "", Limits(states=150))
+        self.http = self.explorer.app.test_client()
+
+    def __call__(self, route, method="GET", **query):
+        query["token"] = self.explorer.token
+        return self.http.open(route, method=method, query_string=query)
+
+    def search(self, path):
+        assert self("/search", "POST", run=path).status_code == 200
+        self.explorer.searches.latest.perform()
+        return self("/search").json
+
+
+@pytest.fixture
+def raft():
+    return Client(Simulation(Raft(terms=1), requests=1))
+
+
+@pytest.mark.parametrize(("method", "route"), ROUTES)
+def test_a_request_needs_the_token_and_a_loopback_host(raft, method, route):
+    def status(token, host):
+        query = {"run": "0"} | ({} if token is None else {"token": token})
+        headers = {"Host": host}
+        return raft.http.open(route, method=method, query_string=query, headers=headers).status_code
+
+    token = raft.explorer.token
+    assert {status(wrong, "127.0.0.1:1") for wrong in (None, "", token[:-1], "é")} == {403}
+    hosts = "example.test", "localhost.example.test", "example.test@localhost", "[", ""
+    assert {status(token, host) for host in hosts} == {403}
+    assert raft.explorer.searches.latest is None
+    assert status(token, "localhost:9000") == 200
+
+
+@pytest.mark.parametrize("path", ["", "raft.py", "0.-1", "0.99", "1", "0" + ".0" * 2001])
+def test_an_address_that_names_no_run_is_an_error(raft, path):
+    response = raft("/view", run=path)
+    assert response.status_code == 400 and response.json["error"]
+
+
+def test_steps_without_effect_are_listed_on_request(raft):
+    path = raft("/quiescent", run="0.0").json["run"]
+    usual, full = (raft("/view", run=path, **q).json["choices"] for q in ({}, {"self-loops": 1}))
+    assert "RequestVote" not in usual and "RequestVote" in full
+    assert "client_request" in usual
+
+
+def test_a_long_diagram_is_sent_in_parts():
+    client = Client(Simulation(Raft(terms=20)))
+    path = client("/quiescent", run="0", timers=1).json["run"]
+    last = path.count(".")
+
+    def numbers(svg):
+        return {int(n) for n in re.findall(r'class="step"[^>]*>(\d+)<', svg)}
+
+    assert last > 60 and numbers(client("/view", run=path).json["canvas"]) == {
+        *range(last - 15, last + 1)
+    }
+    assert numbers(client("/diagram", run=path, first=0, last=5).json["svg"]) == {*range(1, 21)}
+    assert numbers(client("/run.svg", run=path).text) == {*range(1, last + 1)}
+
+
+def test_a_search_without_a_violation_says_what_it_covers(raft):
+    result = raft.search(raft("/quiescent", run="0.0").json["run"])
+    assert "run" not in result and "covers only these continuations" in result["message"]
+
+
+def test_one_search_runs_at_a_time(raft):
+    assert [raft("/search", "POST", run="0").status_code for _ in range(2)] == [200, 400]
+
+
+def test_a_trap_is_saved_with_its_claim():
+    model = find("bully:KeepsDeadLeader").build({})
+    client = Client(Simulation(model, properties=["leadership_recovers"], crashes=1, partitions=0))
+    saved = schedule.load(client("/run.trace", run=client.search("0")["run"]).text)
+    assert (saved.property, saved.trap.first) == ("leadership_recovers", 1)
+
+
+def test_an_error_of_the_model_is_shown_with_the_run_to_it(tmp_path):
+    (tmp_path / "broken.py").write_text(BROKEN)
+    client = Client(Simulation(find(str(tmp_path / "broken.py")).build({"nodes": 1})))
+    result = client.search("0")
+    assert result["run"] == "0.0.0" and "The model fails after 2 more steps" in result["message"]
+    assert "AssertionError" in client("/view", run="0.0.0").json["choices"]
+    assert schedule.load(client("/run.trace", run="0.0.0").text).property == "model-error"
+
+
+def test_a_port_in_use_is_a_usage_error(capsys):
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        assert run(["explore", "raft", "--no-browser", "--port", str(taken.getsockname()[1])]) == 2
+    assert "choose another --port" in capsys.readouterr().err
+
+
+def test_a_trace_does_not_load_the_file_that_it_names(tmp_path, capsys):
+    text = schedule.dump(Simulation(Raft()).trace()).replace('"raft"', '"mine.py:Mine"')
+    (tmp_path / "run.trace").write_text(text)
+    assert run(["explore", str(tmp_path / "run.trace"), "--no-browser"]) == 2
+    assert "add --model" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", entry_points())
+def test_every_model_can_be_stepped_searched_and_saved(name):
+    model, random = find(name), Random(0)
+    client, path = Client(Simulation(model.build({}))), "0"
+    for _ in range(8):
+        numbers = re.findall(r'data-step="(\d+)"', client("/view", run=path).json["choices"])
+        path += f".{random.choice(numbers)}" if numbers else ""
+    assert rerun(schedule.load(client("/run.trace", run=path).text), model).outcome.ok
+    assert client.search(path)["message"].startswith(("No violation", "Undetermined"))
+
+
+@pytest.mark.extended
+def test_an_implementation_is_not_stepped_during_a_search():
+    model = find(str(ROOT / "examples/implementations/server.py")).build({})
+    client = Client(Simulation(model))
+    assert "data-step" in client("/view", run="0.0").json["choices"]
+    client("/search", "POST", run="0.0")
+    assert "wait, or cancel" in client("/view", run="0").json["error"]
+    assert client("/search").json["running"]
+    client.explorer.searches.latest.perform()
+    assert "failed" not in client("/search").json["message"]
+    assert client("/view", run="0").status_code == 200
