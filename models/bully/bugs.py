@@ -1,7 +1,4 @@
-"""Historical bugs of Bully: each class breaks one rule of `splitbrain.models.bully.model`.
-
-What follows from each, and where it is documented, is told in the catalogue, `bugs.toml`.
-"""
+"""Faulty variants of Bully. Each class breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import evolve, frozen
 

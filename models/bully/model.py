@@ -70,32 +70,32 @@ class Message:
 
 @frozen
 class Election(Message):
-    """To the higher processes: are you alive? If not, I shall lead."""
+    """Challenges the higher processes. The sender wins if none replies."""
 
 
 @frozen
 class Alive(Message):
-    """I am, and higher than you: wait for my Victory."""
+    """A higher process's reply to Election: the challenger must wait for a Victory."""
 
 
 @frozen
 class AskVote(Message):
-    """No higher process has answered: shall I lead in this generation?"""
+    """Requests a vote for this generation, after no higher process has replied."""
 
 
 @frozen
 class Vote(Message):
-    """Yes, and nobody else in this generation."""
+    """Grants the sender's only vote of this generation."""
 
 
 @frozen
 class Victory(Message):
-    """I lead."""
+    """Announces the new leader; often called Coordinator."""
 
 
 @frozen
 class Write(Message):
-    """From a leader to the store."""
+    """A leader's write to the store."""
 
 
 class Role(Enum):
@@ -105,25 +105,25 @@ class Role(Enum):
     WAITING = "waiting"  # for a Victory
     LEADER = "leader"
     DEAD = "dead"  # up, but without a quorum
-    STORE = "store"  # no member of the cluster
+    STORE = "store"  # not a member of the cluster
 
 
 @frozen
 class Process:
     id: Id
-    #: The generation; it survives a crash, or else numbers would be given twice.
+    #: The generation. It is durable, so that a restart reuses no number.
     gen: int = durable(0)
-    #: For whom it has voted in `gen`.
+    #: The candidate that received its vote in `gen`.
     voted: Id | None = durable(None)
     role: Role = Role.FOLLOWER
     leader: Id | None = None
-    #: Whether the failure detector says that the leader does not answer.
+    #: Whether the failure detector suspects the leader.
     silent: bool = False
-    #: Others that have voted for it in `gen`.
+    #: The peers that have voted for it in `gen`.
     votes: frozenset[Id] = frozenset()
-    #: Elections begun, for the bound.
+    #: The number of elections that it has started, for the bound `elections`.
     begun: int = 0
-    #: The store only: generation of the last write that it has accepted.
+    #: For the store: the generation of the last accepted write.
     wrote: int | None = durable(None)
 
     @property
@@ -132,18 +132,18 @@ class Process:
 
     @property
     def waits(self) -> bool:
-        """Whether it waits for something after which it begins an election."""
+        """Whether its election timer is running."""
         missing = self.role is Role.FOLLOWER and self.misses_leader
         return missing or self.role in (Role.WAITING, Role.CANVASSING)
 
 
 @frozen(cache_hash=True)
 class BullyView(LeaderView, StoreView):
-    """What properties see of a process, or of the store."""
+    """The view of a process or of the store."""
 
 
 def at_least(share: Share, count: int, of: int) -> bool:
-    """Whether `count` is the share of `of` that the rule asks for."""
+    """Whether `count` out of `of` reaches the required share."""
     return share == "off" or 2 * count > of or (share == "half" and 2 * count == of)
 
 
@@ -186,8 +186,8 @@ class Bully(Protocol[Process]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """What the repairs promise together. Never two leaders at once is promised by none: before
-        Victory arrives, the old leader and the new one both believe that they lead."""
+        """The properties that the fixes guarantee together. `one_leader` is not guaranteed: the old
+        leader stays in office until the Victory arrives."""
         unasked = [promised.one_leader, promised.a_working_leader_stays]
         if self.votes == "off":
             unasked.append(promised.one_vote_per_term)
@@ -196,7 +196,7 @@ class Bully(Protocol[Process]):
         return tuple(p for p in self.properties if p not in unasked)
 
     def processes(self) -> tuple[Id, ...]:
-        """The members, and the store where there is one."""
+        """The members, and the store if there is one."""
         members = super().processes()
         return members if self.store == "none" else (*members, STORE)
 
@@ -224,7 +224,7 @@ class Bully(Protocol[Process]):
         return self.begin(s)
 
     def misses_leader(self, s: Process) -> bool | None:
-        """Whether it knows of no leader, or of one that does not answer."""
+        """Whether it has no leader, or suspects its leader."""
         return None if s.role is Role.STORE else s.misses_leader
 
     @poll(
@@ -240,28 +240,28 @@ class Bully(Protocol[Process]):
         return evolve(self.begin(s), note=f"{missed} of {self.nodes} miss {s.leader}")
 
     def begin(self, s: Process) -> Outcome:
-        """Challenge all higher processes, also those that do not seem to be alive."""
+        """Start an election: challenge all higher processes, including suspected ones."""
         s = evolve(self.new_generation(s), role=Role.ELECTING, begun=s.begun + 1)
         return Outcome(s, to((id for id in self.peers(s) if id > s.id), Election(s.gen)))
 
     def new_generation(self, s: Process) -> Process:
-        """Each election has a generation of its own, also one that nobody wins."""
+        """Increment the generation. Every election has its own, even if no process wins it."""
         return self.enter(s, s.gen + 1)
 
     def idle(self, s: Process) -> Process:
-        """The process with no leader and nothing begun."""
+        """Become a follower with no leader and no election in progress."""
         return evolve(s, role=Role.FOLLOWER, leader=None, silent=False, votes=frozenset())
 
     def enter(self, s: Process, gen: int) -> Process:
-        """The process in this generation, with nothing begun. A vote is given for one generation."""
+        """Enter a generation as a follower. A new generation clears the vote."""
         return evolve(self.idle(s), gen=gen, voted=s.voted if gen == s.gen else None)
 
     def is_late(self, s: Process, msg: Message) -> bool:
-        """Whether a message is of an older generation."""
+        """Whether a message is stale: its generation is older than the receiver's."""
         return msg.gen < s.gen
 
     def keep_up(self, s: Process, msg: Message) -> Process:
-        """The process after it has heard of a generation: a newer one ends what it was about."""
+        """Adopt a message's newer generation, which ends any leadership or election."""
         return self.enter(s, msg.gen) if msg.gen > s.gen else s
 
     @upon(Election)
@@ -285,12 +285,12 @@ class Bully(Protocol[Process]):
         return Outcome(evolve(self.keep_up(s, msg), role=Role.WAITING, votes=frozenset()))
 
     def status(self, s: Process) -> Status | None:
-        """Its generation, and whether it leads."""
+        """Reply to a probe with the generation, and whether this process leads."""
         return None if s.role is Role.STORE else (s.gen, s.role is Role.LEADER)
 
     @poll(reply=status, when=lambda s: s.role is Role.ELECTING)
     def nobody_answers(self, s: Process, replies: dict[Id, Status]) -> Outcomes:
-        """No higher process is alive. With a quorum this process has won, or may ask for votes."""
+        """No higher process has replied. With a quorum, become leader or request votes."""
         reached = 1 + len(replies)
         note = f"reaches {reached} of {self.nodes}"
         if not at_least(self.quorum, reached, self.nodes):
@@ -298,7 +298,7 @@ class Bully(Protocol[Process]):
         return evolve(self.canvass(s), note=note)
 
     def canvass(self, s: Process) -> Outcome:
-        """Ask for the votes of all; where none are needed, lead."""
+        """Request votes from all peers, or become leader if `votes` is off."""
         if self.votes == "off":
             return self.lead(s)
         s = evolve(s, role=Role.CANVASSING, voted=s.id)
@@ -314,7 +314,7 @@ class Bully(Protocol[Process]):
 
     @upon(Vote)
     def vote(self, s: Process, msg: Vote, src: Id) -> Outcomes:
-        """Lead, once more than half have voted for this process."""
+        """Become leader once a majority has voted for this process."""
         if s.role is not Role.CANVASSING or msg.gen != s.gen:
             return Outcome(s)
         s = evolve(s, votes=s.votes | {src})
@@ -343,10 +343,10 @@ class Bully(Protocol[Process]):
         return Outcome(self.idle(s))
 
     def gives_way(self, s: Process, winner: Id) -> bool:
-        """Whether it follows a winner of its generation: the higher process leads."""
+        """Whether it accepts a winner of its generation: the higher process leads."""
         return winner > s.id
 
-    # -- who is alive ----------------------------------------------------------------------
+    # -- failure detection -----------------------------------------------------------------
 
     @upon(Suspect)
     def suspect(self, s: Process, peer: Id) -> Outcomes:
@@ -360,8 +360,8 @@ class Bully(Protocol[Process]):
 
     @poll(reply=status, when=lambda s: s.role is Role.LEADER)
     def ping(self, s: Process, replies: dict[Id, Status]) -> Outcomes:
-        """A leader without a quorum marks itself dead. One that hears of a newer generation has
-        been replaced. Of two leaders in one generation the higher one stays."""
+        """Probe the peers. A leader without a quorum marks itself dead, and one that sees a newer
+        generation steps down. Of two leaders in one generation, the higher stays."""
         reached = 1 + len(replies)
         if not at_least(self.quorum, reached, self.nodes):
             note = f"reaches {reached} of {self.nodes}"
@@ -389,7 +389,7 @@ class Bully(Protocol[Process]):
         """Restart without a known leader, which triggers an election."""
         return Outcome(s)
 
-    # -- what leaders do -------------------------------------------------------------------
+    # -- writes ----------------------------------------------------------------------------
 
     @request(when=lambda s: s.role is Role.LEADER)
     def client_write(self, s: Process) -> Outcomes:

@@ -1,7 +1,4 @@
-"""Historical bugs of Multi-Paxos: each class breaks one rule of `splitbrain.models.multi_paxos.model`.
-
-What follows from each, and where it is documented, is told in the catalogue, `bugs.toml`.
-"""
+"""Faulty variants of Multi-Paxos. Each class breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import frozen
 
@@ -20,7 +17,7 @@ class LeavesHoles(MultiPaxos[Replica]):
 
 @frozen
 class ChoosesBelowMajority(MultiPaxos[Replica]):
-    """One less than a majority is enough to accept."""
+    """A value is chosen with one acceptance fewer than a majority."""
 
     def suffice(self, s: Replica, acceptors: frozenset[Id]) -> bool:
         return 2 * (len(acceptors) + 1) > self.nodes

@@ -49,14 +49,14 @@ from splitbrain.properties.election import a_leader_is_elected, election_safety
 from splitbrain.properties.views.consensus import ConsensusView
 from splitbrain.properties.views.leaders import LeaderView
 
-#: What was accepted: slot, ballot and value.
+#: An accepted proposal: slot, ballot and value.
 Vote = tuple[int, int, str]
 NOOP = "no-op"
 
 
 @frozen
 class Prepare:
-    """1a. Promise to accept nothing below this ballot; what have you accepted from this slot on?"""
+    """Phase 1a: requests a promise, and the accepted proposals from this slot on."""
 
     ballot: int
     first: int
@@ -64,7 +64,7 @@ class Prepare:
 
 @frozen
 class Promise:
-    """1b. I do, in all slots, and have accepted this."""
+    """Phase 1b: a promise for all slots, with the accepted proposals."""
 
     ballot: int
     votes: frozenset[Vote]
@@ -72,7 +72,7 @@ class Promise:
 
 @frozen
 class Accept:
-    """2a. Accept this value for this slot."""
+    """Phase 2a: proposes a value for a slot."""
 
     ballot: int
     slot: int
@@ -81,7 +81,7 @@ class Accept:
 
 @frozen
 class Accepted:
-    """2b. I have."""
+    """Phase 2b: the acceptor has accepted the proposal for this slot."""
 
     ballot: int
     slot: int
@@ -89,7 +89,7 @@ class Accepted:
 
 @frozen
 class Chosen:
-    """This value is chosen for this slot."""
+    """Announces the value chosen for a slot."""
 
     slot: int
     value: str
@@ -104,47 +104,47 @@ class Role(Enum):
 @frozen
 class Replica:
     id: Id
-    #: The highest ballot promised; of a candidate or leader, its own.
+    #: The highest ballot promised. For a candidate or leader, this is its own ballot.
     promised: int = durable(0)
-    #: What it has accepted last in each slot.
+    #: The last accepted proposal of each slot.
     votes: frozenset[Vote] = durable(frozenset())
-    #: What it knows to be chosen, as (slot, value).
+    #: The values known to be chosen, as (slot, value).
     chosen: frozenset[tuple[int, str]] = durable(frozenset())
     role: Role = Role.FOLLOWER
-    #: Whom it takes for the leader, and whether that one does not answer.
+    #: The known leader, and whether the failure detector suspects it.
     leader: Id | None = None
     silent: bool = False
-    #: A candidate only: who has promised, and what they reported.
+    #: For a candidate: the replicas that have promised, and the proposals that they reported.
     promises: frozenset[Id] = frozenset()
     reported: frozenset[Vote] = frozenset()
-    #: A leader only: who else has accepted what it proposed, as (slot, who).
+    #: For a leader: its peers' acceptances, as (slot, replica).
     accepts: frozenset[tuple[int, Id]] = frozenset()
 
     @property
     def executed(self) -> int:
-        """The slots that it has executed: all before the first that it does not know."""
+        """The executed slots: the longest prefix of the log that is known to be chosen."""
         known = {slot for slot, _ in self.chosen}
         return min(slot for slot in range(1, len(known) + 2) if slot not in known) - 1
 
 
-#: The state of a replica, which has more to it in models that are built on this one.
+#: The class of a replica's state, which derived models extend.
 R = TypeVar("R", bound=Replica)
 
 
 def highest(pairs: Iterable[tuple[Any, ...]]) -> int:
-    """The highest slot in which there is anything, or 0."""
+    """The highest slot among these, or 0."""
     return max((pair[0] for pair in pairs), default=0)
 
 
 def cast_vote(s: R, ballot: int, slot: int, value: str) -> R:
-    """The replica after it has accepted this."""
+    """Record an accepted proposal."""
     others = frozenset(vote for vote in s.votes if vote[0] != slot)
     return evolve(s, votes=others | {(slot, ballot, value)})
 
 
 @frozen(cache_hash=True)
 class MultiPaxosView(LeaderView, ConsensusView):
-    """What properties see of a replica."""
+    """The view of a replica."""
 
 
 @frozen
@@ -182,7 +182,7 @@ class MultiPaxos(Protocol[R]):
     # -- phase 1, once for all slots -------------------------------------------------------
 
     def next_ballot(self, s: R) -> int:
-        """The least number of its own above all that it has promised."""
+        """The replica's lowest ballot above the one that it has promised."""
         own = s.id.number
         while own <= s.promised:
             own += self.nodes
@@ -201,7 +201,7 @@ class MultiPaxos(Protocol[R]):
         return Outcome(s, to(self.others(s), Prepare(s.promised, first)))
 
     def follow(self, s: R, leader: Id) -> R:
-        """The replica with this leader, and nothing begun."""
+        """Become a follower of this leader, and abandon any ballot in progress."""
         s = evolve(s, role=Role.FOLLOWER, leader=leader, silent=False)
         return evolve(s, promises=frozenset(), reported=frozenset(), accepts=frozenset())
 
@@ -216,7 +216,7 @@ class MultiPaxos(Protocol[R]):
 
     @upon(Promise)
     def promise(self, s: R, msg: Promise, src: Id) -> Outcomes:
-        """With the promises of a majority, lead."""
+        """Become leader once a majority has promised."""
         if s.role is not Role.CANDIDATE or msg.ballot != s.promised:
             return Outcome(s)
         promises, reported = s.promises | {src}, s.reported | msg.votes
@@ -226,7 +226,7 @@ class MultiPaxos(Protocol[R]):
         return evolve(self.lead(self.follow(s, s.id), reported), note=note)
 
     def lead(self, s: R, reported: frozenset[Vote]) -> Outcome:
-        """Propose again what was reported, and a no-op in the holes between: all can be executed."""
+        """Re-propose the reported values, and fill the gaps between them with no-ops."""
         s = evolve(s, role=Role.LEADER)
         sends: list[Send] = []
         for slot in self.open_slots(s, reported):
@@ -236,13 +236,13 @@ class MultiPaxos(Protocol[R]):
         return Outcome(s, sends)
 
     def open_slots(self, s: R, reported: frozenset[Vote]) -> list[int]:
-        """The slots that it does not know to be chosen, up to the last of which it has heard."""
+        """The slots not known to be chosen, up to the highest known slot."""
         known = {slot for slot, _ in s.chosen}
         last = highest([*reported, *s.chosen])
         return [slot for slot in range(s.executed + 1, last + 1) if slot not in known]
 
     def propose(self, s: R, slot: int, value: str) -> Outcome:
-        """Accept it, and ask the others to."""
+        """Accept a value locally, and send Accept to the other replicas."""
         s = cast_vote(s, s.promised, slot, value)
         counted = self.count(s, slot, value)
         asks = to(self.others(s), Accept(s.promised, slot, value))
@@ -257,7 +257,7 @@ class MultiPaxos(Protocol[R]):
         return self.propose(s, slot, f"c{s.promised}.{slot}")
 
     def next_slot(self, s: R) -> int:
-        """The first slot behind all for which anything was accepted or chosen."""
+        """The first slot after all accepted and chosen ones."""
         return 1 + highest([*s.chosen, *s.votes])
 
     @upon(Accept)
@@ -272,7 +272,7 @@ class MultiPaxos(Protocol[R]):
         return Outcome(s, [Send(src, Accepted(msg.ballot, msg.slot))])
 
     def least_ballot(self, s: R, slot: int) -> int:
-        """The lowest ballot that it may accept in this slot. A promise holds for all slots."""
+        """The lowest acceptable ballot for this slot. A promise covers all slots."""
         return s.promised
 
     @upon(Accepted)
@@ -286,16 +286,16 @@ class MultiPaxos(Protocol[R]):
         return self.count(evolve(s, accepts=s.accepts | {(msg.slot, src)}), msg.slot, value)
 
     def count(self, s: R, slot: int, value: str) -> Outcome:
-        """Choose the value of a slot, once enough have accepted it."""
+        """Choose a slot's value once a quorum has accepted it."""
         acceptors = frozenset({s.id} | {id for at, id in s.accepts if at == slot})
         return self.choose(s, slot, value, acceptors) if self.suffice(s, acceptors) else Outcome(s)
 
     def suffice(self, s: R, acceptors: frozenset[Id]) -> bool:
-        """Whether these are enough to choose a value: a majority is."""
+        """Whether these replicas are a phase 2 quorum: a majority."""
         return 2 * len(acceptors) > self.nodes
 
     def choose(self, s: R, slot: int, value: str, acceptors: frozenset[Id]) -> Outcome:
-        """Learn that this is chosen, and tell the others."""
+        """Learn a chosen value, and announce it to the other replicas."""
         left = frozenset(pair for pair in s.accepts if pair[0] != slot)
         s = evolve(s, accepts=left, chosen=s.chosen | {(slot, value)})
         note = f"accepted by {len(acceptors)} of {self.nodes}"

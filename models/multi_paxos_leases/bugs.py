@@ -1,8 +1,4 @@
-"""Historical bugs of leases in Multi-Paxos: each class breaks one rule of
-`splitbrain.models.multi_paxos_leases.model`.
-
-What follows from each, and where it is documented, is told in the catalogue, `bugs.toml`.
-"""
+"""Faulty variants of Multi-Paxos leases. Each breaks one rule; `bugs.toml` has the sources."""
 
 from collections.abc import Iterable
 

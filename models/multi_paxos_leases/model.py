@@ -48,7 +48,7 @@ from splitbrain.properties.views.reads import ReadView
 
 @frozen
 class Lease:
-    """In this ballot you may answer reads with this version, until told otherwise or for a while."""
+    """Lets a replica serve reads of this version in this ballot, until release or expiry."""
 
     ballot: int
     version: int
@@ -56,23 +56,23 @@ class Lease:
 
 @frozen
 class Reader(Replica):
-    #: The ballot of the leader under whose lease it answers reads, or 0.
+    #: The ballot of the lease that it holds, or 0.
     lease: int = 0
-    #: A leader only: who has elected it, itself included, and whether it has granted the leases.
+    #: For a leader: its quorum, including itself, and whether it has granted the leases.
     quorum: frozenset[Id] = frozenset()
     granted: bool = False
-    #: The versions of all answers.
+    #: The versions that its reads have returned.
     reads: tuple[int, ...] = ()
 
     @property
     def updating(self) -> bool:
-        """Whether a command is under way: accepted, and not known to be chosen."""
+        """Whether a command is in progress: accepted, but not known to be chosen."""
         return highest(self.votes) > self.executed
 
 
 @frozen(cache_hash=True)
 class ReaderView(MultiPaxosView, ReadView):
-    """What properties see of a replica that answers reads."""
+    """The view of a replica that serves reads."""
 
 
 @frozen
@@ -88,7 +88,7 @@ class MultiPaxosLeases(MultiPaxos[Reader]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """What is read; the rest is promised by `splitbrain.models.multi_paxos.model`."""
+        """Agreement and the read guarantees. `multi-paxos` checks the other properties."""
         return (
             consensus.agreement,
             election_safety,
@@ -102,7 +102,7 @@ class MultiPaxosLeases(MultiPaxos[Reader]):
         return evolve(s, role=Role.LEADER, quorum=frozenset(everybody)) if id == s.leader else s
 
     def follow(self, s: Reader, leader: Id) -> Reader:
-        """Who turns to another ballot gives up its lease."""
+        """A replica that moves to another ballot releases its lease."""
         return evolve(super().follow(s, leader), lease=0, quorum=frozenset(), granted=False)
 
     # -- elections: Paxos.cc, handle_last, accept_timeout --------------------------------------
@@ -116,7 +116,7 @@ class MultiPaxosLeases(MultiPaxos[Reader]):
         return Outcome(evolve(s, promises=s.promises | {src}, reported=reported))
 
     def up(self, s: Reader) -> bool:
-        """What others find when they look who is up."""
+        """Reply to a poll for the running replicas."""
         return True
 
     @poll(reply=up, when=lambda s: s.role is Role.CANDIDATE)
@@ -130,7 +130,7 @@ class MultiPaxosLeases(MultiPaxos[Reader]):
         return evolve(leads, note=note)
 
     def leases_are_over(self, quorum: frozenset[Id], up: Iterable[Id]) -> bool:
-        """Whether nobody is up who has not taken part: an election lasts longer than a lease."""
+        """Whether every running replica has joined the election, which outlasts a lease."""
         return quorum.issuperset(up)
 
     @timeout(
@@ -138,7 +138,7 @@ class MultiPaxosLeases(MultiPaxos[Reader]):
         limit=lambda self, s: self.next_ballot(s) <= self.ballots,
     )
     def accept_timeout(self, s: Reader) -> Outcomes:
-        """Not all have accepted in time: call an election."""
+        """Call an election if a quorum member has not accepted in time."""
         return self.begin_ballot(s)
 
     # -- leases: extend_lease, handle_lease, handle_begin, commit -------------------------------
@@ -170,11 +170,11 @@ class MultiPaxosLeases(MultiPaxos[Reader]):
         return evolve(outcome, state=evolve(outcome.state, lease=0)) if outcome.sends else outcome
 
     def suffice(self, s: Reader, acceptors: frozenset[Id]) -> bool:
-        """Whether these are enough to choose a value: all who may hold a lease are."""
+        """Whether every replica that may hold a lease has accepted."""
         return s.quorum <= acceptors
 
     def choose(self, s: Reader, slot: int, value: str, acceptors: frozenset[Id]) -> Outcome:
-        """Commit. The lease was for the version before."""
+        """Commit, and release the lease for the previous version."""
         chosen = super().choose(evolve(s, lease=0, granted=False), slot, value, acceptors)
         note = f"accepted by {len(acceptors)} of {len(s.quorum)} in the quorum"
         return evolve(chosen, note=note)

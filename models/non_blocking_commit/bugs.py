@@ -1,4 +1,4 @@
-"""The mistake that non-blocking commit is there to avoid. `bugs.toml` tells what comes of it."""
+"""A faulty variant of non-blocking commit (ACP_NB_WRONG). `bugs.toml` has the source."""
 
 from attrs import frozen
 

@@ -45,22 +45,22 @@ COMMIT, ABORT = "committed", "aborted"
 
 @frozen
 class VoteRequest:
-    """Can you commit?"""
+    """Requests a participant's vote."""
 
 
 @frozen
 class Yes:
-    """I can."""
+    """A yes vote."""
 
 
 @frozen
 class No:
-    """I cannot, and have aborted."""
+    """A no vote: the participant has aborted."""
 
 
 @frozen
 class Decision:
-    """This was decided: from the coordinator, or passed on."""
+    """The decision, from the coordinator or forwarded by a participant."""
 
     outcome: str
 
@@ -68,9 +68,9 @@ class Decision:
 @frozen
 class Coordinator:
     id: Id
-    #: To whom the present broadcast has gone out: requests, and then the decision.
+    #: The recipients so far of the current broadcast: first vote requests, then the decision.
     told: frozenset[Id] = frozenset()
-    #: Who has voted yes.
+    #: The participants that have voted yes.
     yes: frozenset[Id] = frozenset()
     decision: str = ""
 
@@ -80,7 +80,7 @@ class Participant:
     id: Id
     voted: bool = durable(False)
     decision: str = durable("")
-    #: The decision that it has received, and to whom it has passed that on.
+    #: The decision that it has received, and the participants to which it has forwarded it.
     heard: str = ""
     told: frozenset[Id] = frozenset()
 
@@ -118,7 +118,7 @@ class NonBlockingCommit(Protocol[Process]):
         return Coordinator(id) if id == C else Participant(id)
 
     def send_next(self, s: Process, message: VoteRequest | Decision) -> Outcomes:
-        """A broadcast goes on: to any one that it has not reached, in any order."""
+        """Continue a broadcast with any one of the remaining recipients."""
         missing = [id for id in self.participants() if id != s.id and id not in s.told]
         return tuple(Outcome(evolve(s, told=s.told | {id}), [Send(id, message)]) for id in missing)
 
@@ -148,8 +148,8 @@ class NonBlockingCommit(Protocol[Process]):
         return Coordinator(s.id, decision=decision)
 
     def known(self, s: Process) -> str:
-        """What others find when they look whether it is alive: what it has received. An abort of its
-        own is nothing that others need to wait for."""
+        """Reply to a poll with the decision received. A unilateral abort does not count, because no
+        process waits for it."""
         return s.decision if isinstance(s, Coordinator) else s.heard
 
     @poll(reply=known, when=lambda s: not s.decision)
@@ -182,12 +182,12 @@ class NonBlockingCommit(Protocol[Process]):
         return Outcome(s if s.heard else self.hear(s, msg.outcome))
 
     def hear(self, s: Participant, outcome: str) -> Participant:
-        """Keep a decision to pass it on, and do not decide yet."""
+        """Store a decision for forwarding, without deciding yet."""
         return evolve(s, heard=outcome)
 
     @timeout(when=lambda s: bool(s.heard))
     def pass_on(self, s: Participant) -> Outcomes:
-        """Send the decision to the others, one by one."""
+        """Forward the decision to the other participants, one by one."""
         return self.send_next(s, Decision(s.heard))
 
     @timeout(when=lambda s: bool(s.heard) and not s.decision)
@@ -196,7 +196,7 @@ class NonBlockingCommit(Protocol[Process]):
         return Outcome(self.end(s)) if len(s.told) == self.nodes - 1 else ()
 
     def end(self, s: Participant) -> Participant:
-        """Decide as was heard. Who has voted no has aborted, and will have heard nothing else."""
+        """Apply the received decision. After a no vote it can only be abort."""
         return evolve(s, decision=s.decision or s.heard)
 
     @poll(reply=known, when=lambda s: not (s.decision or s.heard))

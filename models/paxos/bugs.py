@@ -1,7 +1,4 @@
-"""Historical bugs of Paxos: each class breaks one rule of `splitbrain.models.paxos.model`.
-
-What follows from each, and where it is documented, is told in the catalogue, `bugs.toml`.
-"""
+"""Faulty variants of Paxos. Each class breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import evolve, frozen
 
@@ -44,7 +41,7 @@ class SharesNumbers(Paxos):
 
 @frozen
 class LosesDisk(Paxos):
-    """An acceptor restarts without its disk, and takes part at once."""
+    """An acceptor restarts with an empty disk and rejoins at once."""
 
     def restart(self, s: Acceptor) -> Outcomes:
         return Outcome(Acceptor(s.id))
@@ -68,7 +65,7 @@ class BreaksPromise(Paxos):
 
 @frozen
 class CountsStalePromises(Paxos):
-    """A proposer counts promises for an older ballot, given before others accepted something."""
+    """A proposer counts promises for an older ballot, which omit proposals accepted since."""
 
     def waits_for(self, s: Proposer, msg: Promise) -> bool:
         return s.preparing

@@ -54,14 +54,14 @@ Vote = tuple[int, str]
 
 @frozen
 class Prepare:
-    """1a. Promise to accept nothing below this ballot, and say what you have accepted."""
+    """Phase 1a: requests a promise for this ballot."""
 
     ballot: int
 
 
 @frozen
 class Promise:
-    """1b. I do, and this is what I have accepted last."""
+    """Phase 1b: a promise to reject lower ballots, with the last accepted proposal."""
 
     ballot: int
     vote: Vote | None
@@ -69,7 +69,7 @@ class Promise:
 
 @frozen
 class Accept:
-    """2a. Accept this value in this ballot."""
+    """Phase 2a: proposes a value in this ballot."""
 
     ballot: int
     value: str
@@ -77,14 +77,14 @@ class Accept:
 
 @frozen
 class Accepted:
-    """2b. I have."""
+    """Phase 2b: the acceptor has accepted this ballot's proposal."""
 
     ballot: int
 
 
 @frozen
 class Chosen:
-    """This value is chosen."""
+    """Announces the chosen value to a learner."""
 
     value: str
 
@@ -92,17 +92,17 @@ class Chosen:
 @frozen
 class Proposer:
     id: Id
-    #: The last ballot that it has begun; on disk, or else it would be used again.
+    #: Its last ballot. It is durable, so that a restart reuses no number.
     ballot: int = durable(0)
-    #: Whether it waits for promises.
+    #: Whether it is in phase 1.
     preparing: bool = False
-    #: Who has promised, and what they reported.
+    #: The acceptors that have promised, and the proposals that they reported.
     promises: frozenset[Id] = frozenset()
     reported: frozenset[Vote] = frozenset()
-    #: What it asks to accept, and who has accepted it.
+    #: The value that it proposes in phase 2, and the acceptors that have accepted it.
     value: str | None = None
     accepts: frozenset[Id] = frozenset()
-    #: What it knows to be chosen.
+    #: The values that it has learned.
     learned: frozenset[str] = frozenset()
 
 
@@ -111,12 +111,12 @@ class Acceptor:
     id: Id
     #: The highest ballot that it has promised.
     promised: int = durable(0)
-    #: What it has accepted last.
+    #: The last proposal that it has accepted.
     vote: Vote | None = durable(None)
 
 
 def quorums(text: str, acceptors: tuple[Id, ...]) -> tuple[frozenset[Id], ...]:
-    """The least quorums that the text of a knob stands for. Raises UsageError."""
+    """Parse a quorum system into its minimal quorums. Raises UsageError."""
     count = len(acceptors)
     if text == "majority" or text.isdecimal():
         size = count // 2 + 1 if text == "majority" else int(text)
@@ -143,8 +143,8 @@ class Paxos(Protocol[Proposer | Acceptor]):
     phase1_quorums: str = "majority"
     #: The quorums that must accept a value for it to be chosen, in the same syntax.
     phase2_quorums: str = "majority"
-    #: An acceptor answers again when it has promised the same number already, so that a lost answer
-    #: is repeated. Harmless as long as no two proposers use the same number.
+    #: An acceptor repeats its promise for the same ballot, in case the first was lost. This is safe
+    #: if no two proposers share a ballot number.
     repeat_promise: bool = False
 
     environment = Environment(network="set")
@@ -161,7 +161,7 @@ class Paxos(Protocol[Proposer | Acceptor]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """All but no_needless_ballot, which speaks of timeouts that come late enough."""
+        """All except `no_needless_ballot`, which assumes that no timeout is premature."""
         return tuple(p for p in self.properties if p is not promised.no_needless_ballot)
 
     def __attrs_post_init__(self) -> None:
@@ -192,7 +192,7 @@ class Paxos(Protocol[Proposer | Acceptor]):
     # -- phase 1 ---------------------------------------------------------------------------
 
     def next_ballot(self, s: Proposer) -> int:
-        """The least number above its last one that no other proposer uses (2.5)."""
+        """The proposer's next ballot. Proposers use disjoint sets of numbers (2.5)."""
         return s.ballot + self.proposers if s.ballot else s.id.number
 
     @timeout(
@@ -200,7 +200,7 @@ class Paxos(Protocol[Proposer | Acceptor]):
         limit=lambda self, s: self.next_ballot(s) <= self.ballots,
     )
     def begin_ballot(self, s: Proposer) -> Outcomes:
-        """No value is known to be chosen: begin a new ballot (2.2, phase 1a)."""
+        """Start a new ballot while no value is known to be chosen (2.2, phase 1a)."""
         ballot = self.next_ballot(s)
         s = Proposer(s.id, ballot, preparing=True)
         return Outcome(s, to(self.acceptors(), Prepare(ballot)))
@@ -224,15 +224,15 @@ class Paxos(Protocol[Proposer | Acceptor]):
         return self.ask(s) if self.is_quorum(self.phase1_quorums, s.promises) else Outcome(s)
 
     def waits_for(self, s: Proposer, msg: Promise) -> bool:
-        """Whether this promise counts: only those for the present ballot do."""
+        """Whether a promise is for the current ballot."""
         return s.preparing and msg.ballot == s.ballot
 
     def ask(self, s: Proposer) -> Outcomes:
-        """Propose the value of the highest ballot that was reported, or its own if none was."""
+        """Propose the value of the highest-numbered reported proposal, or else its own (P2c)."""
         return self.propose(s, max(s.reported)[1] if s.reported else own_value(s))
 
     def propose(self, s: Proposer, value: str) -> Outcome:
-        """Ask all acceptors to accept this value."""
+        """Send Accept with this value to all acceptors."""
         heard = ", ".join(f"{value} of ballot {ballot}" for ballot, value in sorted(s.reported))
         note = (
             f"promised by {len(s.promises)}, {f'reported {heard}' if heard else 'nothing reported'}"
@@ -250,11 +250,11 @@ class Paxos(Protocol[Proposer | Acceptor]):
         return Outcome(self.cast_vote(s, msg), [Send(src, Accepted(msg.ballot))])
 
     def may_accept(self, s: Acceptor, ballot: int) -> bool:
-        """Whether it has promised no higher number."""
+        """P1a: whether the acceptor has promised no higher ballot."""
         return ballot >= s.promised
 
     def cast_vote(self, s: Acceptor, msg: Accept) -> Acceptor:
-        """The acceptor after it has accepted. To accept is also to promise."""
+        """Record an accepted proposal. Accepting a ballot also promises it."""
         return evolve(s, promised=max(s.promised, msg.ballot), vote=(msg.ballot, msg.value))
 
     @upon(Accepted)
@@ -296,5 +296,5 @@ class Paxos(Protocol[Proposer | Acceptor]):
 
 
 def own_value(s: Proposer) -> str:
-    """What its client asks it to propose."""
+    """The value that this proposer's client submits."""
     return f"v{s.id.number}"

@@ -1,4 +1,4 @@
-"""Bugs that programs with Raft have had: each class breaks one rule. `bugs.toml` has their stories."""
+"""Faulty variants of Raft. Each class breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import evolve, frozen
 
@@ -33,7 +33,7 @@ class CountsReplies(Raft):
         return super().vote(s, evolve(msg, granted=True), src)
 
     def refuse(self, term: int, src: Id, refusal: Vote | AppendReply) -> tuple[Send, ...]:
-        """Send every refusal, for each has an effect here."""
+        """Send every rejection, because each has an effect in this variant."""
         return (Send(src, refusal),)
 
 
@@ -94,14 +94,14 @@ class ForgetsOwnVote(Raft):
         return evolve(stands, state=evolve(stands.state, voted=None))
 
     def grant(self, s: Server, candidate: Id) -> Outcome:
-        """Who votes for another one follows."""
+        """A server that votes for another becomes a follower."""
         return super().grant(self.follow(s), candidate)
 
 
 @frozen
 class Comparing(Server):
-    #: The request on which it has not decided yet: from whom, the own term when the logs were
-    #: compared, and whether the candidate's was up to date.
+    #: The pending RequestVote: its sender, the voter's term at the log comparison, and the result
+    #: of the comparison.
     compared: tuple[Id, RequestVote, int, bool] | None = None
 
 
@@ -132,7 +132,7 @@ class ComparesBeforeVoting(Raft[Comparing]):
 
 @frozen
 class HigherVote(AppendReply):
-    """A refusal that also tells for whom the server has voted in its term."""
+    """A rejection that also carries the sender's votedFor."""
 
     voted: Id | None = None
 
@@ -175,7 +175,7 @@ class IgnoresFailedDisk(Raft):
 
 @frozen
 class Resettable(Server):
-    #: It has lost its disk, and does not know for whom it has voted and what it has acknowledged.
+    #: The server has lost its disk, with its vote and its acknowledged entries.
     reset: bool = durable(False)
 
 
@@ -202,7 +202,7 @@ class RetiresAfterReset(Raft[Resettable]):
         return () if s.reset else super().acknowledge(s, msg, src)
 
 
-# -- replication of the log: section 5.3 -------------------------------------------------------
+# -- log replication: section 5.3 ----------------------------------------------------------
 
 
 @frozen
@@ -257,7 +257,7 @@ class CountsRefusals(Raft):
         return super().append_reply(s, evolve(msg, success=True), src)
 
     def refuse(self, term: int, src: Id, refusal: Vote | AppendReply) -> tuple[Send, ...]:
-        """Send every refusal, for each has an effect here."""
+        """Send every rejection, because each has an effect in this variant."""
         return (Send(src, refusal),)
 
 
@@ -278,7 +278,7 @@ class CountsEarlierTerms(Raft):
         return True
 
 
-# -- what is on disk before a message leaves: figure 2, persistent state -----------------------
+# -- persistent state: figure 2 ------------------------------------------------------------
 
 
 @frozen

@@ -72,7 +72,7 @@ from splitbrain.properties import election, replication
 from splitbrain.properties.commit import applied_versions_never_fall
 from splitbrain.properties.views.logs import ReplicaView
 
-# The words of the algorithm are imported from here.
+# Raft's messages and state can also be imported from this module.
 __all__ = [
     "NOBODY",
     "NOOP",
@@ -91,7 +91,7 @@ __all__ = [
 
 @frozen
 class Raft(Servers[S]):
-    """The rules. S is the state of a server, to which models that are built on this one add fields."""
+    """Raft's rules. Derived models extend the server state `S`."""
 
     environment = Environment(network="set", budget=Budget(requests=2))
     properties: ClassVar[tuple[Any, ...]] = (
@@ -114,34 +114,43 @@ class Raft(Servers[S]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """Figure 3 of the paper, and what it rests on. That a leader stays while it works is what
-        pre-vote is for. One leader for each term ever is true, but takes a history. Never two
-        leaders at once is promised by none: a deposed one learns late. That there can be a leader again
-        is true, but takes a look beyond the bound on terms."""
-        return self.properties[:-5]
+        """The five properties of figure 3, their supporting invariants and two reachability checks.
+
+        `one_leader` is not guaranteed, because a deposed leader may not know it yet, and
+        `a_working_leader_is_not_deposed` needs pre-vote. The other excluded properties hold, but
+        need a history variable or a search beyond the bound on terms.
+        """
+        optional = (
+            election.one_vote_per_term,
+            election.a_working_leader_is_not_deposed,
+            election.one_leader_per_term,
+            election.one_leader,
+            election.a_leader_can_be_elected,
+        )
+        return tuple(p for p in self.properties if p not in optional)
 
     # -- elections: sections 5.1, 5.2 and 5.4.1 ------------------------------------------------
 
     def newer(self, s: S, term: int) -> S:
-        """Section 5.1: whoever hears of a higher term goes on to it as a follower."""
+        """Section 5.1: a server that sees a higher term adopts it and becomes a follower."""
         return self.follow(evolve(s, term=term, voted=None)) if term > s.term else s
 
     def follow(self, s: S, leader: Id | None = None) -> S:
-        """The server as a follower of this leader, or of none yet."""
+        """Convert to follower, of `leader` if it is known."""
         s = evolve(s, role=Role.FOLLOWER, votes=NOBODY, match=frozenset())
         return evolve(s, leader=leader and self.known(leader), silent=False)
 
     def recognise(self, s: S, term: int, leader: Id) -> S:
-        """Section 5.2: whoever hears from a leader whose term is not over returns to follower. It has
-        voted all the same."""
+        """Section 5.2: a server that receives a message from a current leader becomes its follower.
+        It keeps votedFor."""
         return self.follow(self.newer(s, term), leader)
 
     def enough(self, s: S, servers: frozenset[Id]) -> bool:
-        """Sections 5.2 and 5.3: a majority elects, and commits."""
+        """Sections 5.2 and 5.3: whether `servers` is a majority, which elects and commits."""
         return 2 * len(servers) > self.nodes
 
     def electors(self, s: S) -> int:
-        """How many servers there are to decide."""
+        """The number of voting servers."""
         return self.nodes
 
     @timeout(
@@ -158,7 +167,7 @@ class Raft(Servers[S]):
         return Outcome(s, to(self.others(s), PreVote(s.term + 1, len(s.log), s.last_term)))
 
     def campaign(self, s: S) -> Outcome:
-        """Go on to the next term, vote for itself, ask the others."""
+        """Figure 2, candidates: increment the term, vote for itself and send RequestVote."""
         s = evolve(self.newer(s, s.term + 1), role=Role.CANDIDATE, voted=s.id)
         if self.elected(s):
             return self.lead(s)
@@ -166,7 +175,7 @@ class Raft(Servers[S]):
         return Outcome(s, to(self.others(s), ask), sync=True)
 
     def ignores_candidates(self, s: S) -> bool:
-        """Dissertation 4.2.3: who leads, or hears a leader, does not even go on to their term."""
+        """Dissertation 4.2.3: a server with a live leader ignores RequestVote and its term."""
         leads = s.role is Role.LEADER
         return self.check_quorum and (leads or not s.misses_leader)
 
@@ -178,7 +187,8 @@ class Raft(Servers[S]):
         return self.decide(s, msg, src, self.up_to_date(s, msg))
 
     def decide(self, s: S, msg: RequestVote, src: Id, up_to_date: bool) -> Outcome:
-        """Section 5.2: a vote for a candidate of this term whose log is up to date, if it is free."""
+        """Figure 2, RequestVote: grant the vote if the term is current, votedFor allows it and the
+        candidate's log is up to date."""
         s = self.newer(s, msg.term)
         free = self.may_vote(s, src)
         if msg.term == s.term and free and up_to_date:
@@ -191,21 +201,21 @@ class Raft(Servers[S]):
         return s.voted in (None, candidate)
 
     def up_to_date(self, s: S, msg: RequestVote) -> bool:
-        """Section 5.4.1: whether the candidate's log is at least as up to date as this one. So who is
-        elected has everything that is committed."""
+        """Section 5.4.1, the election restriction: whether the candidate's log is at least as up to
+        date as the voter's. This ensures that a leader has every committed entry."""
         return (msg.last_term, msg.last_index) >= (s.last_term, len(s.log))
 
     def grant(self, s: S, candidate: Id) -> Outcome:
-        """Figure 2: the vote is on stable storage before the candidate hears of it."""
+        """Figure 2: persist votedFor before responding."""
         return Outcome(evolve(s, voted=candidate), [Send(candidate, Vote(s.term))], sync=True)
 
     def refuse(self, term: int, src: Id, refusal: Vote | AppendReply) -> tuple[Send, ...]:
-        """Answer a request of this term. Only a refusal with a higher one can change anything there."""
+        """Send a rejection only if its term is higher than the request's; others have no effect."""
         return (Send(src, refusal),) if self.refusals and refusal.term > term else ()
 
     @upon(Vote)
     def vote(self, s: S, msg: Vote, src: Id) -> Outcome:
-        """Lead, once a majority has voted for this server in its term."""
+        """Become leader once a majority has voted for this server in its term."""
         s = self.newer(s, msg.term)
         if s.role is not Role.CANDIDATE or msg.term != s.term or not msg.granted:
             return Outcome(s)
@@ -219,14 +229,14 @@ class Raft(Servers[S]):
         return self.enough(s, s.votes | {s.id})
 
     def lead(self, s: S) -> Outcome:
-        """Section 5.3: replicate the whole log, and tell everybody by a heartbeat."""
+        """Become leader: replicate the log and send the initial heartbeats (section 5.3)."""
         s = evolve(self.follow(s, s.id), role=Role.LEADER)
         if self.noop:
             s = evolve(s, log=(*s.log, Entry(s.term, NOOP)))
         sends = (*self.appends(s), *self.heartbeats(s, [len(s.log)]))
         return self.committed(s, sends, sync=True)
 
-    # -- pre-vote and check of the quorum: dissertation, sections 9.6 and 6.2 ----------------
+    # -- PreVote and CheckQuorum: dissertation, sections 9.6 and 6.2 -----------------------
 
     @upon(PreVote)
     def pre_vote_asked(self, s: S, msg: PreVote, src: Id) -> Outcomes:
@@ -266,10 +276,10 @@ class Raft(Servers[S]):
         """Heartbeats resume."""
         return Outcome(evolve(s, silent=False)) if peer == s.leader and s.silent else ()
 
-    # -- replication of the log: section 5.3 -------------------------------------------------
+    # -- log replication: section 5.3 ------------------------------------------------------
 
     def appends(self, s: S, after: int = 0) -> tuple[Send, ...]:
-        """Each entry after this index, in a message of its own."""
+        """One AppendEntries for each entry after this index, to every follower."""
         return tuple(
             send
             for k in range(after, len(s.log))
@@ -280,7 +290,7 @@ class Raft(Servers[S]):
         )
 
     def heartbeats(self, s: S, after: Iterable[int]) -> tuple[Send, ...]:
-        """A heartbeat to everybody for each of these values of nextIndex - 1."""
+        """A heartbeat to every follower for each of these values of nextIndex - 1."""
         return tuple(
             send
             for k in after
@@ -316,20 +326,25 @@ class Raft(Servers[S]):
         return Outcome(s, self.acknowledge(s, msg, src), sync=True)
 
     def merged(self, log: tuple[Entry, ...], msg: AppendEntries) -> tuple[Entry, ...]:
-        """Figure 2, AppendEntries 3 and 4: if an existing entry conflicts with a new one, delete it and
-        all that follow it; append any new entries not already in the log. What does not conflict stays:
-        it may have been acknowledged since a late message was sent."""
+        """Figure 2, AppendEntries 3 and 4: truncate the log at the first conflict, and append the
+        new entries.
+
+        Entries that do not conflict stay, because they may have been acknowledged after a delayed
+        message was sent.
+        """
         theirs = log[: msg.prev_index] + msg.entries
         ours = [entry.term for entry in log[: len(theirs)]]
         return log if ours == [entry.term for entry in theirs] else theirs
 
     def commit_index(self, s: S, msg: AppendEntries) -> int:
-        """Figure 2, AppendEntries 5: if leaderCommit > commitIndex, set commitIndex = min(leaderCommit,
-        index of last new entry). What is behind that entry here may be another leader's."""
+        """Figure 2, AppendEntries 5: commitIndex = min(leaderCommit, index of last new entry).
+
+        Later entries of the follower may be from another leader. commitIndex never decreases.
+        """
         return max(s.commit, min(msg.commit, msg.last_index))
 
     def acknowledge(self, s: S, msg: AppendEntries, src: Id) -> tuple[Send, ...]:
-        """Tell the leader up to where the logs are surely the same, if that may help it to commit."""
+        """Report the matching prefix to the leader, if that can advance its commitIndex."""
         helps = bool(msg.entries) and self.countable(s, msg.entries[-1])
         return (Send(src, AppendReply(s.term, msg.last_index)),) if helps else ()
 
@@ -349,20 +364,20 @@ class Raft(Servers[S]):
         return max(dict(s.match).get(src, 0), msg.match)
 
     def countable(self, s: S, entry: Entry) -> bool:
-        """Section 5.4.2: only entries from the leader's current term are committed by counting. One of
-        an earlier term may still be overwritten when a majority has it (figure 8)."""
+        """Section 5.4.2: only entries of the leader's term are committed by counting replicas. An
+        older entry can be overwritten even if a majority stores it (figure 8)."""
         return entry.term == s.term
 
     def may_help(self, s: S, match: int) -> bool:
-        """Whether a matchIndex may still help to commit something."""
+        """Whether a matchIndex can still advance commitIndex."""
         return match > len(s.log) or (match > s.commit and self.countable(s, s.log[match - 1]))
 
     def replicated(self, s: S, index: int) -> bool:
-        """Whether enough servers, the leader included, have the entry."""
+        """Whether a majority, including the leader, stores the entry."""
         return self.enough(s, frozenset(id for id, match in s.match if match >= index) | {s.id})
 
     def committed(self, s: S, sends: tuple[Send, ...] = (), sync: bool = False) -> Outcome:
-        """The leader with everything committed that may be, once this was sent."""
+        """Figure 2, leaders: advance commitIndex as far as possible, and send `sends`."""
         before = s.commit
         for index, entry in enumerate(s.log[before:], before + 1):
             if self.countable(s, entry) and self.replicated(s, index):
@@ -373,7 +388,7 @@ class Raft(Servers[S]):
         sends += self.heartbeats(s, range(len(s.log) + 1))
         return Outcome(s, sends, f"commits up to {s.commit}", sync)
 
-    # -- what properties see -----------------------------------------------------------------
+    # -- the view for properties -----------------------------------------------------------
 
     def view(self, s: S) -> ReplicaView:
         log = tuple((entry.term, entry.content) for entry in s.log)

@@ -1,6 +1,6 @@
-"""What the servers of Raft are: their messages, their state, their options, and how a run begins.
+"""Raft's messages, server state, options and initial states.
 
-`splitbrain.models.raft.model` tells the algorithm, and has its rules.
+The rules are in `splitbrain.models.raft.model`.
 """
 
 from collections.abc import Hashable
@@ -15,8 +15,8 @@ from splitbrain.errors import UsageError
 
 @frozen
 class Entry:
-    """One place of the log. content: a client's command (None where these are not told apart), NOOP, or
-    a configuration."""
+    """A log entry. `content` is a command (None if commands are indistinguishable), NOOP or a
+    configuration."""
 
     term: int
     content: object = None
@@ -27,7 +27,7 @@ NOOP = "no-op"
 
 @frozen
 class RequestVote:
-    """Vote for me in this term; my log ends like this."""
+    """The RequestVote RPC: the candidate's term, lastLogIndex and lastLogTerm."""
 
     term: int
     last_index: int
@@ -36,7 +36,7 @@ class RequestVote:
 
 @frozen
 class Vote:
-    """The reply: yes or no, and the voter's term."""
+    """The result of RequestVote: the voter's term and voteGranted."""
 
     term: int
     granted: bool = True
@@ -44,19 +44,19 @@ class Vote:
 
 @frozen
 class PreVote(RequestVote):
-    """Would you vote for me in this term, if I went on to it?"""
+    """A RequestVote for the sender's next term, which changes no server's term or vote."""
 
 
 @frozen
 class PreVoteReply:
-    """Yes, I would, in this term."""
+    """Grants a pre-vote for this term."""
 
     term: int
 
 
 @frozen
 class AppendEntries:
-    """After the entry at prev_index, which is of prev_term, come these. Without any: a heartbeat."""
+    """The AppendEntries RPC. `commit` is leaderCommit. A heartbeat has no entries."""
 
     term: int
     prev_index: int
@@ -66,14 +66,14 @@ class AppendEntries:
 
     @property
     def last_index(self) -> int:
-        """Up to where the receiver's log is as the leader's, once it has taken the entries over."""
+        """The index of the last new entry, up to which the logs match afterwards."""
         return self.prev_index + len(self.entries)
 
 
 @frozen
 class AppendReply:
-    """The reply: with success, my log is as yours up to `match`; else my term, and where an entry is
-    missing the length of my log."""
+    """The result of AppendEntries. `match` is the end of the matching prefix on success, and the
+    log's length if the consistency check fails."""
 
     term: int
     match: int = 0
@@ -82,7 +82,7 @@ class AppendReply:
 
 class Role(Enum):
     FOLLOWER = "follower"
-    PRECANDIDATE = "precandidate"  # has asked who would vote for it
+    PRECANDIDATE = "precandidate"  # has requested pre-votes
     CANDIDATE = "candidate"
     LEADER = "leader"
 
@@ -94,18 +94,18 @@ NOBODY: frozenset[Id] = frozenset()
 class Server:
     id: Id
     term: int = durable(0)
-    #: For whom it has voted in `term`.
+    #: votedFor: the candidate that received its vote in `term`.
     voted: Id | None = durable(None)
     log: tuple[Entry, ...] = durable(())
     role: Role = Role.FOLLOWER
-    #: How many entries it knows to be committed.
+    #: commitIndex: the number of entries known to be committed.
     commit: int = 0
-    #: Others that have voted for it in `term`, or would in the next one.
+    #: The peers that have granted it a vote in `term`, or a pre-vote for the next term.
     votes: frozenset[Id] = NOBODY
-    #: A leader's matchIndex of the others, where it may still count.
+    #: A leader's matchIndex for each follower, if it can still advance `commit`.
     match: frozenset[tuple[Id, int]] = frozenset()
-    #: The leader of `term`, once heard of, and whether the failure detector says that it does not
-    #: answer. Kept only with `timers` = "detector".
+    #: The known leader of `term`, and whether the failure detector suspects it. Set only with
+    #: `timers` = "detector".
     leader: Id | None = None
     silent: bool = False
 
@@ -114,7 +114,7 @@ class Server:
         return self.term_at(len(self.log))
 
     def term_at(self, index: int) -> int:
-        """The term of the entry at an index from 1; 0 before the first."""
+        """The term of the entry at a 1-based index; 0 for index 0."""
         return self.log[index - 1].term if index else 0
 
     @property
@@ -123,10 +123,10 @@ class Server:
 
 
 if TYPE_CHECKING:
-    # Python's own knows defaults from 3.13 on only; type checkers know this one everywhere.
+    # typing.TypeVar accepts a default only from Python 3.13.
     from typing_extensions import TypeVar
 
-    #: The class of a server's state, which models that are built on Raft widen. Raft is Raft[Server].
+    #: The class of a server's state, which derived models extend. Raft is Raft[Server].
     S = TypeVar("S", bound=Server, default=Server)
 else:
     from typing import TypeVar
@@ -136,7 +136,7 @@ else:
 
 @frozen
 class Servers(Protocol[S]):
-    """The options of Raft, the bounds of a scope, and the states in which a run begins."""
+    """Raft's options, bounds and initial states."""
 
     #: The initial state. "fresh": term 0, empty logs. "settled": all have elected and follow n1 in
     #: term 1; with `noop` all have committed its entry. "figure-8": state (b) of the paper's figure
@@ -168,7 +168,7 @@ class Servers(Protocol[S]):
     #: after a client request.
     noop: bool = False
 
-    #: Makes the state of a server that has just been set up.
+    #: The class of a server's state.
     server_type: ClassVar[type[Any]] = Server
 
     def __attrs_post_init__(self) -> None:
@@ -184,7 +184,7 @@ class Servers(Protocol[S]):
             )
 
     def symmetric(self) -> tuple[tuple[Id, ...], ...]:
-        """All servers are alike, but for those that the start singles out."""
+        """Servers are interchangeable unless `start` or `candidates` distinguishes them."""
         if self.start == "figure-8":
             return ()
         groups: dict[Hashable, list[Id]] = {}
@@ -193,7 +193,7 @@ class Servers(Protocol[S]):
         return tuple(tuple(group) for group in groups.values() if len(group) > 1)
 
     def kind(self, id: Id) -> Hashable:
-        """What sets a server apart from others."""
+        """The key of a server's symmetry group."""
         named = self.candidates.split()
         stands = [at for at, name in enumerate(named) if name == str(id.number)]
         return self.start == "settled" and id.number == 1, tuple(stands)
@@ -217,13 +217,13 @@ class Servers(Protocol[S]):
         return s
 
     def known(self, leader: Id) -> Id | None:
-        """The leader, where it matters who that is."""
+        """The leader, or None if no rule reads its identity."""
         return leader if self.timers == "detector" else None
 
     def stands(self, s: Server) -> bool:
-        """Whether the scope has it as a candidate of the next term."""
+        """Whether `candidates` lets this server campaign in the next term."""
         return not self.candidates or self.candidates.split()[s.term] == str(s.id.number)
 
     def full(self, s: Server) -> bool:
-        """Whether the scope has the log end here."""
+        """Whether the log has reached the bound `entries`."""
         return 0 < self.entries <= len(s.log)

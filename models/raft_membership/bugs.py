@@ -1,4 +1,4 @@
-"""Bugs in changes of Raft's servers: each class breaks one rule. `bugs.toml` has their stories."""
+"""Faulty membership changes in Raft. Each breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import frozen
 
@@ -69,5 +69,5 @@ class RemovedLosesDisk(RaftMembership):
 
     @upon(Restart)
     def restart(self, s: Member) -> Outcome:
-        """A server that its own log has removed gets a new disk."""
+        """A server whose own log has removed it restarts with an empty disk."""
         return Outcome(s if self.member(s) else Member(s.id))

@@ -50,26 +50,26 @@ from splitbrain.properties.views.membership import MembershipView
 
 @frozen
 class Configuration:
-    """The servers that decide; in a joint one also those before them."""
+    """The voting members. A joint configuration also has the old set."""
 
     members: frozenset[Id]
     old: frozenset[Id] | None = None
 
     @property
     def sets(self) -> tuple[frozenset[Id], ...]:
-        """Those of each of which a majority must agree."""
+        """The sets that must each supply a majority."""
         return (self.members,) if self.old is None else (self.old, self.members)
 
 
 @frozen
 class Member(Server):
-    #: How many entries it has applied; kept only with `in_force` = "applied".
+    #: lastApplied. Set only with `in_force` = "applied".
     applied: int = durable(0)
 
 
 @frozen(cache_hash=True)
 class MemberView(ReplicaView, MembershipView):
-    """What properties see of a server whose cluster changes."""
+    """The view of a server and its configuration."""
 
 
 @frozen
@@ -117,15 +117,17 @@ class RaftMembership(Raft[Member]):
             raise UsageError("change=joint needs a target, such as target='1 2'")
 
     def promises(self) -> tuple[Any, ...]:
-        """That an election can be won always is promised only with `removed_stand`."""
-        return self.properties if self.removed_stand else self.properties[:-1]
+        """`an_election_can_be_won` is guaranteed only with `removed_stand`."""
+        optional = () if self.removed_stand else (an_election_can_be_won,)
+        return tuple(p for p in self.properties if p not in optional)
 
     def kind(self, id: Id) -> Hashable:
-        """Servers are alike that begin alike, and are all in the target or all out of it."""
+        """Interchangeable servers have the same initial role, and the same membership of the
+        target."""
         return super().kind(id), id.number <= self.members, str(id.number) in self.target.split()
 
     def initial(self, id: Id) -> Member:
-        """A settled leader has committed its first entry already, so that it may begin a change."""
+        """A settled leader has committed an entry of its term, so it can start a change."""
         s = super().initial(id)
         if self.start != "settled":
             return s
@@ -138,8 +140,8 @@ class RaftMembership(Raft[Member]):
         return Configuration(frozenset(self.processes()[: self.members]))
 
     def configured(self, s: Member) -> tuple[int, Configuration]:
-        """4.1: the last configuration in the log, committed or not, and its index. In etcd: the last
-        one that was applied."""
+        """4.1: the latest configuration in the log, committed or not, and its index. In etcd, the
+        latest applied one."""
         return self.last(s.log if self.in_force == "appended" else s.log[: s.applied])
 
     def last(self, log: tuple[Entry, ...]) -> tuple[int, Configuration]:
@@ -150,12 +152,12 @@ class RaftMembership(Raft[Member]):
         return 0, self.first()
 
     def enough(self, s: Member, servers: frozenset[Id]) -> bool:
-        """4.3: in a joint configuration majorities of both the old and the new are needed."""
+        """4.3: a joint configuration needs majorities of both the old and the new set."""
         _, now = self.configured(s)
         return all(majority(servers, members) for members in now.sets)
 
     def involved(self, s: Member) -> frozenset[Id]:
-        """All servers of the configuration in force."""
+        """All servers of the effective configuration."""
         _, now = self.configured(s)
         return now.members | (now.old or frozenset())
 
@@ -166,14 +168,14 @@ class RaftMembership(Raft[Member]):
         return s.id in self.involved(s)
 
     def may_stand(self, s: Member) -> bool:
-        """4.2.2: a member, or who may still be needed. In etcd: who has applied what it knows."""
+        """4.2.2: whether it may campaign, as a member or as a removed server that is still needed.
+        In etcd it must also have applied all committed changes."""
         index, _ = self.configured(s)
         needed = self.removed_stand and index > s.commit
         return (self.member(s) or needed) and not self.unapplied(s)
 
     def unapplied(self, s: Member) -> bool:
-        """etcd (hasUnappliedConfChanges): whether a configuration that it knows to be committed is not
-        in force yet."""
+        """etcd's hasUnappliedConfChanges: whether a committed configuration is not yet applied."""
         return self.in_force == "applied" and self.last(s.log[: s.commit])[0] > s.applied
 
     def campaign(self, s: Member) -> Outcome:
@@ -182,7 +184,7 @@ class RaftMembership(Raft[Member]):
     # -- changes: dissertation, 4.1 to 4.3 ----------------------------------------------------
 
     def targets(self, s: Member) -> list[frozenset[Id]]:
-        """The sets that the configuration may be changed to."""
+        """The possible next configurations."""
         _, now = self.configured(s)
         wanted = frozenset(Id("n", int(name)) for name in self.target.split())
         if self.change == "joint":
@@ -193,7 +195,7 @@ class RaftMembership(Raft[Member]):
 
     @request(when=lambda s: s.role is Role.LEADER)
     def change_servers(self, s: Member) -> Outcomes:
-        """4.1, 4.3: an administrator asks the leader for another configuration."""
+        """4.1, 4.3: an administrator requests a configuration change."""
         _, now = self.configured(s)
         if self.full(s) or self.pending(s) or not self.committed_first(s):
             return ()
@@ -203,18 +205,18 @@ class RaftMembership(Raft[Member]):
         )
 
     def pending(self, s: Member) -> bool:
-        """4.1: whether the change before is not committed yet (in etcd, pendingConfIndex: not applied),
-        or its joint configuration not left."""
+        """4.1: whether the previous change is uncommitted or still joint. In etcd
+        (pendingConfIndex), whether it is unapplied."""
         index, latest = self.last(s.log)
         done = s.commit if self.in_force == "appended" else s.applied
         return index > done or latest.old is not None
 
     def committed_first(self, s: Member) -> bool:
-        """raft-dev, 2015: a leader begins no change until it has committed an entry of its own term."""
+        """raft-dev, 2015: a leader starts no change until it has committed an entry of its term."""
         return s.term_at(s.commit) == s.term
 
     def proposed(self, now: Configuration, members: frozenset[Id]) -> Configuration:
-        """4.3: a joint change begins with the old and the new set together."""
+        """4.3: a joint change first appends the old and the new set together."""
         return Configuration(members, now.members if self.change == "joint" else None)
 
     @timeout(when=lambda s: s.role is Role.LEADER)
@@ -226,11 +228,11 @@ class RaftMembership(Raft[Member]):
         return self.append(s, Entry(s.term, Configuration(now.members)))
 
     def may_leave(self, s: Member, joint: int) -> bool:
-        """4.3: once the joint configuration, at this index, is committed, neither set decides alone."""
+        """4.3: whether the joint configuration at this index is committed."""
         return joint <= s.commit
 
     def client_request(self, s: Member) -> Outcomes:
-        """Ordinary commands are left out."""
+        """Ordinary commands are omitted."""
         return ()
 
     def committed(self, s: Member, sends: tuple[Send, ...] = (), sync: bool = False) -> Outcome:
@@ -256,5 +258,5 @@ class RaftMembership(Raft[Member]):
 
 
 def majority(servers: frozenset[Id], members: frozenset[Id]) -> bool:
-    """Whether more than half of the members are among the servers."""
+    """Whether `servers` includes a majority of the members."""
     return 2 * len(servers & members) > len(members)

@@ -1,4 +1,4 @@
-"""Bugs in Raft's reads: each class breaks one rule. `bugs.toml` has their stories."""
+"""Faulty reads in Raft. Each class breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import evolve, frozen
 
@@ -29,7 +29,7 @@ class LeaseOutlivesPromises(RaftReads):
     elected while the old one serves reads."""
 
     def promise_ends(self, s: Reader, replies: dict[Id, tuple[int, int]]) -> Outcomes:
-        """The clock of who has promised says so, whatever that of the leader says."""
+        """The promise expires by the follower's clock, regardless of the leader's."""
         return super().promise_ends(s, {})
 
 

@@ -56,7 +56,7 @@ from splitbrain.properties.views.reads import ReadView
 
 @frozen
 class Heartbeat:
-    """I lead in this term; this is my round so and so of asking whether I still do."""
+    """A numbered heartbeat round, with which a leader confirms its leadership."""
 
     term: int
     round: int
@@ -64,7 +64,7 @@ class Heartbeat:
 
 @frozen
 class HeartbeatReply:
-    """You do, in that round; and, with leases, I shall vote for nobody else for a while."""
+    """Acknowledges a round. With leases, it also promises not to vote for a time."""
 
     term: int
     round: int
@@ -72,7 +72,7 @@ class HeartbeatReply:
 
 @frozen
 class Promise:
-    """Not to vote for anybody else while this leader may be in this round."""
+    """A follower's promise not to vote while the leader's lease for this round can last."""
 
     leader: Id
     term: int
@@ -81,37 +81,37 @@ class Promise:
 
 @frozen
 class TimeoutNow:
-    """I lead in this term: stand for election in the next one at once."""
+    """Makes the target of a leadership transfer campaign at once."""
 
     term: int
 
 
 @frozen
 class TransferVote(RequestVote):
-    """Vote for me, whatever you have promised to the leader: it has asked me to stand."""
+    """A RequestVote for a leadership transfer, which overrides promises."""
 
 
 @frozen
 class Reader(Server):
-    #: A leader's rounds of heartbeats, and who has answered the last one.
+    #: A leader's heartbeat round, and the followers that have acknowledged it.
     round: int = 0
     answered: frozenset[Id] = NOBODY
-    #: Whether a client waits for the answer to a read, and the versions of all answers.
+    #: Whether a read is pending, and the versions that reads have returned.
     reading: bool = False
     reads: tuple[int, ...] = ()
-    #: Whether a leader is handing over to somebody else.
+    #: Whether a leadership transfer is in progress.
     transferring: bool = False
     promise: Promise | None = durable(None)
 
     @property
     def version(self) -> int:
-        """How many commands are committed, as far as it knows."""
+        """The number of commands known to be committed."""
         return sum(entry.content != NOOP for entry in self.log[: self.commit])
 
 
 @frozen(cache_hash=True)
 class ReaderView(ReplicaView, ReadView):
-    """What properties see of a server that answers reads."""
+    """The view of a server that serves reads."""
 
 
 @frozen
@@ -135,7 +135,7 @@ class RaftReads(Raft[Reader]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """What is read; the rest is promised by `splitbrain.models.raft.model`."""
+        """Basic safety and the read guarantees. `raft` checks the other properties."""
         return (
             election.election_safety,
             replication.state_machine_safety,
@@ -146,7 +146,7 @@ class RaftReads(Raft[Reader]):
     # -- reads: dissertation, section 6.4 -----------------------------------------------------
 
     def may_answer(self, s: Reader) -> bool:
-        """6.4, step 1: whether it has committed an entry of its term, and with it all before that."""
+        """6.4, step 1: whether the leader has committed an entry of its term."""
         return s.term_at(s.commit) == s.term
 
     @request(when=lambda s: s.role is Role.LEADER and not s.reading)
@@ -161,16 +161,16 @@ class RaftReads(Raft[Reader]):
         return self.beat(evolve(s, reading=True))
 
     def beat(self, s: Reader) -> Outcome:
-        """6.4, step 3: a new round of heartbeats."""
+        """6.4, step 3: start a new round of heartbeats."""
         s = evolve(s, round=s.round + 1, answered=NOBODY)
         return Outcome(s, to(self.others(s), Heartbeat(s.term, s.round)))
 
     def confirmed(self, s: Reader) -> bool:
-        """6.4, step 3: whether a majority has answered in this round."""
+        """6.4, step 3: whether a majority has acknowledged this round."""
         return self.enough(s, s.answered | {s.id})
 
     def answer(self, s: Reader) -> Outcome:
-        """6.4, step 5: the answer is the state of the leader's state machine now."""
+        """6.4, step 5: answer the read from the leader's state machine."""
         return Outcome(evolve(s, reading=False, reads=(*s.reads, s.version)))
 
     @upon(Heartbeat)
@@ -192,15 +192,15 @@ class RaftReads(Raft[Reader]):
         return self.answer(s) if s.reading and self.confirmed(s) else Outcome(s)
 
     def follow(self, s: Reader, leader: Id | None = None) -> Reader:
-        """Who no longer leads answers no reads."""
+        """A leader that steps down drops its pending read."""
         s = super().follow(s, leader)
         return evolve(s, round=0, answered=NOBODY, reading=False, transferring=False)
 
     # -- leases: dissertation, section 6.4.1 --------------------------------------------------
 
     def holds_lease(self, s: Reader) -> bool:
-        """6.4.1: whether a majority has promised to elect nobody else. 3.10: while the leader hands
-        over, they may do so all the same."""
+        """6.4.1: whether a majority has promised not to vote. A leadership transfer voids the lease
+        (3.10)."""
         return self.confirmed(s) and not s.transferring
 
     @timeout(
@@ -208,7 +208,7 @@ class RaftReads(Raft[Reader]):
         limit=lambda self, s: s.round < self.rounds,
     )
     def renew_lease(self, s: Reader) -> Outcomes:
-        """A heartbeat is due: the lease of the last round ends, the next one begins."""
+        """Start a heartbeat round, whose lease replaces the previous one."""
         return self.beat(s) if self.reads == "lease" else ()
 
     @timeout(when=lambda s: s.role is Role.LEADER and bool(s.answered))
@@ -219,7 +219,7 @@ class RaftReads(Raft[Reader]):
         return Outcome(evolve(s, round=s.round + 1, answered=NOBODY))
 
     def in_round(self, s: Reader) -> tuple[int, int]:
-        """A leader's term and round; of no leader, none that anybody has promised anything."""
+        """A leader's term and round. Other servers return a value that matches no promise."""
         return (s.term, s.round) if s.role is Role.LEADER else (0, 0)
 
     @poll(reply=in_round, when=lambda s: s.promise is not None)
@@ -231,11 +231,11 @@ class RaftReads(Raft[Reader]):
         return Outcome(evolve(s, promise=None))
 
     def barred(self, s: Reader, candidate: Id) -> bool:
-        """Whether a promise keeps it from electing this candidate."""
+        """Whether a promise forbids a vote for this candidate."""
         return s.promise is not None and s.promise.leader != candidate
 
     def campaign(self, s: Reader) -> Outcome:
-        """6.4.1: nobody who has promised not to stands for election."""
+        """6.4.1: a server does not campaign while its promise lasts."""
         return Outcome(s) if self.barred(s, s.id) else super().campaign(s)
 
     @upon(RequestVote)
@@ -270,7 +270,7 @@ class RaftReads(Raft[Reader]):
         """3.10, 4.2.3: grant a vote for a transfer despite a promise."""
         return super().request_vote(s, msg, src)
 
-    # -- what properties see ------------------------------------------------------------------
+    # -- the view for properties -----------------------------------------------------------
 
     def view(self, s: Reader) -> ReaderView:
         shown = asdict(evolve(super().view(s), version=s.version), recurse=False)

@@ -1,4 +1,4 @@
-"""Bugs in Raft's snapshots: each class breaks one rule. `bugs.toml` has their stories."""
+"""Faulty snapshots in Raft. Each class breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import frozen
 

@@ -48,7 +48,7 @@ from splitbrain.properties.views.logs import ReplicaView
 
 @frozen
 class InstallSnapshot:
-    """I lead in this term: begin with this instead of a log, what I have applied."""
+    """The InstallSnapshot RPC: the leader's term and its compacted entries."""
 
     term: int
     snapshot: tuple[Entry, ...]
@@ -56,7 +56,7 @@ class InstallSnapshot:
 
 @frozen
 class Compacted(Server):
-    #: How many entries, the first of the log, are left only as a snapshot.
+    #: lastIncludedIndex: the number of entries that the snapshot replaces.
     base: int = durable(0)
 
 
@@ -73,12 +73,12 @@ class RaftSnapshots(Raft[Compacted]):
 
     @timeout(when=lambda s: s.base < s.commit)
     def compact(self, s: Compacted) -> Outcomes:
-        """Each server takes snapshots independently, of the committed entries in its log."""
+        """Take a snapshot of the committed entries. Each server does so independently."""
         s = evolve(s, base=s.commit)
         return Outcome(s, self.snapshots(s) if s.role is Role.LEADER else ())
 
     def snapshots(self, s: Compacted) -> tuple[Send, ...]:
-        """What a leader sends to those that need what it no longer has."""
+        """InstallSnapshot for the followers, which may need compacted entries."""
         return to(self.others(s), InstallSnapshot(s.term, s.log[: s.base])) if s.base else ()
 
     @upon(InstallSnapshot)
@@ -94,7 +94,7 @@ class RaftSnapshots(Raft[Compacted]):
         return Outcome(self.recognise(s, msg.term, src), sync=True)
 
     def retained(self, s: Compacted, snapshot: tuple[Entry, ...]) -> tuple[Entry, ...]:
-        """Figure 13, 6: if the log has the last entry that the snapshot covers, the rest stays."""
+        """Figure 13, 6: retain the later entries if the log contains the snapshot's last entry."""
         last = len(snapshot)
         covered = last <= len(s.log) and s.term_at(last) == snapshot[-1].term
         return s.log[last:] if covered else ()
@@ -105,7 +105,7 @@ class RaftSnapshots(Raft[Compacted]):
         therefore not treated as a conflict."""
         return Outcome(evolve(s, commit=s.base))
 
-    # -- elections and replication without what is compacted: sections 5.2 and 5.3 ------------
+    # -- elections and replication with a compacted log: sections 5.2 and 5.3 --------------
 
     def lead(self, s: Compacted) -> Outcome:
         """A new leader sends its snapshot before its log."""
@@ -119,7 +119,7 @@ class RaftSnapshots(Raft[Compacted]):
         return super().heartbeats(s, (k for k in after if k >= s.base))
 
     def has(self, s: Compacted, index: int, term: int) -> bool:
-        """Whether the entry is the same here: committed, or found in the log."""
+        """The consistency check: whether the previous entry is committed or in the log."""
         return index <= s.commit or (s.base < index <= len(s.log) and s.term_at(index) == term)
 
     @upon(AppendEntries)
@@ -138,8 +138,8 @@ class RaftSnapshots(Raft[Compacted]):
             msg = AppendEntries(msg.term, *prev, msg.entries[skip:], msg.commit)
         return super().append_entries(s, msg, src)
 
-    # -- what properties see ------------------------------------------------------------------
+    # -- the view for properties -----------------------------------------------------------
 
     def view(self, s: Compacted) -> ReplicaView:
-        """What a snapshot covers is applied."""
+        """The entries of a snapshot count as applied."""
         return super().view(evolve(s, commit=max(s.commit, s.base)))

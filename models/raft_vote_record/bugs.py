@@ -1,4 +1,4 @@
-"""A bug of hashicorp/raft with its record of the last vote. `bugs.toml` has its story."""
+"""A bug in hashicorp/raft's record of the last vote. `bugs.toml` has the source."""
 
 from attrs import frozen
 

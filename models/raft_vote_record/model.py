@@ -23,7 +23,7 @@ from splitbrain.models.raft.model import Raft, RequestVote, Server
 
 @frozen
 class Voter(Server):
-    #: For whom it voted last, in whichever term.
+    #: LastVoteCand: the candidate of its last vote, in any term.
     last: Id | None = durable(None)
 
 
@@ -47,12 +47,12 @@ class RaftVoteRecord(Raft[Voter]):
         return evolve(stands, state=evolve(stands.state, last=s.id))
 
     def grant(self, s: Voter, candidate: Id) -> Outcome:
-        """`persistVote`: the record tells of this vote."""
+        """`persistVote`: record the vote."""
         return super().grant(evolve(s, last=candidate), candidate)
 
     @upon(RequestVote)
     def request_vote(self, s: Voter, msg: RequestVote, src: Id) -> Outcomes:
-        """`requestVote`: two outcomes where a vote is written in two steps."""
+        """`requestVote`. If the record takes two writes, a crash between them is a second outcome."""
         outcome = super().request_vote(s, msg, src)
         s = self.newer(s, msg.term)
         vote = self.grant(s, src)

@@ -1,4 +1,4 @@
-"""What canAbort of 2PCwithBTM takes care to avoid. `bugs.toml` tells what comes of it."""
+"""A faulty variant of canAbort in 2PCwithBTM. `bugs.toml` has the source."""
 
 from attrs import frozen
 

@@ -55,7 +55,7 @@ class Manager:
 
     @property
     def decides(self) -> bool:
-        """Whether it manages the transaction, and not a resource."""
+        """Whether it is the transaction manager or its backup."""
         return self.id in (TM, BTM)
 
 
@@ -100,7 +100,7 @@ class TwoPhaseBackup(Protocol[Manager]):
         return Outcome(evolve(s, phase=ABORTED))
 
     def told(self, s: Manager) -> Phase | None:
-        """The decision that a transaction manager lets others see."""
+        """The decision that a transaction manager has announced."""
         return s.phase if s.decides and s.phase in (COMMITTED, ABORTED) else None
 
     @poll(reply=told, when=lambda s: not s.decides and s.phase in (WORKING, PREPARED))
@@ -120,7 +120,7 @@ class TwoPhaseBackup(Protocol[Manager]):
     # -- the transaction manager and its backup --------------------------------------------
 
     def seen(self, s: Manager) -> Phase | None:
-        """What a decision is made by: resource managers, and a transaction manager that failed."""
+        """The inputs of a decision: the resource managers' states, and the manager's failure."""
         return s.phase if s.phase is FAILED or not s.decides else None
 
     @poll(reply=seen, when=lambda s: s.decides and s.phase is WORKING)
@@ -153,7 +153,7 @@ class TwoPhaseBackup(Protocol[Manager]):
 
     @timeout(when=lambda s: s.id == TM and s.phase in (COMMITTED, ABORTED))
     def manager_fails(self, s: Manager) -> Outcomes:
-        """The transaction manager fails, and its decision cannot be seen any more."""
+        """The transaction manager fails, which hides its decision."""
         return Outcome(evolve(s, phase=FAILED))
 
     def view(self, s: Manager) -> TransactionView:

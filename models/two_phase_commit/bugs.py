@@ -1,4 +1,4 @@
-"""Historical bugs of two-phase commit: each replaces one rule. `bugs.toml` tells what comes of them."""
+"""Faulty variants of two-phase commit. Each breaks one rule; `bugs.toml` has the sources."""
 
 from attrs import evolve, frozen
 

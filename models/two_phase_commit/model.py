@@ -56,17 +56,17 @@ TM = Id("tm", 0)
 
 @frozen
 class Prepare:
-    """To the participants: can you commit?"""
+    """Requests a participant's vote."""
 
 
 @frozen
 class Yes:
-    """I can, and shall if told so."""
+    """A yes vote: the participant is prepared and will follow the decision."""
 
 
 @frozen
 class No:
-    """I cannot, and have aborted."""
+    """A no vote: the participant has aborted."""
 
 
 @frozen
@@ -81,12 +81,12 @@ class Abort:
 
 @frozen
 class Ack:
-    """To the coordinator: the decision is on my disk."""
+    """Acknowledges that the participant has logged the decision."""
 
 
 @frozen
 class Inquire:
-    """I am prepared: what was decided?"""
+    """A prepared participant's request for the decision."""
 
 
 class Phase(Enum):
@@ -106,10 +106,10 @@ DECISION = {COMMITTED: Commit(), ABORTED: Abort()}
 @frozen
 class Coordinator:
     id: Id
-    #: The last record on its disk.
+    #: The last record in its log.
     log: Phase | None = durable(None)
     phase: Phase = WORKING
-    #: Who has voted yes, and who has acknowledged the decision.
+    #: The participants that have voted yes, and those that have acknowledged the decision.
     yes: frozenset[Id] = frozenset()
     acks: frozenset[Id] = frozenset()
 
@@ -117,13 +117,13 @@ class Coordinator:
 @frozen
 class Participant:
     id: Id
-    #: The last record on its disk.
+    #: The last record in its log.
     log: Phase | None = durable(None)
     phase: Phase = WORKING
 
     @property
     def known(self) -> Phase:
-        """Where it stands; while it is down, by its disk."""
+        """Its phase. For a crashed participant, the phase that its log implies."""
         return (self.log or WORKING) if self.phase is WORKING else self.phase
 
 
@@ -157,7 +157,7 @@ class TwoPhaseCommit(Protocol[Process]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """All but what no protocol of this kind can give: that nobody waits for who is down."""
+        """All except the non-blocking properties, which two-phase commit does not guarantee."""
         blocking = (promised.never_blocked, promised.nobody_stays_blocked)
         return tuple(p for p in self.properties if p not in blocking)
 
@@ -174,25 +174,25 @@ class TwoPhaseCommit(Protocol[Process]):
         return Coordinator(id) if id == TM else Participant(id)
 
     def presumed(self, outcome: Phase) -> bool:
-        """Whether this outcome is the one that goes without records and acknowledgements."""
+        """Whether this is the presumed outcome, which needs no records or acknowledgements."""
         return outcome is {"abort": ABORTED, "commit": COMMITTED}.get(self.presumption)
 
     def force(self, s: P, record: Phase) -> P:
-        """Enter a phase, with a record of it that is on the disk before anything is sent."""
+        """Enter a phase, and force its log record before any message is sent."""
         return evolve(s, phase=record, log=record)
 
     # -- phase one -------------------------------------------------------------------------
 
     @timeout(when=lambda s: s.phase is WORKING)
     def begin_commit(self, s: Coordinator) -> Outcomes:
-        """The application asks to commit: ask the participants to prepare."""
+        """Start the commit protocol: send Prepare to the participants."""
         if self.presumption == "commit":
             s = self.force(s, COLLECTING)
         return Outcome(evolve(s, phase=COLLECTING), to(self.participants(), Prepare()))
 
     @upon(Prepare)
     def prepare(self, s: Participant, msg: Prepare, src: Id) -> Outcomes:
-        """Vote yes, once that is on disk, or abort and vote no."""
+        """Force a prepared record and vote yes, or abort and vote no."""
         if s.phase is ABORTED:
             return Outcome(s, [Send(src, No())])
         if s.phase is not WORKING:
@@ -218,7 +218,7 @@ class TwoPhaseCommit(Protocol[Process]):
         return evolve(self.decide(s, COMMITTED), note=f"yes {len(s.yes)} of {self.nodes}")
 
     def may_commit(self, votes: int) -> bool:
-        """The decision can be to commit only if all have voted yes."""
+        """Whether all participants have voted yes, which a commit requires."""
         return votes == self.nodes
 
     @upon(No)
@@ -228,18 +228,18 @@ class TwoPhaseCommit(Protocol[Process]):
 
     @timeout(when=lambda s: s.phase is COLLECTING)
     def votes_do_not_come(self, s: Coordinator) -> Outcomes:
-        """Not all have voted in time."""
+        """Abort if a vote does not arrive in time."""
         return self.decide(s, ABORTED)
 
     # -- phase two -------------------------------------------------------------------------
 
     def decide(self, s: Coordinator, outcome: Phase) -> Outcome:
-        """Force the decision, then tell it. The presumed outcome is forgotten without a record."""
+        """Force the decision, then send it. A presumed outcome is forgotten without a record."""
         s = self.forget(s) if self.may_forget(outcome, s.acks) else self.force(s, outcome)
         return Outcome(evolve(s, yes=frozenset()), to(self.participants(), DECISION[outcome]))
 
     def may_forget(self, outcome: Phase, acks: frozenset[Id]) -> bool:
-        """An outcome may be forgotten once all have acknowledged it; one that is presumed, at once."""
+        """Whether the outcome can be forgotten: it is presumed, or all have acknowledged it."""
         return self.presumed(outcome) or len(acks) == self.nodes
 
     def forget(self, s: Coordinator) -> Coordinator:
@@ -257,8 +257,8 @@ class TwoPhaseCommit(Protocol[Process]):
         return Outcome(s) if s.phase is COMMITTED else self.obey(s, ABORTED)
 
     def obey(self, s: Participant, outcome: Phase) -> Outcome:
-        """End the transaction. The presumed outcome is neither forced nor acknowledged: a crash
-        leads back to prepared, and the answer will be the same."""
+        """Apply the decision. A presumed outcome is neither forced nor acknowledged: after a crash
+        the participant is prepared again, and an inquiry gives the same outcome."""
         if self.presumed(outcome):
             return Outcome(evolve(s, phase=outcome))
         return Outcome(self.force(s, outcome), [Send(TM, Ack())])
@@ -271,7 +271,7 @@ class TwoPhaseCommit(Protocol[Process]):
         s = evolve(s, acks=s.acks | {src})
         return Outcome(self.forget(s) if self.may_forget(s.phase, s.acks) else s)
 
-    # -- crashes, and prepared participants that wait --------------------------------------
+    # -- recovery and termination ----------------------------------------------------------
 
     @upon(Restart)
     def recall_decision(self, s: Coordinator) -> Outcomes:

@@ -1,13 +1,11 @@
-"""Rules of ZooKeeper that were wrong, each in place of the right one of `splitbrain.models.zab.model`.
+"""Faulty variants of ZAB. Each class breaks one rule; `bugs.toml` has the sources.
 
-`bugs.toml` tells what comes of each, and where it is documented. Numbers are tickets of ZooKeeper.
-
-Who writes what, and when. A follower that is synchronized logs what it was sent, sets currentEpoch,
-and acknowledges NEWLEADER. From ticket 3911 (3.5.9, 3.6.3, 3.7.0) until ticket 4785 (3.8.5, 3.9.2)
-two threads did so: the one that talks to the leader (QuorumPeer) sets currentEpoch, hands the
-transactions to the one that logs (SyncRequestProcessor), and acknowledges NEWLEADER; the other one
-logs them, and acknowledges each. Only a snapshot was on disk before. `LogsInSecondThread` has this
-order; `WritesEpochFirst` and `AcknowledgesUnlogged` have each one part of it, in fewer steps.
+During synchronization a follower must log the transactions, write currentEpoch and acknowledge
+NEWLEADER, in this order. From ZOOKEEPER-3911 (3.5.9, 3.6.3, 3.7.0) until ZOOKEEPER-4785 (3.8.5,
+3.9.2) two threads shared the work. QuorumPeer wrote currentEpoch, queued the transactions and
+acknowledged NEWLEADER; SyncRequestProcessor logged and acknowledged each transaction. Only a
+snapshot was written first. `LogsInSecondThread` has this order. `WritesEpochFirst` and
+`AcknowledgesUnlogged` each isolate one part of it, in fewer steps.
 """
 
 from attrs import evolve, field, frozen
@@ -20,7 +18,7 @@ from splitbrain.models.zab.synchronization import Ack, Sync
 
 
 def failed(model: Zab[S], s: S, why: str) -> S:
-    """The server after an error of its own: it looks for a leader."""
+    """Record an internal error, and return to LOOKING."""
     return evolve(model.look(s), failure=why)
 
 
@@ -68,7 +66,7 @@ class JoinsEqualVotesOnly(Zab):
         return (a.vote, a.round) == (b.vote, b.round)
 
 
-# -- what is on disk, and what is in memory ------------------------------------------------
+# -- durable and volatile state ------------------------------------------------------------
 
 
 @frozen
@@ -103,7 +101,7 @@ class RefusesEmptyDisk(Zab):
 
 @frozen
 class RemembersEpoch(Server):
-    """remembered: the acceptedEpoch in memory where its file has an older one (0 where it has not)."""
+    """remembered: the acceptedEpoch in memory if the file has an older one, or else 0."""
 
     remembered: int = 0
 
@@ -154,7 +152,7 @@ class WritesEpochFirst(Zab):
 
 @frozen
 class AcknowledgesUnlogged(Zab):
-    """The leader counts on a log that is not written yet."""
+    """A follower acknowledges NEWLEADER before its log is written."""
 
     def write_log(self, s: Server) -> Outcomes:
         return super().write_log(s) if s.acked else ()
@@ -165,8 +163,7 @@ class AcknowledgesUnlogged(Zab):
 
 @frozen
 class TakesFirstAck(Server):
-    """mistaken: the leader's connections over which something else came in place of the
-    acknowledgement of NEWLEADER."""
+    """mistaken: the leader's connections whose first ACK was not that of NEWLEADER."""
 
     mistaken: frozenset[tuple[Id, int]] = frozenset()
 
@@ -207,7 +204,7 @@ class LogsInSecondThread(Zab[TakesFirstAck]):
         return self.quorum_for(s, [s.id, *(id for id, _ in s.links - s.mistaken if id in holders)])
 
     def followers_gone(self, s: TakesFirstAck, replies: dict[Id, Presence]) -> Outcomes:
-        """Leader.waitForNewLeaderAck: initLimit is over."""
+        """Leader.waitForNewLeaderAck: initLimit expires."""
         outcome = super().followers_gone(s, replies)
         if not isinstance(outcome, Outcome) or outcome.state.phase is not Phase.SYNCHRONIZATION:
             return outcome
@@ -245,7 +242,7 @@ class ForgetsProposals(Zab[ForgetsQueue]):
 
 @frozen
 class LogsLate(Server):
-    """late: what a logging thread that has outlived its server is still to log."""
+    """late: the queue of a logging thread that has outlived its server."""
 
     late: Log = ()
 

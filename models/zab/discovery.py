@@ -1,28 +1,25 @@
-"""Phase 1, how a ZooKeeper leader finds an epoch that is new to a quorum: a part of
-`splitbrain.models.zab.model`.
+"""ZAB's phase 1, discovery: the leader establishes an epoch that is new to a quorum.
 
-Followers tell their acceptedEpoch (FOLLOWERINFO); a leader that has heard of a quorum, itself
-included, proposes one epoch more than the greatest (LEADERINFO), and accepts it first
-(Leader.getEpochToPropose). A follower accepts a greater epoch than it has accepted, and says how
-recent its history is (ACKEPOCH). It enters an epoch that it has accepted before, but does not consent
-to it again; it leaves a leader with a smaller one (Learner.registerWithLeader). A leader that learns
-of a more recent history than its own gives up (Leader.waitForEpochAck; in the paper it would adopt
-that history instead).
+Followers send their acceptedEpoch (FOLLOWERINFO). With those of a quorum, including its own, the
+leader accepts and proposes the maximum plus one (LEADERINFO; Leader.getEpochToPropose). A follower
+accepts a greater epoch and replies with its currentEpoch and last zxid (ACKEPOCH). It rejoins an
+epoch that it has already accepted, without counting towards the quorum again, and leaves a leader
+with a smaller epoch (Learner.registerWithLeader). A leader that sees a more recent history than its
+own steps down (Leader.waitForEpochAck); in the paper it adopts that history.
 
-What is abstracted, here and in phase 2. One side waits for the other over a connection that loses all
-that is on its way when it breaks. So a message and its receipt are one step, in which the receiver
-reads the sender (a poll): what was sent stays true until it is answered, so it may as well be
-received at once; and where the connection breaks first, nothing was received. Only what is sent while
-others go on is a message: the acknowledgement of NEWLEADER, and all from UPTODATE on.
+Abstractions, here and in phase 2. Each side blocks on a connection that drops its messages in
+flight when it breaks. A message stays valid until it is answered, so sending and receiving are one
+step, in which the receiver polls the sender. Only the acknowledgement of NEWLEADER and the messages
+from UPTODATE on are sent over the network, because other processes run concurrently with them.
 
-Connections have numbers (`link`). A leader counts no acknowledgement that came over an older one: its
-follower may have cut off since what it acknowledged, for a leader has followers cut off even what it
-has itself proposed and not committed, and proposes it to them again. In the other direction what is
-late tells nothing that is not still true, and is kept. That a connection is broken is noticed first by
-the follower, at any time (a suspicion of the scope), or because its leader is gone or leads another
-epoch; a leader asks who is still there, and gives up without a quorum.
+Connections are numbered (`link`). A leader ignores acknowledgements from an older connection,
+because the follower may have truncated those transactions since: synchronization truncates even the
+leader's own uncommitted proposals, and proposes them again. Delayed messages from the leader remain
+valid and are delivered. A follower detects a broken connection first: at any time within the
+suspicion budget, or because its leader is down or leads another epoch. A leader polls its
+followers, and steps down without a quorum.
 
-Of writes that fail there is only that of acceptedEpoch, at followers, as in ticket 2307.
+The only failed write that is modelled is a follower's acceptedEpoch (ZOOKEEPER-2307).
 """
 
 from attrs import evolve, frozen
@@ -36,7 +33,7 @@ DISCOVERY, SYNCHRONIZATION, BROADCAST = Phase.DISCOVERY, Phase.SYNCHRONIZATION, 
 
 @frozen
 class Presence:
-    """What a leader sees of a server: FOLLOWERINFO, and whether it is still there."""
+    """A server's FOLLOWERINFO, and the state of its connection to the leader."""
 
     role: Role
     leader: Id | None
@@ -49,7 +46,7 @@ class Presence:
 
 @frozen
 class Leadership:
-    """What a leader says of itself. ahead: what it has proposed in its epoch and not yet committed."""
+    """A leader's state as its followers see it. ahead: its uncommitted proposals."""
 
     epoch: int = 0
     phase: Phase = DISCOVERY
@@ -58,14 +55,14 @@ class Leadership:
     ahead: Log = ()
 
 
-#: What is heard of a leader that leads no more.
+#: The reply of a server that is no longer leader.
 NOWHERE = Leadership()
 
 
 @frozen
 class Summary:
-    """ACKEPOCH: whom the server follows, in which epoch, over which connection, whether it consents,
-    and how recent it is (currentEpoch and last zxid)."""
+    """ACKEPOCH: the follower's leader, epoch and connection, whether it counts towards the quorum,
+    and its currentEpoch and last zxid."""
 
     leader: Id | None
     epoch: int
@@ -116,7 +113,7 @@ class Discovery(Election[S]):
         return Leadership(s.epoch, s.phase, s.links, s.data, ahead)
 
     def its_leader(self, s: S, replies: dict[Id, Leadership]) -> Leadership:
-        """What the server's leader says of itself."""
+        """The state of the server's leader, from a poll."""
         return replies.get(s.leader, NOWHERE) if s.leader else NOWHERE
 
     @poll(reply=leadership, when=lambda s: s.role is Role.FOLLOWING and s.phase is DISCOVERY)
@@ -138,11 +135,11 @@ class Discovery(Election[S]):
         return evolve(s, epoch=epoch, link=link, phase=SYNCHRONIZATION)
 
     def not_written(self, s: S, epoch: int) -> S:
-        """QuorumPeer.setAcceptedEpoch, where the disk does not take it: back to an election."""
+        """QuorumPeer.setAcceptedEpoch fails: return to LOOKING."""
         return evolve(self.look(s), failures=s.failures + 1)
 
     def summary(self, s: S) -> Summary | None:
-        """Of one that waits to be synchronized."""
+        """The ACKEPOCH of a follower that awaits synchronization."""
         if s.phase is not SYNCHRONIZATION or s.pending is not None:
             return None
         return Summary(s.leader, s.epoch, s.link, s.consents, (s.current, last(s.data)))
@@ -165,14 +162,14 @@ class Discovery(Election[S]):
             return Outcome(s)
         note = f"consent of {self.with_itself(s, consents)}"
         s = evolve(s, current=s.epoch, phase=SYNCHRONIZATION)
-        # It acknowledges its own history, which may be enough.
+        # The leader acknowledges its own history, which may complete a quorum.
         return Outcome(evolve(s, phase=BROADCAST) if self.quorum_for(s, [s.id]) else s, note=note)
 
     def more_recent(self, recency: tuple[int, Zxid], s: S) -> bool:
         """Whether a follower's history is ahead of its leader's (StateSummary.isMoreRecentThan)."""
         return recency > (s.current, last(s.data))
 
-    # -- losing each other, in any phase ---------------------------------------------------
+    # -- connection loss, in any phase -----------------------------------------------------
 
     @upon(Suspect)
     def connection_lost(self, s: S, peer: Id) -> Outcomes:
@@ -209,7 +206,7 @@ class Discovery(Election[S]):
         return Outcome(s if unchanged else evolve(s, links=links, acks=acks))
 
     def may_consent(self, s: S, peer: Presence) -> bool:
-        """Whether this server follows the leader and consents to its epoch, or may come to."""
+        """Whether this follower has acknowledged the leader's epoch, or still can."""
         if peer.role is Role.LOOKING:
             follows = self.election != "fast" and self.accepts(peer.vote, self.own_vote(s))
             return follows or peer.vote.leader == s.id

@@ -1,31 +1,29 @@
-"""Phase 0, how ZooKeeper's servers elect a leader: a part of `splitbrain.models.zab.model`.
+"""ZAB's phase 0: leader election, by FastLeaderElection (ZooKeeper 3.9) or by an oracle.
 
-FastLeaderElection (rules of the code of 3.9). A server that looks for a leader adds one to its
-logical clock, votes for itself and tells everybody. A vote carries its leader's currentEpoch and last
-zxid. Of two votes the one with the greater epoch is better, then with the greater zxid, then with the
-greater server id (totalOrderPredicate). Who hears of a newer round enters it, with the better of the
-vote heard and its own first vote; in its own round it changes to every better vote that it hears, and
-tells everybody. An older round is answered, and not counted. Once a quorum has the server's own vote,
-and for finalizeWait (200 ms) no better one has come, the election is over: the server leads, or
-follows. Who does not look for a leader answers with the vote it ended with; the asker joins when a
-quorum names one leader and that one itself says that it leads. If it is the asker whom a quorum has
-elected in its own round, it leads. (Rounds of these votes are not compared since ticket 1732. Their
-epochs are, once leader and followers have brought them up to the new one; that is left out, for an
-epoch has one leader.)
+A LOOKING server increments its logical clock (the round), votes for itself and notifies all voters.
+Votes are ordered by the candidate's currentEpoch, last zxid and server id (totalOrderPredicate). On
+a notification from a newer round, a server enters that round with the better of the received vote
+and its initial vote. In its own round, it adopts and broadcasts any better vote. A notification
+from an older round is answered but not counted. Once a quorum shares its vote and no better one
+arrives within finalizeWait (200 ms), the server becomes LEADING or FOLLOWING.
 
-The oracle in its place. The paper (section IV) assumes nothing of an election: whom it names may be
-wrong. With `election = "oracle"` it is one step: a server begins to lead if its own first vote is as
-good as those of a quorum that looks for a leader at that moment, and who looks for one follows a
-leader that its own first vote does not beat, or that has come past discovery. Each quorum that enters
-an epoch was then at most as recent as its leader, which is all that the election contributes to
-safety; what it may do beyond that (name two servers, or one that is gone) the oracle does as well.
-With `election = "anybody"` it does not compare votes, so that only the rules of discovery are left to
-keep what was committed: that scope covers every outcome of every election.
+A server that is not LOOKING replies with its final vote. The sender joins a leader that a quorum
+names and that reports itself as LEADING, or leads if a quorum elected it in its own round. The
+rounds of such votes are not compared (ZOOKEEPER-1732). ZooKeeper compares their epochs; the model
+omits this, because an epoch has one leader.
 
-finalizeWait is a timeout: with synchronous timing it ends when no notification is on its way, with
-asynchronous timing at any moment. Notifications that are sent again, and their answers, are one step
-(`hear_again`). Weights, hierarchical quorums, reconfiguration and the votes of observers, which are
-never counted, are left out: with observers only the oracle elects.
+The paper (section IV) assumes only a leader oracle, which may be wrong. With `election = "oracle"`
+an election is one step. A server leads if its initial vote is at least as good as those of a quorum
+of LOOKING servers. A LOOKING server follows a leader that has completed discovery, or whose vote is
+at least as good as its own. A quorum that enters an epoch is thus no more recent than its leader,
+which is all that the election contributes to safety. Like the real election, the oracle can name
+two leaders or a crashed one. With `election = "anybody"` it compares no votes, which covers every
+outcome of any election and leaves safety to discovery alone.
+
+finalizeWait is a timeout: it expires when no notification is in flight with synchronous timing, and
+at any time with asynchronous timing. Resent notifications and their replies are one step
+(`hear_again`). FastLeaderElection is modelled without weights, hierarchical quorums,
+reconfiguration and observers, whose votes never count; with observers, only the oracle elects.
 """
 
 from typing import Literal
@@ -38,7 +36,7 @@ from splitbrain.models.zab.server import Ensemble, Heard, Phase, Role, S, Vote, 
 
 @frozen
 class Notification:
-    """Of the sender: its vote, its round, and its role."""
+    """The sender's vote, round and role."""
 
     vote: Vote
     round: int
@@ -47,7 +45,7 @@ class Notification:
 
 @frozen
 class Standing:
-    """What the oracle knows of a server: its first vote, its role, and whether it is past discovery."""
+    """A server's status for the oracle: its initial vote, role, and whether discovery is over."""
 
     vote: Vote
     role: Role
@@ -67,7 +65,7 @@ class Election(Ensemble[S]):
         return (a.epoch, a.zxid, a.leader) > (b.epoch, b.zxid, b.leader)
 
     def own_vote(self, s: S) -> Vote:
-        """The vote with which a server enters an election."""
+        """The server's initial vote, for itself."""
         return Vote(s.id, s.current, last(s.data))
 
     # -- the oracle ------------------------------------------------------------------------
@@ -77,7 +75,7 @@ class Election(Ensemble[S]):
         return Standing(self.own_vote(s), s.role, past)
 
     def accepts(self, own: Vote, leader: Vote) -> bool:
-        """Whether the oracle may name this leader to a server with this vote of its own."""
+        """Whether a server with this initial vote may follow this leader."""
         return self.election == "anybody" or not self.better(own, leader)
 
     @poll(reply=standing, when=lambda s: s.role is Role.LOOKING)
@@ -116,13 +114,13 @@ class Election(Ensemble[S]):
         return self.votes_for(evolve(s, round=s.round + 1), self.own_vote(s))
 
     def votes_for(self, s: S, vote: Vote) -> Outcome:
-        """The server with this vote, which it tells everybody."""
+        """Adopt a vote and notify all voters."""
         own = Heard(s.id, vote, s.round, s.role)
         s = evolve(s, vote=vote, votes=self.heard(s.votes, own))
         return Outcome(s, to(self.others(s), Notification(vote, s.round, s.role)))
 
     def heard(self, table: frozenset[Heard], new: Heard) -> frozenset[Heard]:
-        """The table with the latest word of one server."""
+        """Record a server's latest notification."""
         return frozenset(h for h in table if h.sender != new.sender) | {new}
 
     @upon(Notification)
@@ -136,7 +134,7 @@ class Election(Ensemble[S]):
         return self.counted(s, msg, src)
 
     def counted(self, s: S, msg: Notification, src: Id) -> Outcome:
-        """The loop of lookForLeader."""
+        """The loop of lookForLeader: process a LOOKING server's notification."""
         word = Heard(src, msg.vote, msg.round, msg.role)
         if msg.role is not Role.LOOKING:
             return self.outside_word(s, word)
@@ -151,7 +149,7 @@ class Election(Ensemble[S]):
         return Outcome(evolve(after.state, votes=votes), after.sends)
 
     def word(self, s: S) -> Notification | None:
-        """What a server notifies, or answers to a notification."""
+        """The server's current notification."""
         return Notification(s.vote, s.round, s.role) if s.vote else None
 
     @poll(reply=word, when=lambda s: s.role is Role.LOOKING and s.vote is not None)
@@ -167,7 +165,7 @@ class Election(Ensemble[S]):
         return Outcome(s, sends)
 
     def outside_word(self, s: S, word: Heard) -> Outcome:
-        """The word of a server that follows or leads: join its leader if a quorum says the same."""
+        """Process a FOLLOWING or LEADING server's notification: join a leader that a quorum names."""
         if word.round == s.round:
             s = evolve(s, votes=self.heard(s.votes, word))
             if self.elected(s, s.votes, word):
@@ -178,12 +176,12 @@ class Election(Ensemble[S]):
         return Outcome(s)
 
     def agree(self, a: Heard, b: Heard) -> bool:
-        """Whether two servers that have elected are behind the same leader."""
+        """Whether two servers that have decided name the same leader."""
         return a.vote.leader == b.vote.leader
 
     def elected(self, s: S, table: frozenset[Heard], word: Heard) -> bool:
-        """Whether a quorum in the table has this leader, and it says itself that it leads. Of this
-        server it is enough that the quorum elected it in this round (checkLeader)."""
+        """Whether a quorum names this leader, and it reports itself as LEADING. For this server
+        itself, a quorum in the current round suffices (checkLeader)."""
         same = [h for h in table if self.agree(h, word)]
         if word.vote.leader == s.id:
             leads = word.round == s.round

@@ -57,7 +57,7 @@ from splitbrain.properties import election
 
 @frozen
 class UpToDate:
-    """From the leader of this epoch: your history is committed up to this zxid; serve clients."""
+    """UPTODATE: the history is committed up to this zxid, and the follower may serve clients."""
 
     epoch: int
     zxid: Zxid
@@ -65,21 +65,21 @@ class UpToDate:
 
 @frozen
 class Propose:
-    """From the leader of its epoch: log this transaction."""
+    """PROPOSAL: a transaction for the follower to log."""
 
     txn: Txn
 
 
 @frozen
 class Commit:
-    """From the leader of its epoch: a quorum has logged it."""
+    """COMMIT: a quorum has logged this transaction."""
 
     zxid: Zxid
 
 
 @frozen
 class Inform:
-    """To an observer: a transaction that is committed."""
+    """INFORM: a committed transaction, for an observer."""
 
     txn: Txn
 
@@ -121,16 +121,16 @@ class Zab(Deployed[S]):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """Of an election alone, that it ends: that one leader comes of it is the work of discovery."""
+        """Without recovery, only that votes improve: a unique leader requires discovery."""
         if not self.recovery:
             return (promised.votes_only_improve,)
         silent = {promised.votes_only_improve, *outcomes.PROPERTIES}
         voters = self.processes()[: self.nodes]
         if not any(self.quorum({*voters} - {one}) for one in voters):
-            # Where every server is needed, no epoch begins without what one of them has.
+            # If every quorum is the whole ensemble, no epoch discards a transaction.
             silent.add(promised.discarded_never_returns)
         if self.groups or self.server_lists:
-            # These count servers, and here the weight of their votes decides.
+            # These properties count servers, whereas weights decide here.
             silent |= {promised.committed_is_on_a_quorum}
             silent |= {election.leadership_settles, election.leadership_recovers}
         return tuple(p for p in self.properties if p not in silent)
@@ -192,7 +192,7 @@ class Zab(Deployed[S]):
         return self.quorum_for(s, [s.id, *(id for id, _ in s.acks)])
 
     def acknowledged(self, s: S, follower: Id, zxid: Zxid) -> S:
-        """The leader after a follower has logged up to this zxid."""
+        """Record that a follower has logged up to this zxid."""
         rest = frozenset(ack for ack in s.acks if ack[0] != follower)
         return evolve(s, acks=rest | {(follower, zxid)})
 
@@ -214,12 +214,12 @@ class Zab(Deployed[S]):
         epoch, counter = max(last(s.log), (s.epoch, 0))
         txn = (epoch, (counter + 1, s.id))
         followers = sorted(id for id, _ in s.links if id.kind == s.id.kind)
-        # Its own log may be that of a quorum: of one server, or of one whose vote weighs enough.
+        # The leader alone may be a quorum: as the only voter, or by its weight.
         done = self.commit_all(evolve(s, log=(*s.log, txn)))
         return Outcome(done.state, [*to(followers, Propose(txn)), *done.sends])
 
     def hears(self, s: S, src: Id, epoch: int) -> bool:
-        """Whether this is its leader, in this epoch, and has synchronized with it."""
+        """Whether the sender is its leader in this epoch, and has synchronized it."""
         follows = s.role is Role.FOLLOWING and s.leader == src and s.epoch == epoch
         return follows and s.pending is not None
 
@@ -241,7 +241,7 @@ class Zab(Deployed[S]):
         return self.commit_all(self.acknowledged(s, src, msg.zxid))
 
     def commit_all(self, s: S) -> Outcome:
-        """Leader.tryToCommit: in order, what a quorum has logged."""
+        """Leader.tryToCommit: commit, in order, the proposals that a quorum has logged."""
         sends: list[Send] = []
         for txn in (t for t in s.log if t[0] == s.epoch and zxid(t) > last(s.data)):
             holders = [id for id, logged in s.acks if logged >= zxid(txn)]
@@ -260,7 +260,7 @@ class Zab(Deployed[S]):
         return Outcome(self.deliver(s, msg.zxid) if s.phase is Phase.BROADCAST else s)
 
     def deliver(self, s: S, upto: Zxid) -> S:
-        """The server after it has processed what its leader has proposed, up to this zxid."""
+        """Apply the leader's proposals up to this zxid."""
         received = s.log + (s.pending or ())
         new = [t for t in received if t[0] == s.epoch and last(s.data) < zxid(t) <= upto]
         return evolve(s, data=(*s.data, *new))

@@ -1,6 +1,6 @@
-"""Which servers of a ZooKeeper ensemble are a quorum: a majority, or one of weights in groups.
+"""ZooKeeper's quorums: a majority, or weighted groups.
 
-Rules of QuorumMaj and QuorumHierarchical (ZooKeeper 3.9). Servers are given by their places, from 1.
+The rules are those of QuorumMaj and QuorumHierarchical in 3.9. Servers are numbered from 1.
 """
 
 import re
@@ -15,7 +15,7 @@ _WEIGHTS = re.compile(r"\d+=\d+(?:,\d+=\d+)*")
 
 @cache
 def read_groups(text: str) -> tuple[tuple[int, ...], ...]:
-    """Groups of servers: "1:2:3,4:5:6". Raises ParameterError."""
+    """Parse groups of servers, such as "1:2:3,4:5:6". Raises ParameterError."""
     if text and not _GROUPS.fullmatch(text):
         raise ParameterError(f"groups: {text!r} is not a list of server groups: write 1:2:3,4:5:6")
     groups = tuple(tuple(map(int, group.split(":"))) for group in text.split(",") if group)
@@ -29,15 +29,15 @@ def read_groups(text: str) -> tuple[tuple[int, ...], ...]:
 
 @cache
 def read_weights(text: str) -> Mapping[int, int]:
-    """Weights of servers, 1 where none is given: "1=3,2=0". Raises ParameterError."""
+    """Parse weights, such as "1=3,2=0"; the default is 1. Raises ParameterError."""
     if text and not _WEIGHTS.fullmatch(text):
         raise ParameterError(f"weights: {text!r} is not a list of server weights: write 1=3,2=0")
     return {int(a): int(b) for a, b in (one.split("=") for one in text.split(",") if one)}
 
 
 def is_quorum(present: Collection[int], groups: str, weights: str) -> bool:
-    """Whether these servers have more than half of the weight in more than half of the groups that
-    have any."""
+    """Whether these servers have a majority of the weight in a majority of the groups with nonzero
+    weight."""
     weight = read_weights(weights)
     won = counted = 0
     for group in read_groups(groups):

@@ -1,9 +1,8 @@
-"""What a ZooKeeper server is: the state of one process in `splitbrain.models.zab.model`, and its
-quorum.
+"""The state of a ZooKeeper server in `splitbrain.models.zab.model`, and its quorum rule.
 
-A transaction is a pair (epoch, (counter, who proposed it)); its zxid is (epoch, counter). A server has
-three things on disk, in files of their own that are written one at a time: acceptedEpoch, currentEpoch
-and the transaction log (snapshots count as part of it). All else is lost in a crash.
+A transaction is (epoch, (counter, proposer)), and its zxid is (epoch, counter). Three files are
+durable, and are written separately: acceptedEpoch, currentEpoch and the transaction log, which
+includes snapshots here. A crash loses all other state.
 """
 
 from collections.abc import Iterable
@@ -40,7 +39,7 @@ def zxid(txn: Txn) -> Zxid:
 
 
 def last(log: Log) -> Zxid:
-    """The zxid of the newest transaction, (0, 0) of none."""
+    """The zxid of the last transaction; (0, 0) for an empty log."""
     return zxid(log[-1]) if log else (0, 0)
 
 
@@ -60,7 +59,7 @@ class Phase(Enum):
 
 @frozen
 class Vote:
-    """Who is to lead, and what makes it fit: its currentEpoch (peerEpoch) and last zxid."""
+    """A candidate, with its currentEpoch (peerEpoch) and last zxid."""
 
     leader: Id
     epoch: int
@@ -69,7 +68,7 @@ class Vote:
 
 @frozen
 class Heard:
-    """The latest that an election has heard of a server: its vote, round, and role."""
+    """The last notification received from a server: its vote, round and role."""
 
     sender: Id
     vote: Vote
@@ -80,42 +79,43 @@ class Heard:
 @frozen
 class Server:
     id: Id
-    #: acceptedEpoch: the highest epoch that it has agreed to enter.
+    #: acceptedEpoch: the last epoch that it has accepted in discovery.
     accepted: int = durable(0)
-    #: currentEpoch: the highest epoch whose first history it has made its own.
+    #: currentEpoch: the last epoch whose initial history it has accepted.
     current: int = durable(0)
     log: Log = durable(())
-    #: The number of the connection in the epoch last accepted, so that what was sent over an older one
-    #: is known. It stands in for TCP, which a crash does not confuse: hence durable.
+    #: The connection's number in the accepted epoch, which identifies stale messages. It is durable
+    #: because it represents TCP, which never confuses connections after a crash.
     link: int = durable(0)
     role: Role = Role.LOOKING
     phase: Phase = Phase.ELECTION
     leader: Id | None = None
-    #: The database in memory: what it has processed, all that clients can see.
+    #: The in-memory database: the applied transactions, which clients can read.
     data: Log = ()
-    #: The epoch that it leads, or that its leader has told it.
+    #: The epoch that it leads, or that its leader has proposed.
     epoch: int = 0
-    #: Follower: whether its consent to `epoch` counts, which it does but once.
+    #: Follower: whether its ACKEPOCH counts towards the quorum, which it does once per epoch.
     consents: bool = False
-    #: Follower: what it has received and not yet logged; None before synchronization.
+    #: Follower: transactions received but not yet logged; None before synchronization.
     pending: Log | None = None
-    #: Follower: whether `pending` comes in place of its log (SNAP) or behind it.
+    #: Follower: whether `pending` replaces its log (SNAP) or extends it.
     snapshot: bool = False
     #: Follower: whether it has acknowledged NEWLEADER.
     acked: bool = False
     #: Leader: its connections, as (follower, `link` of the follower).
     links: frozenset[tuple[Id, int]] = frozenset()
-    #: Leader: who has acknowledged NEWLEADER, with the last zxid that each has logged.
+    #: Leader: the servers that have acknowledged NEWLEADER, with the last zxid that each has
+    #: logged.
     acks: frozenset[tuple[Id, Zxid]] = frozenset()
-    #: FastLeaderElection only: logicalclock, the vote, and what was heard from whom, in this round
-    #: and (of servers that do not look for a leader) outside of it.
+    #: FastLeaderElection only: logicalclock, the current vote, and the notifications of this round
+    #: (recvset) and of servers that have decided (outofelection).
     round: int = 0
     vote: Vote | None = None
     votes: frozenset[Heard] = frozenset()
     outside: frozenset[Heard] = frozenset()
-    #: What it has failed of by itself, in the words of its log; "" if it has not.
+    #: The log message of an internal error, or "".
     failure: str = ""
-    #: How many writes of acceptedEpoch have failed.
+    #: The number of failed writes of acceptedEpoch.
     failures: int = durable(0)
 
     @property
@@ -129,10 +129,10 @@ class Server:
 
 
 if TYPE_CHECKING:
-    # Python's own knows defaults from 3.13 on only.
+    # typing.TypeVar accepts a default only from Python 3.13.
     from typing_extensions import TypeVar
 
-    #: Server, or what a historical bug makes of it: there are some whose servers remember more.
+    #: The class of a server's state, which some faulty variants extend.
     S = TypeVar("S", bound=Server, default=Server)
 else:
     from typing import TypeVar
@@ -156,7 +156,7 @@ class Ensemble(Protocol[S]):
     weights: str = setting("weight.N", "")
 
     def __attrs_post_init__(self) -> None:
-        """Raise ParameterError where the groups are none of this ensemble."""
+        """Raise ParameterError if the groups do not fit the ensemble."""
         members = {one for group in read_groups(self.groups) for one in group}
         if members and members != {*range(1, self.nodes + 1)}:
             raise ParameterError(
@@ -190,13 +190,13 @@ class Ensemble(Protocol[S]):
         return self.force_sync
 
     def with_itself(self, s: S, ids: Iterable[Id]) -> str:
-        """How many voters these are, with the server, of how many."""
+        """Format the number of these voters, including the server, out of all voters."""
         return f"{1 + sum(id.kind == s.id.kind for id in ids)} of {self.nodes} with itself"
 
-    # -- the start and the end of following and leading ------------------------------------
+    # -- startup and changes of role -------------------------------------------------------
 
     def boot(self, id: Id) -> S:
-        """A server with nothing on its disk."""
+        """A server with an empty disk."""
         return cast("S", Server(id))
 
     @upon(Restart)
@@ -212,15 +212,15 @@ class Ensemble(Protocol[S]):
         )
 
     def misfit(self, s: S) -> str:
-        """What of its disk does not fit together, so that the server does not start; or ""."""
+        """The inconsistency on disk that prevents startup, or ""."""
         if s.accepted < s.current:
             return f"acceptedEpoch {s.accepted} < currentEpoch {s.current}"
         return ""
 
     def look(self, s: S) -> S:
-        """The server with neither leader nor followers, about to look for a leader.
+        """Drop the leader and followers, and enter LOOKING.
 
-        It brings its database up to what its log has (ZKDatabase.fastForwardDataBase).
+        The database catches up with the log (ZKDatabase.fastForwardDataBase).
         """
         return evolve(
             self.boot(s.id),
@@ -234,11 +234,11 @@ class Ensemble(Protocol[S]):
         )
 
     def joins(self, s: S, leader: Id) -> S:
-        """The server as it connects to a leader."""
+        """Enter FOLLOWING, and connect to a leader."""
         return evolve(
             s, role=Role.FOLLOWING, phase=Phase.DISCOVERY, leader=leader, votes=frozenset()
         )
 
     def leads(self, s: S) -> S:
-        """The server as it waits for followers."""
+        """Enter LEADING, and wait for followers."""
         return evolve(s, role=Role.LEADING, phase=Phase.DISCOVERY, leader=s.id, votes=frozenset())

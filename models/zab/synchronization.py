@@ -1,30 +1,25 @@
-"""Phase 2, how a ZooKeeper follower gets the history of its leader, and on its disk: a part of
-`splitbrain.models.zab.model`.
+"""ZAB's phase 2, synchronization: a follower receives and persists the leader's history.
 
-The leader compares the follower's last zxid with the transactions that it holds in memory
-(LearnerHandler.syncFollower) and sends what is missing (DIFF), has the follower cut off what is too
-much (TRUNC), or sends everything (SNAP); then NEWLEADER. The follower cuts at once, logs what it was
-sent, sets currentEpoch, and acknowledges: in this order, one after the other, since ticket 4785
-(3.8.5, 3.9.2; Learner.syncWithLeader).
+The leader compares the follower's last zxid with the transactions in its memory
+(LearnerHandler.syncFollower). It sends the missing ones (DIFF), truncates the follower's log
+(TRUNC) or sends a snapshot (SNAP), followed by NEWLEADER. The follower truncates at once, logs the
+transactions, writes currentEpoch and acknowledges, in this order since ZOOKEEPER-4785 (3.8.5,
+3.9.2; Learner.syncWithLeader).
 
-What is proposed after synchronization goes through the logging thread (SyncRequestProcessor) in every
-version. That it is logged at once is an abstraction: nothing depends on when the thread comes to it, as
-long as it does not outlive its server. `logging` takes the abstraction back. An orderly end
-(SyncRequestProcessor.shutdown) logs what is queued first; a crash loses it.
+In every version, later proposals pass through the logging thread (SyncRequestProcessor). The model
+logs them at once, because the delay has no effect unless the thread outlives its server; `logging`
+restores it. A clean shutdown flushes the queue, and a crash loses it.
 
-On-disk synchronization from the transaction log (snapshotSizeFactor) is left out: SNAP does the same
-in its place. That a leader or follower sets its last zxid to (epoch, 0) in memory is left out as
-well: it decides only between votes of the same currentEpoch, where an equal log is equal without it.
-In 3.9.3 what the leader has proposed but not committed waits for UPTODATE before it is logged; here
-it is logged with the rest, before NEWLEADER is acknowledged, as in 3.9.2.
+Omissions. SNAP replaces synchronization from the on-disk log (snapshotSizeFactor). A server does
+not set its last zxid to (epoch, 0) in memory, which orders only votes of the same currentEpoch and
+leaves equal logs equal. In 3.9.3 uncommitted proposals are logged after UPTODATE; here they are
+logged before NEWLEADER is acknowledged, as in 3.9.2.
 
-Ticket 3104 (fixed in 3.5.5 and 3.6.0) is below this abstraction. A leader queued NEWLEADER before it
-took the snapshot that it sent ahead of it. A follower then replayed, on a snapshot that had a later
-transaction, an earlier one of the same node, and saved the result under the later zxid before the
-later one was replayed; it crashed, and nobody sent it the later one again. That takes contents that
-overwrite each other, where here a database is the list of its transactions, and three moments of one
-synchronization (proposals are forwarded, NEWLEADER is queued, the snapshot is taken), where here
-there is one.
+The model cannot express ZOOKEEPER-3104 (fixed in 3.5.5 and 3.6.0). A leader queued NEWLEADER before
+taking its snapshot, so a follower replayed an older update of a znode over a newer one, saved the
+result under the newer zxid, and lost the newer update in a crash. This needs updates that overwrite
+each other and a synchronization in three steps. Here a database is a list of transactions, and
+synchronization is one step.
 """
 
 from typing import Literal
@@ -38,7 +33,7 @@ from splitbrain.models.zab.server import Log, Role, S, Zxid, last, zxid
 
 @frozen
 class Sync:
-    """What a leader sends to make a follower's log like its own."""
+    """DIFF, TRUNC or SNAP: the changes that make a follower's log equal to the leader's."""
 
     kind: Literal["DIFF", "TRUNC", "SNAP"]
     cut: Zxid
@@ -47,7 +42,7 @@ class Sync:
 
 @frozen
 class AckNewLeader:
-    """To the leader of this epoch: I have your history, and have logged up to this zxid."""
+    """The ACK of NEWLEADER: the follower has the history, and has logged up to this zxid."""
 
     epoch: int
     link: int
@@ -56,7 +51,7 @@ class AckNewLeader:
 
 @frozen
 class Ack:
-    """To the leader of this epoch: logged, with all before it."""
+    """ACK: the follower has logged all proposals up to this zxid."""
 
     epoch: int
     link: int
@@ -73,7 +68,7 @@ class Synchronization(Discovery[S]):
     logging: Literal["at-once", "thread"] = "at-once"
 
     def plan(self, data: Log, peer: Zxid) -> Sync:
-        """LearnerHandler.syncFollower: what to send to a follower with this last zxid."""
+        """LearnerHandler.syncFollower: choose DIFF, TRUNC or SNAP for this last zxid."""
         kept = data[-self.commit_log_count :]
         oldest = zxid(kept[0]) if kept else last(data)
         if peer > last(data):
@@ -81,7 +76,7 @@ class Synchronization(Discovery[S]):
         newer = tuple(t for t in kept if zxid(t) > peer)
         if peer == last(data) or any(zxid(t) == peer for t in kept):
             return Sync("DIFF", peer, newer)
-        # A cut may not go past the beginning of an epoch.
+        # TRUNC cannot cross the start of an epoch.
         if peer < oldest or newer[0][0] != peer[0]:
             return Sync("SNAP", (0, 0), data)
         return Sync("TRUNC", last(kept[: len(kept) - len(newer)]), newer)
@@ -112,18 +107,18 @@ class Synchronization(Discovery[S]):
         s = evolve(s, data=sync.txns if snapshot else base + sync.txns)
         return Outcome(s, note=f"{sync.kind}, {len(new)} transaction{'s' * (len(new) != 1)}")
 
-    # -- what was received goes to disk ----------------------------------------------------
+    # -- persisting the history ------------------------------------------------------------
 
     @timeout(when=lambda s: bool(s.pending) or s.snapshot)
     def write_log(self, s: S) -> Outcomes:
-        """What was received goes to the log, or a snapshot in its place."""
+        """Log the received transactions, or replace the log with a snapshot."""
         received = s.pending or ()
         log = received if s.snapshot else s.log + received
         written = evolve(s, log=log, pending=(), snapshot=False)
         return Outcome(written, [self.ack(written)] if self.acknowledges(s) else [])
 
     def acknowledges(self, s: S) -> bool:
-        """Whether the server tells its leader what it logs: only what came after NEWLEADER
+        """Whether the server acknowledges logged proposals, as it does after NEWLEADER
         (SendAckRequestProcessor)."""
         return s.acked and not s.observes
 
@@ -133,7 +128,7 @@ class Synchronization(Discovery[S]):
 
     @timeout(when=lambda s: s.pending is not None and not s.acked)
     def write_epoch(self, s: S) -> Outcomes:
-        """Once the log is written, currentEpoch is, and NEWLEADER is acknowledged."""
+        """After the log, write currentEpoch and acknowledge NEWLEADER."""
         if s.pending or s.snapshot:
             return ()
         return self.acknowledge_new_leader(evolve(s, current=s.epoch))
@@ -144,10 +139,10 @@ class Synchronization(Discovery[S]):
         return Outcome(evolve(s, acked=True), [Send(s.leader, ack)])
 
     def queued(self, s: S) -> Log:
-        """What the logging thread still has to log."""
+        """The proposals in the logging thread's queue."""
         return (s.pending or ()) if s.acked and self.logging == "thread" else ()
 
     def look(self, s: S) -> S:
-        """The end of following or leading, before which the logging thread logs what it still has
+        """Enter LOOKING, after the logging thread has flushed its queue
         (SyncRequestProcessor.shutdown)."""
         return super().look(evolve(s, log=s.log + self.queued(s)))
