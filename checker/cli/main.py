@@ -44,6 +44,7 @@ for name, place, summary in (
     ("explore", "explore:explore", "Step through MODEL, or a stored trace, in the browser."),
     ("simulate", "simulate:simulate", "Print or draw one random run of MODEL."),
     ("replay", "replay:replay", "Replay a stored TRACE and check its claim."),
+    ("validate", "validate:validate_command", "Decide whether recorded events are a run of MODEL."),
     ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),
     ("graph", "graph:graph", "Draw the state graph of MODEL, or write it for other tools."),
     ("new", "new:new", "Write a small model, NAME.py, and its test."),
