@@ -52,6 +52,7 @@ nav:
       - Check real code: implementations.md
       - Drivers for other languages: drivers.md
       - Two libraries, checked: libraries.md
+      - Validate a log: validate.md
       - From Python: python.md
       - Searches larger than memory: large-searches.md
       - API reference: api-reference.md

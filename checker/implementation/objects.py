@@ -6,6 +6,7 @@ import traceback
 from collections.abc import Callable, Mapping, Sequence
 from copy import deepcopy
 from functools import partial
+from inspect import iscoroutinefunction, isgeneratorfunction
 from typing import Any, ClassVar
 
 import attrs
@@ -66,6 +67,13 @@ class Implementation(Adapter):
             raise ModelError(f'{place_of(cls)}: ignore is {ignore!r}: write ignore = ("name",)')
         check_signature(cls.__init__, f"{cls.__name__}.__init__", "self, id, peers, disk, send")
         check_signature(cls.receive, f"{cls.__name__}.receive", "self, src, message")
+        for name in ("receive", *(event.name for event in setup.events)):
+            method = getattr(cls, name)
+            if iscoroutinefunction(method) or isgeneratorfunction(method):
+                raise ModelError(
+                    f"{place_of(method)}: {cls.__name__}.{name} would never run: write an ordinary"
+                    " method that runs the coroutine or generator to its end"
+                )
         return _Objects(setup)
 
 
@@ -172,7 +180,7 @@ class _Node:
 
     def _observe(self) -> Observation:
         state = Fingerprint(self._runtime.ignore, outside=[self])
-        disk = state.digest((self._isolation.clock, self._disk))
+        disk = state.digest((self._isolation.clock.now, self._disk))
         key = state.digest(self.instance)
         sends = [Sent(dst, self._message(payload()), payload) for dst, payload in self._outbox]
         return Observation(

@@ -17,7 +17,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 NAMES = ("e1", "e2", "e3")
-PATIENCE = 600
+PATIENCE = 120
 
 
 def free_urls(count):
@@ -28,10 +28,13 @@ def free_urls(count):
         return [f"http://127.0.0.1:{each.getsockname()[1]}" for each in sockets]
 
 
-def wait_for_leader(logs, above):
+def wait_for_leader(servers, logs, above):
     """The first leader of a term above this one that all running servers know, and its term."""
     deadline = time.monotonic() + PATIENCE
     while time.monotonic() < deadline:
+        for name, server in servers.items():
+            if server.poll() is not None:
+                raise SystemExit(f"{name} has ended with code {server.returncode}")
         texts = {name: log.read_text() for name, log in logs.items()}
         for name, text in texts.items():
             for term in map(int, re.findall(r"became leader at term (\d+)", text)):
@@ -64,12 +67,14 @@ def record(folder, elections):
             log = stack.enter_context(logs[name].open("w"))
             servers[name] = stack.enter_context(subprocess.Popen(command, stderr=log))
             stack.callback(servers[name].kill)
-        leader, term = wait_for_leader(logs, 0)
+        leader, term = wait_for_leader(servers, logs, 0)
         for _ in range(elections - 1):
             servers[leader].send_signal(signal.SIGSTOP)
-            wait_for_leader({name: log for name, log in logs.items() if name != leader}, term)
+            wait_for_leader(
+                servers, {name: log for name, log in logs.items() if name != leader}, term
+            )
             servers[leader].send_signal(signal.SIGCONT)
-            leader, term = wait_for_leader(logs, term)
+            leader, term = wait_for_leader(servers, logs, term)
         for server in servers.values():
             server.kill()
             server.wait()

@@ -22,8 +22,10 @@ from splitbrain.implementation import key_test, model
 from splitbrain.implementation.fingerprint import Fingerprint
 from splitbrain.properties.election import election_safety, terms_never_fall
 from splitbrain.properties.views.leaders import LeaderView
+from splitbrain.search.api import Limits
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
+from tests.explore.test_server import Client
 from tests.support.places import ROOT
 
 TUTORIAL = ROOT / "examples/implementations/server.py"
@@ -472,6 +474,7 @@ def test_faults_between_memory_and_disk_are_refused(faults):
         ({"beat": timeout(when=lambda self, s: True)(lambda self: None)}, r"called with \(self\)"),
         ({"restart": request()(lambda self: None)}, "a name that splitbrain uses"),
         ({"ask": upon(Ask)(lambda self: None)}, "only @timeout and @request"),
+        ({"receive": lambda self, src, message: (yield)}, "would never run"),
         ({"view": lambda self: {}}, "return a view"),
         ({"__init__": lambda self, id, peers, disk, send: send("n9", 1)}, "not one of n1, n2"),
     ],
@@ -537,6 +540,16 @@ def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
     file.write_text(file.read_text().partition("\n\n")[0] + "\n\n 1  n1 election_timeout\n")
     assert command("check", TUTORIAL, "--from", file, *faults[6:]) == 12
     assert "confirmed on long-lived nodes" in command.out
+
+
+@pytest.mark.extended
+def test_the_explorer_steps_and_searches():
+    client = Client(Simulation(Forgetful.model(), crashes=1, restarts=1))
+    client.explorer._limits = Limits()
+    assert "stand" in client("/view", run="0").json["choices"]
+    found = client.search("0.0")
+    assert "election_safety is violated after 7 more steps" in found["message"]
+    assert "← n1 ask" in client("/run.trace", run=found["run"]).text
 
 
 def test_no_other_process_is_asked_to_repeat_calls(monkeypatch, capsys):
