@@ -139,6 +139,9 @@ def check_model(
 
     Raises UsageError for an invalid option and ModelError for an invalid model.
     """
+    if isinstance(model, type):
+        call = ".model()" if hasattr(model, "__protocol__") else "()"
+        raise UsageError(f"{model.__name__} is a class: write check({model.__name__}{call})")
     limits = Limits(max_states, depth, time_limit, max_memory, walks)
     until: Until = "decided" if go_on else "violated"
     request = SearchRequest(

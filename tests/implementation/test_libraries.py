@@ -28,7 +28,7 @@ def release(tmp_path_factory):
     def install(version):
         folder = tmp_path_factory.getbasetemp() / f"pysyncobj-{version}"
         if not folder.exists():
-            pip = sys.executable, "-m", "pip", "install", "--quiet", "--target", folder
+            pip = sys.executable, "-m", "pip", "install", "-q", "--no-cache-dir", "--target", folder
             subprocess.run([*pip, f"pysyncobj=={version}"], check=True)
         return os.environ | {"PYTHONPATH": str(folder)}
 

@@ -484,6 +484,11 @@ def test_a_wrong_declaration_is_explained(body, message):
         check(type("Wrong", (Voter,), body))
 
 
+def test_the_class_itself_is_not_a_model():
+    with pytest.raises(UsageError, match=r"write check\(Voter.model\(\)\)"):
+        splitbrain.check(Voter)
+
+
 def test_times_is_refused_in_a_model():
     @frozen
     class Counted(VoterModel):
