@@ -47,6 +47,8 @@ nav:
       - Change one rule: subclass.md
       - Model reference: model-reference.md
       - Properties: properties.md
+      - Liveness: liveness.md
+      - Five nodes and more: reductions.md
       - Coming from TLA+: tla.md
       - Step through a model: stepping.md
       - Check real code: implementations.md

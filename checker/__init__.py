@@ -8,7 +8,11 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.errors import StepError
 from splitbrain.semantics.environment import Budget, Environment
+from splitbrain.semantics.shares import UNLIMITED
 from splitbrain.spec.components import shared
+from splitbrain.spec.epochs import Epoch, epoch_spread
+from splitbrain.spec.fairness import strong, weak
+from splitbrain.spec.liveness import eventually, eventually_always, infinitely_often, leads_to
 from splitbrain.spec.properties import (
     at_rest,
     history,
@@ -52,6 +56,7 @@ if TYPE_CHECKING:
     from splitbrain.implementation.subprocesses import Subprocess
 
 __all__ = [
+    "UNLIMITED",
     "AtLeast",
     "Budget",
     "Cluster",
@@ -62,6 +67,7 @@ __all__ = [
     "Drift",
     "Envelope",
     "Environment",
+    "Epoch",
     "Expire",
     "Id",
     "Implementation",
@@ -79,9 +85,14 @@ __all__ = [
     "bound",
     "check",
     "durable",
+    "epoch_spread",
+    "eventually",
+    "eventually_always",
     "history",
     "ids",
+    "infinitely_often",
     "invariant",
+    "leads_to",
     "meet",
     "poll",
     "reachable",
@@ -90,9 +101,11 @@ __all__ = [
     "setting",
     "shared",
     "step",
+    "strong",
     "timeout",
     "to",
     "upon",
+    "weak",
 ]
 
 #: Imported on first use, because most models and commands do not need them.

@@ -46,6 +46,7 @@ def dump(trace: Trace) -> str:
                 **({"ending": trace.ending} if trace.ending != "violated" else {}),
                 **({"trapped": trace.trap.first} if trace.trap else {}),
                 **({"bounds": list(trace.trap.bounds)} if trace.trap and trace.trap.bounds else {}),
+                **({"epoch_shift": trace.trap.shift} if trace.trap and trace.trap.fair else {}),
             },
         },
         "vars": list(_VARIABLES),
@@ -54,6 +55,8 @@ def dump(trace: Trace) -> str:
     if trace.trap is not None and trace.trap.loop is not None:
         # The loop begins in this state, and ends in the last one, which is equal to it.
         document["loop"] = trace.trap.loop
+    elif trace.trap is not None and trace.trap.fair:
+        document["loop"] = len(trace.steps) - 1
     text = json.dumps(document, indent=2, default=_mapping) + "\n"
     # A trace that cannot be read again is better refused now than when it is replayed.
     load(text)
@@ -189,7 +192,11 @@ def _trace(document: Node) -> Trace:
         lanes=lanes,
         steps=tuple(_read_step(node, index, lanes) for index, node in enumerate(states)),
         trap=read_trap(
-            meta.maybe("trapped"), document.maybe("loop"), meta.maybe("bounds"), len(states) - 1
+            meta.maybe("trapped"),
+            document.maybe("loop"),
+            meta.maybe("bounds"),
+            len(states) - 1,
+            meta.maybe("epoch_shift"),
         ),
         ending="violated" if ending is None else ending.one_of(get_args(Ending)),
     )

@@ -168,10 +168,12 @@ class Node:
                 raise item.wrong("must be a pair of a key and a value")
 
 
-def read_trap(first: Node | None, loop: Node | None, bounds: Node | None, last: int) -> Trap | None:
-    """The trap in which a run of so many steps ends, if it does."""
+def read_trap(
+    first: Node | None, loop: Node | None, bounds: Node | None, last: int, shift: Node | None = None
+) -> Trap | None:
+    """The trap in which a run of so many steps ends, if it does. Only a fair lasso has a shift."""
     if first is None:
-        for node in filter(None, (loop, bounds)):
+        for node in filter(None, (loop, bounds, shift)):
             raise node.wrong('is valid only in a trace with a "trap"')
         return None
     if bounds is not None:
@@ -179,4 +181,10 @@ def read_trap(first: Node | None, loop: Node | None, bounds: Node | None, last: 
             raise loop.wrong("a suspected trap cannot have a loop")
         return Trap(first.step(last, last), None, bounds.strings())
     trapped = first.step(0, last)
+    if shift is not None:
+        if type(shift.value) is not int or abs(shift.value) > 10**6:
+            raise shift.wrong("must be an integer of at most a million")
+        # A loop from the last state to itself is stuttering.
+        begin = last if loop is None else loop.step(trapped, last)
+        return Trap(trapped, None if begin == last else begin, fair=True, shift=shift.value)
     return Trap(trapped, None if loop is None else loop.step(trapped, last - 1))

@@ -205,8 +205,10 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
 
 
 def _border(story: Story) -> Iterator[Banner]:
-    """The tag on the line behind which the goal is out of reach."""
-    if story.trap is not None and story.trap.first + 1 < story.rows:
+    """The tag on the line behind which the goal is out of reach, or the cycle starts."""
+    if story.trap is not None and story.trap.fair:
+        yield from (Banner(row, "trap", "cycle starts") for row in story.repeated()[:1])
+    elif story.trap is not None and story.trap.first + 1 < story.rows:
         yield Banner(story.trap.first + 1, "trap", "unrecoverable")
 
 

@@ -40,6 +40,8 @@ def plain(value: Any) -> Any:
         return int(value) if abs(value) <= LARGEST_NUMBER else {"#bigint": str(int(value))}
     if getattr(value, "is_id", False) is True:
         return str(value)
+    if getattr(value, "is_epoch", False) is True:
+        return int(text) if (text := repr(value)).isdecimal() else text
     if attrs.has(type(value)):
         # A message of an implementation is shown as its label.
         return {"type": value.__trace__()} if hasattr(value, "__trace__") else _record(value)

@@ -18,7 +18,8 @@ catalogue, and ends with an empty line. Then come the steps, as they are told in
 Where one event could have had several outcomes, the end of the line says which it had: `[→ n1 Yes]`.
 The head of a run that ends in a trap also has `trapped`, the step after which the property is out of
 reach, and `loop`, the step after which all is as it is again after the last one, if it ever is; or
-`bounds`, whose limits the run comes to, if the trap is only suspected.
+`bounds`, whose limits the run comes to, if the trap is only suspected. The lasso of a liveness property
+also has `epoch_shift`, by which its loop raises every epoch; that is 0 in a model without `Epoch`.
 """
 
 import builtins
@@ -43,7 +44,18 @@ from splitbrain.traces.trace import Action, State, Trace, Trap
 CUT = "partition: "
 #: The format version. A file without a `version` key has version 1.
 VERSION = 1
-_KEYS = ("model", "set", "default", "world", "property", "reason", "trapped", "loop", "bounds")
+_KEYS = (
+    "model",
+    "set",
+    "default",
+    "world",
+    "property",
+    "reason",
+    "trapped",
+    "loop",
+    "bounds",
+    "epoch_shift",
+)
 
 
 @frozen
@@ -141,6 +153,8 @@ def dump(trace: Trace) -> str:
             head["loop"] = trace.trap.loop
         if trace.trap.bounds:
             head["bounds"] = list(trace.trap.bounds)
+        if trace.trap.fair:
+            head["epoch_shift"] = trace.trap.shift
     start, *steps = trace.steps
     lines = [
         with_choice(event_line(step.action, trace.lanes, step.state.blocked), step.choice)
@@ -208,7 +222,11 @@ def load(text: str, name: str = "the trace") -> Schedule:
         start=start,
         steps=tuple(steps.values()),
         trap=read_trap(
-            document.maybe("trapped"), document.maybe("loop"), document.maybe("bounds"), len(steps)
+            document.maybe("trapped"),
+            document.maybe("loop"),
+            document.maybe("bounds"),
+            len(steps),
+            document.maybe("epoch_shift"),
         ),
     )
 

@@ -146,11 +146,15 @@ class Story:
             then = f"steps {rows[0]} to {last} repeat forever"
         elif rows:
             then = f"step {last} repeats forever"
+        elif self.trap.fair:
+            then = f"no fair step is enabled after step {last}, so nothing more need happen"
         elif self.trap.first == last:
             then = "no event is enabled"
         else:
             then = f"no event is enabled after step {last}"
-        return f"unreachable {since}; {then}"
+        if self.trap.shift:
+            then += f", with every term raised by {self.trap.shift}"
+        return f"violated: {then}" if self.trap.fair else f"unreachable {since}; {then}"
 
 
 def story(trace: Trace) -> Story:

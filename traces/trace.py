@@ -136,11 +136,16 @@ class Trap:
         repeat for ever; None where nothing more can happen after the last one.
     bounds: of a trap that is only suspected, whose limits keep the run from going on; the run then ends
         where it is suspected to begin.
+    fair: it violates a liveness property instead. The goal is false from `first` on, or again and
+        again, and without a loop the last state stutters. shift: by how much the loop raises every
+        epoch.
     """
 
     first: int
     loop: int | None = None
     bounds: tuple[str, ...] = ()
+    fair: bool = False
+    shift: int = 0
 
 
 @frozen

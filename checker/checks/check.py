@@ -15,7 +15,6 @@ from splitbrain.checks.report import (
     Result,
     Search,
     Seconds,
-    action_name,
     allowed_faults,
     merged,
 )
@@ -25,14 +24,18 @@ from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Exploration, Progress
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lasso import Recovery
 from splitbrain.search.monitor import Monitor, Verdict
-from splitbrain.search.request import SYMMETRY
+from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
 from splitbrain.search.runs import Run
+from splitbrain.search.shift_symmetry import verify_shifts
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.search.verified import is_verified
+from splitbrain.semantics.fair_steps import action_name
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.stateful import Stateful
 from splitbrain.spec.views import check_fields
@@ -41,6 +44,7 @@ __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
 #: Why a search leaves open whether something is recoverable.
 ONLY_WHOLE = "only a breadth-first search without a limit on depth can decide recoverability"
+NO_WALKS = "random walks cannot decide liveness"
 
 
 def check(plan: Plan, progress: Progress | None = None, begun: float | None = None) -> Report:
@@ -51,19 +55,18 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     Raises UnsoundError if symmetry reduction was requested for an asymmetric model, or if this kind
     of search cannot decide any of the properties.
     """
-    if plan.properties and all(p.kind == "recoverable" for p in plan.properties):
-        _refuse_partial(plan)
-    if not plan.request.reduce:
-        return _check(plan, progress, begun)
-    if isinstance(plan.protocol, Stateful):
+    _refuse_partial(plan)
+    if plan.request.reduce and isinstance(plan.protocol, Stateful):
         raise UnsoundError(
             "an implementation cannot be checked with --reduce, which would give its code messages in"
             " states in which they never arrive: omit the option"
         )
+    waiting = searches(plan)
+    if not (waiting[1:] or waiting[0].request.reduce or plan.request.reduce):
+        return _check(waiting[0], progress, begun)
     begun = monotonic() if begun is None else begun
     reports: list[Report] = []
     dropped: dict[str, str] = {}
-    waiting = searches(plan)
     while waiting and not (reports and _ends_check(reports[-1])):
         part = waiting.pop(0)
         try:
@@ -71,14 +74,13 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
         except NotApplicableError as error:
             dropped[error.reduction] = str(error)
         except UnsoundError as error:
-            if plan.request.symmetry or SYMMETRY not in part.request.reduce:
+            if plan.request.symmetry or not part.request.symmetry:
                 raise
             dropped[SYMMETRY] = str(error)
         else:
             continue
         rest = tuple(prop for each in (part, *waiting) for prop in each.properties)
-        allowed = plan.request.reduce - dropped.keys()
-        waiting = searches(attrs.evolve(plan, properties=rest).searched(reduce=allowed))
+        waiting = searches(attrs.evolve(plan, properties=rest), dropped)
     return merged(plan, reports, dropped)
 
 
@@ -91,14 +93,19 @@ def _ends_check(report: Report) -> bool:
 def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report:
     """One search, with exactly the reductions of its request."""
     system, request = plan.system(), plan.request
+    spread = spread_of(plan.protocol) if EPOCH_SHIFT in request.reduce else None
+    if spread:
+        system.bound_spread(*spread)
     # Who wants to know what a cluster comes to at rest wants to know whether it does.
     resting = any(prop.kind == "at_rest" for prop in plan.properties)
+    # Livelock detection tells a fault by the budget that it spends, and needs a state to repeat.
+    resting &= plan.environment.budget.is_finite and not spread
     task = Task(
         system,
         plan.properties,
         attrs.evolve(request, livelocks=resting and request.until != "explored"),
         Watchdog(request.limits.seconds, request.limits.memory, begun),
-        symmetry=Symmetry(system) if request.symmetry else None,
+        symmetry=Symmetry(system, request.symmetry) if request.symmetry or spread else None,
         progress=progress,
         coverage=(*map(action_name, system.model_cache.table), *allowed_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
@@ -114,7 +121,7 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report
             save()
     results = [
         _recovery_result(plan, prop, exploration, found.monitor)
-        if prop.kind == "recoverable"
+        if prop.is_progress
         else _result(prop, confirmed, found.monitor)
         for prop in plan.properties
     ]
@@ -137,14 +144,18 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report
 
 
 def _refuse_partial(plan: Plan) -> None:
-    """Raise UnsoundError unless the search may tell whether something is recoverable."""
-    if not _tells_recovery(plan):
+    """Raise UnsoundError if this kind of search can decide none of the properties."""
+    reasons = [_why_undecidable(plan, prop) for prop in plan.properties]
+    if reasons and all(reasons):
         names = ", ".join(prop.name for prop in plan.properties)
-        raise UnsoundError(f"{names}: {ONLY_WHOLE}: omit --search and --depth")
+        raise UnsoundError(f"{names}: {reasons[0]}: omit --search and --depth")
 
 
-def _tells_recovery(plan: Plan) -> bool:
-    return plan.request.search == "bfs" and plan.request.limits.depth is None
+def _why_undecidable(plan: Plan, prop: Property) -> str:
+    request = plan.request
+    if prop.kind == "recoverable" and (request.search != "bfs" or request.limits.depth is not None):
+        return ONLY_WHOLE
+    return NO_WALKS if prop.is_liveness and request.search == "random" else ""
 
 
 def _search(task: Task) -> SearchResult:
@@ -163,6 +174,8 @@ def _search(task: Task) -> SearchResult:
             ask_again(task.system, task.monitor())
             if task.symmetry:
                 task.symmetry.verify(task.monitor())
+            if EPOCH_SHIFT in task.request.reduce:
+                verify_shifts(task.system, task.monitor())
         raise
 
 
@@ -196,6 +209,10 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
             recovery = found.monitor.recoveries.get(prop.name)
             if recovery and recovery.lasso:
                 walk_again(plan.system(), prop, recovery.lasso.run)
+                if prop.is_liveness and (
+                    why := lasso_objection(plan.system(), prop, recovery.lasso)
+                ):
+                    raise SplitbrainError(f"the lasso of {prop.name} is wrong: {why}")
             elif run := exploration.runs.get(prop.name):
                 walk_again(plan.system(), prop, run)
                 reduced = plan.request.reduce - {SYMMETRY}
@@ -203,14 +220,21 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
                     confirmed.lengths[prop.name] = len(run) - 1
                     if prop.kind != "reachable" or witnesses_shown:
                         exploration.runs[prop.name] = shorten(task.system, prop, run)
+        stuck = any(recovery.lasso for recovery in found.monitor.recoveries.values())
+        if EPOCH_SHIFT in plan.request.reduce and (exploration.complete or stuck):
+            verify_shifts(task.system, found.monitor)
         # The run to a failure is a real one, whatever the processes are called.
-        if task.symmetry and exploration.failure is None and not exploration.halted:
+        if (
+            task.symmetry
+            and plan.request.symmetry
+            and exploration.failure is None
+            and not exploration.halted
+        ):
             counts = exploration.counts
             counts.phase = "checking symmetry"
             if task.progress is not None:
                 task.progress(counts)
             # A counterexample is a real run. Only claims about all runs depend on the symmetry.
-            stuck = any(recovery.lasso for recovery in found.monitor.recoveries.values())
             exhaustive = exploration.complete or stuck
             trusted = exhaustive and is_verified(task.system, plan.properties, plan.request)
             confirmed.symmetry_checked, confirmed.rests_on_catalogue = 0.0, trusted
@@ -265,7 +289,12 @@ def _recovery_result(
         case Verdict.VIOLATED:
             assert found.lasso is not None
             reason = f"unreachable from {_counted(found.states, 'state')}"
+            if prop.is_liveness:
+                endless = "stutters" if found.lasso.loop is None else "repeats a cycle"
+                reason = f"a fair execution {endless} forever"
             return Result(prop, verdict, reason, found.lasso.run, lasso=found.lasso)
+        case Verdict.VACUOUS if prop.about:
+            return Result(prop, verdict, f"its cause is unreachable: {prop.about.sentence}", None)
         case Verdict.VACUOUS:
             reason = "every reachable state has a partition or a paused process"
             return Result(
@@ -273,6 +302,8 @@ def _recovery_result(
             )
         case Verdict.UNDETERMINED:
             reason = str(found.stopped or exploration.stopped or ONLY_WHOLE)
+            if prop.is_liveness:
+                reason = _why_undecidable(plan, prop) or str(exploration.stopped or found.stopped)
             if found.suspect:
                 reason = (
                     f"suspected at the bound of {', '.join(found.bounds)}: no execution recovers"

@@ -6,6 +6,7 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
+from splitbrain.search.fair_lassos import objection
 from splitbrain.search.livelock import COMING_TO_REST, may_escape
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import BeyondBounds, Goal
@@ -32,7 +33,13 @@ def supported_claim(
     """
     # A search keeps the same monitor, so a replay judges as the search did.
     monitor = Monitor(system, [prop], system.folds)
-    if prop.kind == "recoverable":
+    if prop.is_liveness != bool(trap and trap.fair):
+        return f"a trace of {prop.name} must be a fair lasso if and only if that is a liveness property"
+    if trap and trap.fair:
+        if why := objection(system, prop, run, trap.first, trap.loop, trap.shift):
+            return f"{prop.name} is not violated: {why}"
+        reason = goal_missed(system, prop, run[-1])
+    elif prop.kind == "recoverable":
         if trap is None:
             return (
                 f"{prop.name} is a recoverability property, but the trace marks no unrecoverable"

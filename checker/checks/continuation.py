@@ -13,6 +13,7 @@ from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.api import Progress
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.livelock import Livelock
+from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
@@ -25,7 +26,8 @@ class _ContinuedSystem(System):
     prefix: Run
 
     def initial_states(self) -> Iterator[ClusterState]:
-        yield self._end
+        end, dead = self._end, self.dead_messages
+        yield attrs.evolve(end, flight=dead.live(end.locals, end.flight)) if dead else end
 
     @cached_property
     def _end(self) -> ClusterState:
@@ -53,6 +55,8 @@ class _ContinuedPlan(Plan):
             whole.protocol, whole.environment, whole.folds, False, whole.observed
         )
         system.prefix = self.prefix
+        # The run is retraced before any reduction is turned on.
+        next(system.initial_states())
         return system
 
     def from_start(self, run: Run) -> Run:
@@ -80,7 +84,7 @@ def check_from(
     if isinstance(found := exploration.livelock, Livelock):
         livelock = attrs.evolve(found, lasso=_lasso(prefix, found.lasso))
         exploration = attrs.evolve(exploration, livelock=livelock)
-    results = tuple(_result(prefix, result) for result in report.results)
+    results = tuple(_result(whole, prefix, result) for result in report.results)
     return attrs.evolve(report, plan=plan, system=whole, exploration=exploration, results=results)
 
 
@@ -95,7 +99,10 @@ def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
     raise UnsoundError("the run depends on a reduction that these properties do not allow")
 
 
-def _result(prefix: Run, result: Result) -> Result:
+def _result(whole: System, prefix: Run, result: Result) -> Result:
+    prop, monitor = result.property, Monitor(whole, (), whole.folds)
+    if prop.kind == "eventually" and any(monitor.value(prop, state) is True for _, state in prefix):
+        return Result(prop, Verdict.HOLDS, "", None)
     if result.run is None:
         return result
     return attrs.evolve(
@@ -109,4 +116,5 @@ def _result(prefix: Run, result: Result) -> Result:
 def _lasso(prefix: Run, lasso: Lasso) -> Lasso:
     steps = len(prefix) - 1
     loop = None if lasso.loop is None else lasso.loop + steps
-    return Lasso((*prefix, *lasso.run[1:]), lasso.trapped + steps, loop)
+    run = (*prefix, *lasso.run[1:])
+    return attrs.evolve(lasso, run=run, trapped=lasso.trapped + steps, loop=loop)

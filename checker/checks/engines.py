@@ -140,7 +140,7 @@ def _companion(
         or request.checkpoints
         # What they find would make the assumptions of later passes depend on the number of workers.
         or task.system.dead_messages
-        or all(prop.kind == "recoverable" for prop in task.properties)
+        or all(prop.is_progress for prop in task.properties)
     ):
         return None
     return Companion(walks, monitor, request, task.watchdog, walks.announce if ahead else None)

@@ -8,9 +8,10 @@ from typing import Any
 
 import attrs
 
-from splitbrain.checks.report import action_name, allowed_faults
+from splitbrain.checks.report import allowed_faults
 from splitbrain.checks.simulation import Simulation
 from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.semantics.fair_steps import action_name
 from splitbrain.spec.stateful import Stateful
 from splitbrain.spec.values import Id
 

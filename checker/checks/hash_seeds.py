@@ -114,6 +114,9 @@ class HashSeeds:
         known = conditions(system, monitor.properties)
         evaluated: dict[Property, Any] = {**system.bounds_said, **monitor.values}
         for prop, values in evaluated.items():
+            # The bound on the spread of epochs is none of the model's functions.
+            if prop.function.__module__ == System.__module__:
+                continue
             at = known.index(prop)
             yield [Call(at, tuple(args), v is True) for args, v in _sample([*values.items()])]
 

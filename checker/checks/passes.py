@@ -10,10 +10,12 @@ from splitbrain.errors import NotApplicableError
 from splitbrain.search.api import Exploration
 from splitbrain.search.deferred.explorer import DeferringExplorer
 from splitbrain.search.deferred.steps import LoudChanges
+from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lifting import lift, lift_lasso
 from splitbrain.search.livelock import Livelock
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES
 from splitbrain.search.runs import Run
+from splitbrain.semantics.dead_epochs import DeadEpochs
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
@@ -29,9 +31,8 @@ def search_in_passes(task: Task) -> SearchResult:
     system, reduce = task.system, task.request.reduce
     renamings = task.symmetry.renamings if task.symmetry else ()
     if DEAD_MESSAGES in reduce:
-        system.remove(
-            DeadMessages(system.model_cache, system.environment, system.observed, renamings)
-        )
+        removal = DeadMessages if system.spread is None else DeadEpochs
+        system.remove(removal(system.model_cache, system.environment, system.observed, renamings))
     loud: LoudChanges = set()
     seconds = compiling = 0.0
     for passes in range(1, MOST_PASSES + 1):
@@ -53,7 +54,7 @@ def search_in_passes(task: Task) -> SearchResult:
 def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExplorer | None]:
     if DEFERRED_REPLIES not in task.request.reduce:
         found = search(task)
-        if found.exploration.failure:
+        if found.exploration.failure and DEAD_MESSAGES in task.request.reduce:
             raise NotApplicableError(DEAD_MESSAGES, "the model fails")
         return found, None
     monitor = task.monitor()
@@ -79,7 +80,7 @@ def _concluded(
     refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
     if refuted and not last:
         return None
-    task.system.remove(None)
+    _unreduce(task)
     if refuted:
         return found._replace(exploration=_unconfirmed(task, found, routes))
     runs = {name: route() for name, route in routes.items()}
@@ -92,9 +93,19 @@ def _concluded(
             lasso=recovery.lasso and lift_lasso(task.system, recovery.lasso),
             suspect=recovery.suspect and lift(task.system, recovery.suspect),
         )
+    for prop in (prop for prop in task.properties if prop.is_liveness):
+        lasso = prop.name in monitor.recoveries and monitor.recoveries[prop.name].lasso
+        if lasso and dead and lasso_objection(task.system, prop, lasso):
+            raise NotApplicableError(DEAD_MESSAGES, "a cycle is unfair to dead messages")
     if isinstance(livelock := exploration.livelock, Livelock):
         livelock = attrs.evolve(livelock, lasso=lift_lasso(task.system, livelock.lasso))
     return found._replace(exploration=attrs.evolve(exploration, runs=runs, livelock=livelock))
+
+
+def _unreduce(task: Task) -> None:
+    task.system.remove(None)
+    # The messages that are kept now would exceed it.
+    task.system.spread = None
 
 
 def _unconfirmed(
@@ -114,6 +125,6 @@ def _unconfirmed(
 
 
 def _undecided(task: Task, found: SearchResult, reason: StopReason) -> SearchResult:
-    task.system.remove(None)
+    _unreduce(task)
     exploration = attrs.evolve(found.exploration, stopped=reason, runs={}, livelock=None)
     return found._replace(exploration=exploration, monitor=task.monitor())

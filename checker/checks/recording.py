@@ -46,7 +46,9 @@ def record(report: Report, result: Result) -> Trace:
     assert result.run is not None
     system, reason, trap = result.system or report.system, result.reason, None
     if result.lasso is not None:
-        trap = Trap(result.lasso.trapped, result.lasso.loop)
+        trap = Trap(
+            result.lasso.trapped, result.lasso.loop, (), result.lasso.fair, result.lasso.shift
+        )
     elif result.bounds:
         trap = Trap(len(result.run) - 1, bounds=result.bounds)
     if trap is not None:

@@ -1,14 +1,21 @@
 """Chooses the reductions that are sound for each property, and groups the properties into searches."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 import attrs
 
 from splitbrain.checks.plan import Plan
-from splitbrain.errors import UsageError, did_you_mean
-from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES, REDUCTIONS, SYMMETRY
+from splitbrain.errors import UnsoundError, UsageError, did_you_mean
+from splitbrain.search.request import (
+    DEAD_MESSAGES,
+    DEFERRED_REPLIES,
+    EPOCH_SHIFT,
+    REDUCTIONS,
+    SYMMETRY,
+)
 from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.spec.components import components
+from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import handlers
 
@@ -29,35 +36,56 @@ def named_reductions(reduce: bool | Iterable[str]) -> frozenset[str]:
     return names
 
 
-def searches(plan: Plan) -> list[Plan]:
+def searches(plan: Plan, dropped: Collection[str] = ()) -> list[Plan]:
     """The searches that decide a plan's properties, the most reduced first.
 
-    In each of them, `request.reduce` has exactly the reductions to apply.
+    In each of them, `request.reduce` has exactly the reductions to apply. dropped: none of these.
+    Raises UnsoundError if a stored search would need several.
     """
-    groups: dict[frozenset[str], list[Property]] = {}
+    request, groups = plan.request, dict[tuple[frozenset[str], bool], list[Property]]()
+    wanted = request.reduce | ({EPOCH_SHIFT, DEAD_MESSAGES} if spread_of(plan.protocol) else set())
+    # Liveness needs a breadth-first search that keeps the names of processes and numbers steps by them.
+    separate = request.search != "random" and (
+        request.symmetry
+        or request.search == "dfs"
+        or any("action" in p.words for p in plan.properties)
+    )
     for prop in plan.properties:
-        groups.setdefault(sound_reductions(plan, prop) & plan.request.reduce, []).append(prop)
-    return [
-        attrs.evolve(plan, properties=tuple(groups[names])).searched(
-            reduce=names, symmetry=plan.request.symmetry or SYMMETRY in names
+        names = sound_reductions(plan, prop) & wanted - {*dropped}
+        groups.setdefault((names, separate and prop.is_liveness), []).append(prop)
+    parts = [
+        attrs.evolve(plan, properties=tuple(groups[names, is_apart])).searched(
+            reduce=names,
+            symmetry=SYMMETRY in names or (request.symmetry and not is_apart),
+            search="bfs" if is_apart else request.search,
         )
-        for names in sorted(groups, key=len, reverse=True)
-    ] or [plan.searched(reduce=frozenset())]
+        for names, is_apart in sorted(groups, key=lambda key: (-len(key[0]), key[1]))
+    ]
+    if (request.checkpoints or request.sharding) and (parts[1:] or EPOCH_SHIFT in wanted):
+        raise UnsoundError(
+            "--checkpoint, --resume, --spill and --cluster store a single search without epoch shifts:"
+            " check the liveness properties and a model with Epoch without them"
+        )
+    return parts or [plan.searched(reduce=frozenset())]
 
 
 def with_symmetry_only(plan: Plan) -> Plan:
     """The plan of a search that is stored on disk, and so cannot be repeated in passes."""
-    (part,) = searches(plan.searched(reduce=plan.request.reduce & {SYMMETRY}))
-    return part.searched(reduce=frozenset())
+    sound = all(SYMMETRY in sound_reductions(plan, prop) for prop in plan.properties)
+    symmetry = plan.request.symmetry or (SYMMETRY in plan.request.reduce and sound)
+    return plan.searched(reduce=frozenset(), symmetry=symmetry)
 
 
 def sound_reductions(plan: Plan, prop: Property) -> frozenset[str]:
     """The reductions that preserve a property's verdict, and have something to reduce."""
-    request, names = plan.request, set()
+    request, names = plan.request, set[str]()
     if request.search == "random":
         return frozenset()
-    if any(len(group) > 1 for group in plan.protocol.symmetric()):
-        names.add(SYMMETRY)
+    if request.reduce and not prop.is_liveness:
+        # Renaming permutes the fairness conditions.
+        names |= {SYMMETRY for group in plan.protocol.symmetric() if len(group) > 1}
+    if spread_of(plan.protocol):
+        names.add(EPOCH_SHIFT)
     # A depth counts the steps of the model, and a stored search cannot be repeated in passes.
     repeatable = request.limits.depth is None and not (request.checkpoints or request.sharding)
     if repeatable and any(h.kind == "deliver" for h in handlers(type(plan.protocol))):
@@ -74,7 +102,11 @@ def may_remove(plan: Plan, prop: Property) -> bool:
     observed = observed_by((prop, *bounds))
     # Beyond a bound, dead messages are never consumed.
     unconsumed = bounds and Observes.PROGRESS in observed
-    return not (observed & (Observes.MESSAGES | Observes.STUTTERING) or unconsumed)
+    # Consuming a dead message satisfies a fairness condition, except in a model with epochs.
+    counted = (
+        prop.is_liveness and plan.environment.network != "set" and not spread_of(plan.protocol)
+    )
+    return not (observed & (Observes.MESSAGES | Observes.STUTTERING) or unconsumed or counted)
 
 
 def may_defer(plan: Plan, prop: Property) -> bool:
@@ -87,6 +119,7 @@ def may_defer(plan: Plan, prop: Property) -> bool:
         and environment.timing == "asynchronous"
         and budgets <= _LOCAL_BUDGETS
         and not (joint or components(model) or bounds_of(plan.protocol))
+        and not spread_of(plan.protocol)
         and prop.kind in ("invariant", "step", "reachable")
         and not (prop.words or (prop.about and prop.about.words))
     )

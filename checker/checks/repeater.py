@@ -48,7 +48,7 @@ class Job(NamedTuple):
 
 def conditions(system: System, properties: Sequence[Property]) -> list[Property]:
     """The bounds, properties and vacuity conditions that a search evaluates."""
-    return [*system.bounds, *properties, *(prop.about for prop in properties if prop.about)]
+    return [*properties, *(prop.about for prop in properties if prop.about), *system.bounds]
 
 
 def named_calls(system: System) -> dict[str, MemoisedCall]:

@@ -13,16 +13,17 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.livelock import COMING_TO_REST, Livelock
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.request import REDUCTIONS, SYMMETRY, Engine
+from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS, SYMMETRY, Engine
 from splitbrain.search.runs import Run
+from splitbrain.semantics.fair_steps import action_name
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import NAMED, Handler
 
 EXIT = {Verdict.HOLDS: 0, Verdict.VACUOUS: 21, Verdict.UNDETERMINED: 20, Verdict.VIOLATED: 12}
-#: Where only recoverable properties are violated.
+#: Where only recoverable or liveness properties are violated.
 STUCK = 13
+_NAMES = (*REDUCTIONS, EPOCH_SHIFT)
 
 
 @attrs.frozen
@@ -66,7 +67,7 @@ class Search:
         applied = plan.request.reduce | ({SYMMETRY} if plan.request.symmetry else set())
         return cls(
             tuple(prop.name for prop in plan.properties),
-            tuple(name for name in REDUCTIONS if name in applied),
+            tuple(name for name in _NAMES if name in applied),
             exploration.counts.distinct,
             exploration.complete,
             passes,
@@ -114,7 +115,7 @@ class Report:
     @property
     def reductions(self) -> list[str]:
         """The reductions that some search has applied."""
-        return [name for name in REDUCTIONS if any(name in s.reductions for s in self.searches)]
+        return [name for name in _NAMES if any(name in s.reductions for s in self.searches)]
 
     @property
     def verdict(self) -> Verdict:
@@ -174,7 +175,9 @@ class Report:
     def silent(self) -> list[str]:
         """The quiescence properties that are not violated but do not cover a livelock that was
         found."""
-        lassos = [r.lasso for r in (*self.results, self.endless) if r and r.lasso]
+        lassos = [
+            r.lasso for r in (*self.results, self.endless) if r and r.lasso and not r.lasso.fair
+        ]
         if all(lasso.loop is None for lasso in lassos):
             return []
         resting = [r for r in self.results if r.property.kind == "at_rest"]
@@ -187,8 +190,8 @@ class Report:
             return ModelError.exit_code
         if self.exploration.interrupted:
             return 130
-        violated = {r.property.kind for r in self.results if r.verdict is Verdict.VIOLATED}
-        return STUCK if violated == {"recoverable"} else EXIT[self.verdict]
+        violated = {r.property.is_progress for r in self.results if r.verdict is Verdict.VIOLATED}
+        return STUCK if violated == {True} else EXIT[self.verdict]
 
 
 def merged(plan: Plan, reports: Sequence[Report], dropped: Mapping[str, str]) -> Report:
@@ -245,10 +248,3 @@ def merged(plan: Plan, reports: Sequence[Report], dropped: Mapping[str, str]) ->
 def allowed_faults(system: System) -> tuple[str, ...]:
     """The faults that a system allows, by the names of their actions."""
     return faults(system.environment, system.model_cache.table, system.spends_drops)
-
-
-def action_name(handler: Handler) -> str:
-    """The name of the actions that the handler makes."""
-    if handler.message is not None:
-        return handler.message.__name__
-    return handler.name if handler.kind in NAMED else handler.kind

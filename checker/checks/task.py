@@ -42,6 +42,8 @@ class Task(NamedTuple):
         """For which kind of search code has to be compiled: see `is_needed`."""
         if self.request.sharding:
             return "all"
+        if self.request.search == "bfs" and any(prop.is_liveness for prop in self.properties):
+            return "liveness"
         recovers = any(prop.kind == "recoverable" for prop in self.properties)
         return "recovery" if recovers and self.request.search == "bfs" else self.request.search
 

@@ -43,8 +43,9 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
                 "reason": r.reason,
                 "trace_length": len(r.run) - 1 if r.run else None,
                 "trap": {"after": r.lasso.trapped, "loop": r.lasso.loop} if r.lasso else None,
+                "epoch_shift": r.lasso.shift if r.lasso else None,
                 "suspected_at": list(r.bounds),
-                "shortest": r.found is None if r.run else None,
+                "shortest": r.found is None and not r.property.is_liveness if r.run else None,
                 "trace": next(iter(pictures.files.get(r.property.name, ())), None),
                 "itf": pictures.documents.get(r.property.name),
             }

@@ -127,6 +127,7 @@ def _kind_of_run(report: Report, result: Result) -> str:
     }
     what = kinds.get(result.property.kind, f"counterexample to {result.property.name}")
     is_shortest = result.found is None and report.plan.request.search == "bfs"
+    is_shortest &= not result.property.is_liveness
     return f"shortest {what}" if is_shortest else what
 
 
@@ -241,7 +242,8 @@ def _took(report: Report) -> str:
 
 
 def _print_reductions(console: Console, report: Report) -> None:
-    for search in report.searches if report.plan.request.reduce else ():
+    several = report.searches[1:] or {*report.reductions} - {SYMMETRY}
+    for search in report.searches if report.plan.request.reduce or several else ():
         line = f"reductions: {', '.join(search.reductions) or 'none applies'}"
         if search.passes > 1:
             line += f" ({search.passes} passes)"

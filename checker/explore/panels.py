@@ -102,7 +102,7 @@ def statuses(simulation: Simulation, names: Mapping[str, str]) -> list[Status]:
             look = "reached" if prop.kind == "reachable" else "violated"
             status = Status(prop, look, f"{look} at step {at}")
         else:
-            texts = {"reachable": "not reached", "recoverable": "needs a search"}
-            status = Status(prop, "open", texts.get(prop.kind, "true so far"))
+            text = "not reached" if prop.kind == "reachable" else "true so far"
+            status = Status(prop, "open", "needs a search" if prop.is_progress else text)
         found.append(status)
     return sorted(found, key=lambda status: status.look != "violated")

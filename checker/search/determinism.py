@@ -158,6 +158,8 @@ def walk_again(system: System, prop: Property, run: Run) -> None:
             state
         )
         before = state
+    if prop.is_liveness:
+        return  # The caller tests the whole lasso.
     if prop.kind == "recoverable":
         # That nothing leads on from there, the search has found out; this is what can be seen of it.
         decided = [prop.name] if monitor.value(prop, before) is not True else []

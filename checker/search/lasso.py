@@ -20,17 +20,21 @@ class Lasso:
     run: all of it, from an initial state, the steps of the cycle included. trapped: the place in it of
     the first state from which no run leads to the goal. loop: the place of the state that the last one
     is equal to, so that the steps between them repeat for ever; None where nothing more can happen of
-    itself after the last state.
+    itself after the last state. fair: it violates a liveness property instead. The goal is then false
+    from `trapped` on, or again and again, and a loop of None is stuttering. shift: by how many rounds
+    the cycle raises every epoch.
     """
 
     run: Run
     trapped: int
     loop: int | None
+    fair: bool = False
+    shift: int = 0
 
 
 @attrs.frozen
 class Recovery:
-    """What a search says of one recoverable property.
+    """What a search says of one recoverable or liveness property.
 
     met: whether the goal is met in some state. asked: whether there is a state in which it is asked.
     lasso: into a trap, which is a proof. states: from how many states, in which it is asked, the goal

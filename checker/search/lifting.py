@@ -4,6 +4,8 @@ Each step is taken again. A dead message that blocks it, at the head of a FIFO c
 synchronous timing, is delivered first.
 """
 
+from itertools import pairwise
+
 import attrs
 
 from splitbrain.errors import NotApplicableError
@@ -19,7 +21,7 @@ ROUNDS = 3
 
 
 def lift(system: System, run: Run, *, settled: bool = False) -> Run:
-    """The same steps with all messages. settled: the run ends in a quiescent state."""
+    """Take the steps again with all messages. settled: the run ends in a quiescent state."""
     reduced = run[0][1]
     start = next(s for s in system.initial_states() if _extends(s, reduced))
     lifted = _continued(system, ((None, start),), run)
@@ -34,12 +36,12 @@ def lift_lasso(system: System, lasso: Lasso) -> Lasso:
     run = _continued(system, run, reduced[lasso.trapped : begin + 1])
     if lasso.loop is None:
         return attrs.evolve(lasso, run=_drained(system, run, reduced[-1][1]), trapped=trapped)
+    run = _drained(system, run, reduced[begin][1])
     for _ in range(ROUNDS):
         loop = len(run) - 1
-        run = _continued(system, run, reduced[begin:])
-        if system.network.kind != "set":
-            run = _drained(system, run, reduced[-1][1])
-        if run[-1][1] == run[loop][1]:
+        for step in pairwise(reduced[begin:]):
+            run = _drained(system, _continued(system, run, step), step[1][1])
+        if lasso.shift or run[-1][1] == run[loop][1]:
             return attrs.evolve(lasso, run=run, trapped=trapped, loop=loop)
     raise NotApplicableError(DEAD_MESSAGES, "dead messages pile up in a cycle")
 

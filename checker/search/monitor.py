@@ -45,8 +45,8 @@ class Monitor:
     """Evaluates properties as a search meets states and transitions.
 
     `decided` maps the name of a property to the reason why it is broken (or, for a reachable one, to
-    "" once it was reached). `recoveries` has what a search says of recoverable properties, which no
-    single state decides: it is known once the search has ended.
+    "" once it was reached). `recoveries` has what a search says of recoverable and liveness properties,
+    which no single state decides: it is known once the search has ended.
     """
 
     def __init__(
@@ -58,8 +58,8 @@ class Monitor:
         self.decided: dict[str, str] = {}
         self.non_vacuous: set[str] = set()
         self.recoveries: dict[str, Recovery] = {}
-        self.recoverable = [p for p in self.properties if p.kind == "recoverable"]
-        self._open = [p for p in self.properties if p.kind not in ("step", "recoverable")]
+        self.recoverable = [p for p in self.properties if p.is_progress]
+        self._open = [p for p in self.properties if p.kind != "step" and not p.is_progress]
         self._steps = [p for p in self.properties if p.kind == "step"]
         self._silent = [p for p in self.properties if p.may_be_silent]
         self._at = {fold: i for i, fold in enumerate(folds)}
@@ -100,7 +100,8 @@ class Monitor:
                 spoken.add(prop.name)
         for prop in self.recoverable:
             # It is needed once the search has ended, and where the model fails in it, here is the run.
-            self._value_in(prop, views, state)
+            for asked in filter(None, (prop, prop.about)):
+                self._value_in(asked, views, state)
         if spoken:
             self.non_vacuous |= spoken
             self._silent = [p for p in self._silent if p.name not in spoken]
@@ -159,7 +160,7 @@ class Monitor:
 
     def verdict(self, prop: Property, complete: bool) -> Verdict:
         """What can be said of the property after a search."""
-        if prop.kind == "recoverable":
+        if prop.is_progress:
             return self._verdict_on_recovery(prop, complete)
         if prop.kind == "reachable":
             if prop.name in self.decided:
@@ -180,7 +181,8 @@ class Monitor:
             return Verdict.VIOLATED
         if not complete or found.suspect:
             return Verdict.UNDETERMINED
-        return Verdict.HOLDS if found.met and found.asked else Verdict.VACUOUS
+        silent = prop.about is not None and prop.name not in self.non_vacuous
+        return Verdict.HOLDS if found.met and found.asked and not silent else Verdict.VACUOUS
 
     def value(
         self, prop: Property, state: Any, before: Any = None, action: Action | Event | None = None

@@ -17,12 +17,14 @@ What may be good is decided beyond the bounds: a run is looked for that ignores 
 specification of the one over tables.
 """
 
-from collections import Counter, deque
-from collections.abc import Callable, Iterable, Sequence
+from collections import deque
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any
 
 import attrs
 
 from splitbrain.errors import CallError
+from splitbrain.search.api import Counts
 from splitbrain.search.effort import BOUNDED, DELIVERED, OF, STEPS, STUBBORN, TRIES
 from splitbrain.search.lasso import Recovery, close
 from splitbrain.search.monitor import Monitor
@@ -64,17 +66,7 @@ class Goal:
 
     def is_held(self, state: ClusterState) -> bool:
         """Whether a bound alone keeps something from happening in a state."""
-        return self.is_spent(state.world) or self.holding(state) != ()
-
-    def holding(self, state: ClusterState) -> tuple[str, ...]:
-        """The handlers that a `limit` alone keeps from taking a step."""
-        unaided = self.system.unaided
-        try:
-            steps = Counter(action.name for action, _ in unaided(state, limited=False))
-        except CallError:
-            # Beyond the bounds the model fails, so what would happen there is not known.
-            return ("a handler that fails beyond its limit",)
-        return tuple(steps - Counter(action.name for action, _ in unaided(state)))
+        return self.is_spent(state.world) or self.system.holding(state) != ()
 
 
 @attrs.frozen
@@ -82,14 +74,22 @@ class Explored:
     """What a breadth-first search has met.
 
     states: in the order in which they were met. expanded: how many of them, the first ones, it has
-    expanded. number: the place of the state that counts as the same as this one. path: the run to a
-    state.
+    expanded. numbers: the place of each, by its key. path: the run to a state.
     """
 
     states: Sequence[ClusterState]
     expanded: int
-    number: Callable[[ClusterState], int]
+    numbers: Mapping[Any, int]
+    key: Callable[[ClusterState], Any]
     path: Callable[[int], Run]
+
+    def number(self, state: ClusterState) -> int:
+        """The place of the state that counts as the same as this one."""
+        return self.numbers[self.key(state)]
+
+    def find(self, state: ClusterState) -> int | None:
+        """Like `number`; None if the search has not met the state."""
+        return self.numbers.get(self.key(state))
 
 
 def find_recovery(goal: Goal, explored: Explored) -> Recovery:
@@ -178,7 +178,7 @@ class BeyondBounds:
             state = waiting.popleft()
             if goal.is_spent(state.world):
                 return ("restarts",)
-            if names := goal.holding(state):
+            if names := goal.system.holding(state):
                 return names
             for _, after in goal.system.unaided(state, restarts=goal.restarts):
                 if after not in known:
@@ -189,7 +189,13 @@ class BeyondBounds:
 
 #: After these ends of a search it is still worth looking for traps: no limit on time or memory is
 #: passed.
-JUDGED = ("states", "violated", "decided")
+JUDGED = ("states", "violated", "decided", "depth")
+
+
+def is_bounded(system: System, stopped: StopReason | None, counts: Counts) -> bool:
+    """Whether recoverability is unknown because of a bound. A trap of rising epochs has no end to
+    show."""
+    return system.spread is not None or bool(system.bounds and (stopped or counts.bounded))
 
 
 def judge(
@@ -197,26 +203,29 @@ def judge(
     stopped: StopReason | None,
     find: Callable[[Property], Recovery],
     bounded: bool,
+    depth: int | None,
 ) -> None:
-    """Let the monitor know what is to be said of its recoverable properties after a breadth-first
-    search.
+    """Decide the recoverable and liveness properties after a breadth-first search.
 
     bounded: whether states may have been met that are beyond the bounds of the model.
     stopped: why the search ended early, if it did. Where a limit comes first here, only what
-    recoverable properties say is left open.
+    recoverable properties say is left open. depth: its limit on that.
     """
     if stopped is not None and stopped.kind not in JUDGED:
         return
-    # What follows beyond bounds was not met, and may lead to the goal.
-    limit = StopReason("bounds") if bounded else None
+    limit: StopReason | None = None
     for prop in monitor.recoverable:
-        found = Recovery(stopped=limit)
-        if limit is None:
+        if depth is not None and not prop.is_liveness:
+            continue
+        # What follows beyond bounds was not met, and may lead to the goal.
+        unknown = StopReason("bounds") if bounded and not prop.is_liveness else None
+        found = Recovery(stopped=limit or unknown)
+        if found.stopped is None:
             try:
                 found = find(prop)
             except Stopped as error:
                 limit = error.reason
             except MemoryError:
                 limit = StopReason("memory")
-            found = attrs.evolve(found, stopped=limit)
+            found = attrs.evolve(found, stopped=limit or found.stopped)
         monitor.recoveries[prop.name] = found

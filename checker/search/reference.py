@@ -23,9 +23,11 @@ from splitbrain.search.api import (
     TransitionSystem,
 )
 from splitbrain.search.failure import find_failure
+from splitbrain.search.fair_cycles import PlainGraph
+from splitbrain.search.lasso import Recovery
 from splitbrain.search.livelock import Livelock, Unsought, find_livelock
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Explored, Goal, find_recovery, judge
+from splitbrain.search.recovery import Explored, Goal, find_recovery, is_bounded, judge
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run, trace_back
 from splitbrain.search.sleep_sets import SleepSets, may_sleep
@@ -34,6 +36,7 @@ from splitbrain.semantics.partitions import MOST_LISTED
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Exact
 
 #: A state with more successors than that is expanded only as far as the search must go. The tables take
@@ -114,17 +117,26 @@ class Explorer:
         )
 
     def _judge(self, stopped: StopReason | None) -> None:
-        """Say what can be said of recoverable properties."""
+        """Decide the recoverable and liveness properties."""
         if self._explored is None or not isinstance(self.monitor, Monitor):
+            return
+        if not self.monitor.recoverable:
             return
         if self._goes_on and stopped and stopped.kind == "states":
             return
         explored, system, monitor = self._explored(), cast(System, self.system), self.monitor
+
+        def find(prop: Property) -> Recovery:
+            if prop.is_liveness:
+                return PlainGraph(system, monitor, prop, explored).find()
+            return find_recovery(Goal(system, monitor, prop), explored)
+
         judge(
             monitor,
             stopped,
-            lambda prop: find_recovery(Goal(system, monitor, prop), explored),
-            bool(system.bounds and (stopped or self.counts.bounded)),
+            find,
+            is_bounded(system, stopped, self.counts),
+            self.request.limits.depth,
         )
 
     def _exhaust(self) -> StopReason | None:
@@ -138,10 +150,8 @@ class Explorer:
         sleep_sets = self.sleep_sets
         run_to = partial(trace_back, self.system.successors, self.key, states.__getitem__, parents)
         self._trail = lambda: run_to(at) if at >= 0 else ()
-        if breadth_first and limits.depth is None:
-            self._explored = lambda: Explored(
-                states, whole, lambda state: numbers[self.key(state)], run_to
-            )
+        if breadth_first:
+            self._explored = lambda: Explored(states, whole, numbers, self.key, run_to)
 
         def enter(state: Any, parent: int, depth: int) -> None:
             """Take note of a state, unless it is known at no greater depth."""

@@ -19,6 +19,8 @@ Until = Literal["violated", "decided", "explored"]
 REDUCTIONS = SYMMETRY, DEAD_MESSAGES, DEFERRED_REPLIES = (
     "symmetry", "dead-messages", "deferred-replies",
 )  # fmt: skip
+#: A model that declares `epoch_spread` always gets this one, and dead-message removal with it.
+EPOCH_SHIFT = "epoch-shift"
 
 
 @attrs.frozen

@@ -15,6 +15,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.orbits import Orbits
 from splitbrain.semantics.invoke import NOTHING, Effect, place
 from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Cluster, Envelope, Protocol
@@ -30,12 +31,13 @@ SAMPLE = 256
 class Symmetry:
     """The canonical form of the states of one system."""
 
-    def __init__(self, system: System) -> None:
-        """Raises UnsoundError where the protocol claims no symmetry, and ModelError where its claim
-        makes no sense."""
-        groups = system.protocol.symmetric()
+    def __init__(self, system: System, permutes: bool = True) -> None:
+        """permutes: False identifies only the shifts of epochs, which `System.spread` turns on.
+
+        Raises UnsoundError if the protocol claims no symmetry, and ModelError for an invalid claim."""
+        groups = system.protocol.symmetric() if permutes else ()
         name = type(system.protocol).__name__
-        if not groups:
+        if permutes and not groups:
             raise UnsoundError(
                 f"{name} declares no interchangeable processes (usually because it compares ids):"
                 " run it with --no-symmetry"
@@ -62,10 +64,13 @@ class Symmetry:
         self.system = system
         self.groups = tuple(group for group in groups if len(group) > 1)
         self.orbits = Orbits(system, self.groups)
-        self.key = self.orbits.key
+        self.key = self.orbits.key if system.spread is None else self._key_of_lowered
         #: For each group, the swap of its first two members and the rotation of all by one place.
         self.generators = [_generators(system, group) for group in self.groups]
         self.renamings = list(dict.fromkeys(by for pair in self.generators for by in pair))
+
+    def _key_of_lowered(self, state: ClusterState) -> tuple[Any, ...]:
+        return self.orbits.key(self.system.model_cache.shifts.lowered(state))
 
     def verify(self, monitor: Monitor, exhaustive: bool = True) -> float:
         """Raise UnsoundError, with an example, if the model does not commute with renaming.

@@ -39,8 +39,8 @@ class DeadMessages:
         self._successors: dict[int, dict[int, Any]] = defaultdict(dict)
         #: How many results of each function are in `_successors`.
         self._read: dict[MemoisedCall, int] = defaultdict(int)
-        #: Envelopes that are never removed.
-        self._pinned: set[int] = set()
+        #: The classes of the messages that are never removed.
+        self._pinned_classes: set[type] = set()
         #: By envelope, then by local state.
         self._dead: dict[int, dict[int, bool]] = defaultdict(dict)
         self._assumed: dict[tuple[int, int], tuple[Any, Envelope]] = {}
@@ -68,7 +68,7 @@ class DeadMessages:
         known = self._dead[id(envelope)]
         if (dead := known.get(id(local))) is not None:
             return dead
-        if id(envelope) in self._pinned:
+        if type(envelope.message) in self._pinned_classes:
             return False
         parents: dict[int, int | None] = {id(local): None}
         waiting = [local]
@@ -95,12 +95,6 @@ class DeadMessages:
                 self._successors[id(old)][id(new)] = new
                 waiting += [(rename(old), rename(new)) for rename in self._renamings]
 
-    def _pin(self, envelope: Envelope) -> None:
-        if id(envelope) not in self._pinned:
-            self._pinned.add(id(envelope))
-            for rename in self._renamings:
-                self._pin(rename(envelope))
-
     def _new_transitions(self) -> Iterator[tuple[Any, Any]]:
         for call in self._model.all_calls():
             results = list(islice(call.results.values(), self._read[call], None))
@@ -110,11 +104,10 @@ class DeadMessages:
                     for effect in effects:
                         yield from _transitions(args, effect)
                         if self._would_vanish(call, args, effect):
-                            for envelope in effect.sends:
-                                self._pin(envelope)
+                            self._pinned_classes |= {type(e.message) for e in effect.sends}
         # A process that cannot restart receives nothing after a crash.
         if self._environment.budget.restarts:
-            yield from self._model.harms_seen.values()
+            yield from (change[1:] for change in self._model.harms_seen.values())
 
     def _would_vanish(self, call: MemoisedCall, args: list[Any], effect: Effect) -> bool:
         """Whether this step only sends, and a state would wrongly seem quiescent without it."""

@@ -12,7 +12,7 @@ import attrs
 
 from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.semantics.network import NetworkKind
-from splitbrain.semantics.shares import Times, budget, check_names
+from splitbrain.semantics.shares import Times, budget, check_names, is_unlimited
 from splitbrain.spec.values import Id
 
 Timing = Literal["asynchronous", "synchronous"]
@@ -67,6 +67,7 @@ class Budget(_Fixed):
 
     Process faults may be given per role or process, `crashes={"server": 1, "client2": 1}`, and
     partitions per link, `partitions={("lock", "client"): 1}`. Anything not named has no such fault.
+    Any number may be "unlimited".
     """
 
     #: They stop and lose what is not durable.
@@ -96,6 +97,11 @@ class Budget(_Fixed):
         """Whether any role or link has its own budget."""
         return not all(isinstance(n, int) for n in attrs.asdict(self, recurse=False).values())
 
+    @property
+    def is_finite(self) -> bool:
+        """Whether every fault and request spends a budget, and so changes the state."""
+        return not any(map(is_unlimited, attrs.asdict(self, recurse=False).values()))
+
     def singles_out(self, id: Id) -> bool:
         """Whether this process has a budget of its own."""
         budgets = attrs.asdict(self, recurse=False).values()
@@ -104,7 +110,7 @@ class Budget(_Fixed):
     def plain(self) -> dict[str, int | str]:
         """Each budget in command-line syntax."""
         values = attrs.asdict(self, recurse=False)
-        return {name: v if isinstance(v, int) else str(v) or 0 for name, v in values.items()}
+        return {name: v if type(v) is int else str(v) or 0 for name, v in values.items()}
 
     def check_roles(self, ids: Sequence[Id], components: Sequence[Id] = ()) -> None:
         """Raise ModelError if a budget names a role or link that these processes do not have.

@@ -21,6 +21,7 @@ from splitbrain.semantics.invoke import (
     place,
 )
 from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.shifting import Shifts
 from splitbrain.semantics.storage import FLUSH, crashed, memory, stuck
 from splitbrain.spec.components import Share, components
 from splitbrain.spec.knobs import check_overrides
@@ -64,6 +65,7 @@ class ModelCache:
         check_overrides(type(protocol))
         self.protocol = protocol
         self.value: Interned[Any] = Interned()
+        self.shifts = Shifts(self.value)
         self.ids = tuple(map(self.value, process_ids(protocol)))
         #: The shared components, which have lanes behind those of the processes.
         self.components = {
@@ -108,8 +110,8 @@ class ModelCache:
         self.deliver = self.memoise("deliver", self._delivered)
         #: Whether a message has no effect in a local state. The two need not meet in any run.
         self.ignores = self.memoise("the test whether it ignores a message", self._ignores)
-        #: The changes of local states by crashes and disk faults so far, by the `id()` of both.
-        self.harms_seen: dict[tuple[int, int], tuple[Any, Any]] = {}
+        #: The changes of local states by crashes and disk faults so far, after their kind.
+        self.harms_seen: dict[tuple[int, int], tuple[str, Any, Any]] = {}
         self._in_order = in_order
         local = (*self.of("timeout"), *self.of("request"))
         self._local = {
@@ -225,7 +227,7 @@ class ModelCache:
         """What may become of a process when this befalls it or its disk: see `World.harms`."""
         effects = self._harmed(kind, local, no_ops)
         for effect in effects:
-            self.harms_seen[id(local), id(effect.local)] = local, effect.local
+            self.harms_seen[id(local), id(effect.local)] = kind, local, effect.local
         return effects
 
     def _harmed(self, kind: str, local: Any, no_ops: bool) -> tuple[Effect, ...]:

@@ -1,4 +1,4 @@
-"""How much memory this process holds, has held, and may still take, in bytes.
+"""How much memory this process holds, has held, and may still take, in bytes, and its processors.
 
 Where the kernel says so in a file, as on Linux, it is read there: to load psutil takes longer than many
 a search.

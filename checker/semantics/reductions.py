@@ -17,6 +17,8 @@ class Observes(Flag):
     STUTTERING = auto()
     #: Whether a state is quiescent, or what can still happen without faults.
     PROGRESS = auto()
+    #: Who has sent a message, because each sender has its own fairness condition.
+    SENDERS = auto()
 
 
 def observed_by(properties: Iterable[Property]) -> Observes:
@@ -27,8 +29,10 @@ def observed_by(properties: Iterable[Property]) -> Observes:
             observed |= Observes.MESSAGES
         if prop.kind == "step" and prop.words:
             observed |= Observes.STUTTERING
-        if prop.kind in ("at_rest", "recoverable"):
+        if prop.kind == "at_rest" or prop.is_progress:
             observed |= Observes.PROGRESS
+        if prop.is_liveness:
+            observed |= Observes.SENDERS
         if prop.about is not None:
             observed |= observed_by([prop.about])
     return observed
@@ -48,7 +52,7 @@ class Reductions:
             and hides(Observes.MESSAGES | Observes.STUTTERING | Observes.PROGRESS)
         )
         #: A message has no sender if neither a handler nor the network uses it.
-        self.erases_senders = hides(Observes.MESSAGES)
+        self.erases_senders = hides(Observes.MESSAGES | Observes.SENDERS)
         #: Messages to a process that can never restart are discarded. Dropping one is a step, too.
         budget = environment.budget
         faults = Observes.STUTTERING if budget.drops or budget.duplicates else Observes.NOTHING

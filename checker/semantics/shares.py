@@ -16,6 +16,21 @@ from splitbrain.spec.values import Id
 Times = int | Mapping[Any, int]
 
 
+class Unlimited(int):
+    """A budget that spending does not change."""
+
+    __slots__ = ()
+
+    def __sub__(self, other: int) -> "Unlimited":
+        return self
+
+    def __repr__(self) -> str:
+        return "unlimited"
+
+
+UNLIMITED = Unlimited(2**62)
+
+
 class Shares(Mapping[str, int]):
     """How often something may still happen to each role or link; those with nothing left are no keys.
 
@@ -49,19 +64,34 @@ class Shares(Mapping[str, int]):
 
 def shared(times: Any) -> Any:
     """What is given for each role, as `Shares`; anything else as it is."""
-    if isinstance(times, str):
-        parts = [part.partition("=") for part in times.split(",")]
-        if not all(name.strip() and number.strip().isdecimal() for name, _, number in parts):
+    if isinstance(times, str) and "=" in times:
+        parts = [[word.strip() for word in part.partition("=")] for part in times.split(",")]
+        if not all(name and (n.isdecimal() or n == "unlimited") for name, _, n in parts):
             return times
-        if len({name.strip() for name, _, _ in parts}) < len(parts):
+        if len({name for name, _, _ in parts}) < len(parts):
             return times
-        times = {name.strip(): int(number) for name, _, number in parts}
+        times = {name: int(n) if n.isdecimal() else n for name, _, n in parts}
     if not isinstance(times, Mapping) or isinstance(times, Shares):
-        return times
-    if not all(type(number) is int and number >= 0 for number in times.values()):
+        return _number(times)
+    times = {name: _number(number) for name, number in times.items()}
+    if not all(map(_is_count, times.values())):
         return times
     names = ["-".join(name) if type(name) is tuple else str(name) for name in times]
     return Shares(dict(zip(names, times.values(), strict=True)))
+
+
+def _number(times: Any) -> Any:
+    return UNLIMITED if isinstance(times, str) and times == "unlimited" else times
+
+
+def _is_count(times: Any) -> bool:
+    # To Python, True is an int.
+    return type(times) in (int, Unlimited) and times >= 0
+
+
+def is_unlimited(times: Times) -> bool:
+    """Whether it may happen any number of times, to anybody or to some."""
+    return UNLIMITED in ([times] if isinstance(times, int) else times.values())
 
 
 def share(times: Times, *roles: str) -> str | None:
@@ -119,10 +149,11 @@ def _times(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
     per = field.metadata["per"]
     if isinstance(value, Shares) and per:
         return
-    # To Python, True is an int.
-    if type(value) is not int or value < 0:
+    if not _is_count(value):
         example = {
             "role": ", or one for each role, as in client=1, or process, as in n2=1",
             "link": ", or one for each link between two roles, as in lock-client=1",
         }.get(per, "")
-        raise ModelError(f"{field.name}: {value!r} is not a non-negative integer{example}")
+        raise ModelError(
+            f"{field.name}: {value!r} is not a non-negative integer{example}, or unlimited"
+        )

@@ -129,7 +129,9 @@ class Steps:
                     action = _action("request", handler.name, id, effect, reads=_read(shared))
                     yield action, self._after(state, id, effect, state.flight, world)
 
-    def polls(self, state: ClusterState, limited: bool = True) -> Iterator[Move]:
+    def polls(
+        self, state: ClusterState, limited: bool = True, lossy: bool = True
+    ) -> Iterator[Move]:
         """Rounds of questions and answers, of which some may be lost."""
         if not self._polls:
             return
@@ -143,7 +145,7 @@ class Steps:
                 if (reply := self._model_cache.reply(handler, state.locals[self._index[peer]]))
                 is not None
             ]
-            drops = min(state.world.budget.drops, len(answers)) if limited else 0
+            drops = min(state.world.budget.drops, len(answers)) if limited and lossy else 0
             for lost in range(drops + 1):
                 world = self._spending(state.world, "drops", lost) if lost else state.world
                 for heard in combinations(answers, len(answers) - lost):

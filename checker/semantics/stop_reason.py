@@ -9,6 +9,7 @@ import attrs
 #: failed: the model itself fails (`splitbrain.search.failure`). interrupted: by a signal. bounds:
 #: those of the model on its states, which end no search, but leave open what follows. disk: a write
 #: failed. cluster: a host was lost. sharded: ends no search, but rules out analyses of the whole graph.
+#: held: ends no search either; a limit or bound cuts a run short that liveness depends on.
 Kind = Literal[
     "time",
     "memory",
@@ -23,6 +24,7 @@ Kind = Literal[
     "disk",
     "cluster",
     "sharded",
+    "held",
 ]
 
 
@@ -68,6 +70,8 @@ class StopReason:
                 return "interrupted"
             case "bounds":
                 return "states beyond the model's bounds were not explored"
+            case "held":
+                return "no fair cycle was found, but a limit or bound cuts a run short"
             case "disk":
                 return "cannot write to disk"
             case "cluster":

@@ -3,6 +3,7 @@
 What may happen is enumerated in a fixed order, to every algorithm alike: kind, process, content.
 """
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from itertools import chain, product
@@ -58,6 +59,8 @@ class System:
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
         #: What bounds its states: what follows from one outside is left out.
         self.bounds = bounds_of(protocol)
+        #: How far the epochs of a state may be apart, while a search identifies their shifts.
+        self.spread: int | None = None
         #: What they say, by the views and all else that they were asked about.
         self.bounds_said: dict[Property, dict[tuple[Any, ...], bool]] = {b: {} for b in self.bounds}
         #: By the `id()` of each envelope, which is held on to as well.
@@ -100,6 +103,14 @@ class System:
     def remove(self, dead_messages: DeadMessages | None) -> None:
         """Start or stop removing dead messages from the states that are made from now on."""
         self.dead_messages = self._steps.dead_messages = dead_messages
+
+    def bound_spread(self, name: str, spread: int) -> None:
+        """Add the bound on the spread of epochs, under the name of its parameter."""
+        self.spread = spread
+        # It reads more than a property can, so the engines test it themselves.
+        bound = Property(name, "invariant", _is_spread_bound, "", "", words=("world",), blind=True)
+        self.bounds += (bound,)
+        self.bounds_said[bound] = {}
 
     def _key(self, envelope: Envelope) -> Any:
         """Order of envelopes: destination, source, content."""
@@ -217,26 +228,55 @@ class System:
         limited: whether bounds of the scope are kept. restarts: add that crashed processes come back.
         """
         moves = self.arrivals(state)
-        if not (moves and self.environment.timing == "synchronous"):
+        waits = bool(moves) and self.environment.timing == "synchronous"
+        moves += self._spontaneous(state, limited, timers=not waits)
+        return moves + _leaving(state, self._steps.restarts(state) if restarts else ())
+
+    def _spontaneous(self, state: ClusterState, limited: bool, timers: bool = True) -> list[Move]:
+        moves: list[Move] = []
+        if timers:
             moves += self._steps.timeouts(state, limited)
             # An answer that is lost is a fault.
-            moves += [m for m in self._steps.polls(state, limited) if m[1].world == state.world]
+            moves += self._steps.polls(state, limited, lossy=False)
             moves += self._steps.meetings(state, limited)
-        moves += self._steps.reports(state)
-        moves += self._steps.expiries(state)
-        if restarts:
-            moves += self._steps.restarts(state)
-        return _leaving(state, moves)
+        return _leaving(
+            state, chain(moves, self._steps.reports(state), self._steps.expiries(state))
+        )
+
+    def enabled(self, state: ClusterState) -> tuple[list[Action], bool]:
+        """The steps besides deliveries that count as enabled for fairness, whatever the limits and the
+        timing; and whether a limit alone keeps one of them from happening."""
+        moves = self._spontaneous(state, limited=False)
+        waits = self.environment.timing == "synchronous" and self.arrivals(state)
+        held = not waits and len(moves) > len(self._spontaneous(state, limited=True))
+        return [action for action, _ in moves], held
+
+    def holding(self, state: ClusterState) -> tuple[str, ...]:
+        """The handlers that a `limit` alone keeps from taking a step."""
+        try:
+            steps = Counter(action.name for action, _ in self.unaided(state, limited=False))
+        except CallError:
+            # Beyond the bounds the model fails, so what would happen there is not known.
+            return ("a handler that fails beyond its limit",)
+        return tuple(steps - Counter(action.name for action, _ in self.unaided(state)))
 
     def is_within(self, state: ClusterState) -> bool:
         """Whether a state is within the bounds of the model."""
+        return not self.exceeded_bounds(state)
+
+    def exceeded_bounds(self, state: ClusterState) -> tuple[str, ...]:
+        """The name of the first bound that a state exceeds, if there is one."""
+        if self.spread is not None:
+            low, high = self.model_cache.shifts.state_span(state)
+            if high - low > self.spread:
+                return (self.bounds[-1].name,)
         for bound in self.bounds:
             seen: list[Any] = [] if bound.blind else [self.views(state)]
             for word in bound.words:
                 seen.append(state.flight if word == "messages" else self.situation(state))
             if not self.is_within_bound(bound, *seen):
-                return False
-        return True
+                return (bound.name,)
+        return ()
 
     def is_within_bound(self, bound: Property, *seen: Any) -> bool:
         """What a bound says of what it sees, which is asked once and remembered."""
@@ -280,6 +320,10 @@ class System:
     def situation(self, state: ClusterState) -> Situation:
         """What properties see of the world."""
         return self.situation_of(state.world)
+
+
+def _is_spread_bound(world: Situation) -> bool:
+    return True
 
 
 def _leaving(state: ClusterState, moves: Iterable[Move]) -> list[Move]:

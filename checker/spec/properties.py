@@ -33,7 +33,10 @@ from splitbrain.spec.protocol import BOUND, Protocol
 from splitbrain.spec.signatures import check_signature
 from splitbrain.spec.values import Id, inspect
 
-Kind = Literal["invariant", "step", "at_rest", "reachable", "recoverable", "error"]
+Liveness = Literal["eventually", "leads_to", "infinitely_often", "eventually_always"]
+Kind = Literal["invariant", "step", "at_rest", "reachable", "recoverable", "error", Liveness]
+
+_LIVENESS = get_args(Liveness)
 
 #: What a property may ask for besides views and histories, by the name of its parameter.
 Word = Literal["messages", "world", "action"]
@@ -96,7 +99,8 @@ class Property:
     kind: invariant (every state), step (every transition: before, after), at_rest (every state where
         nothing more can happen), reachable (some state: the guard against vacuity), recoverable (from
         every state, some run without faults leads to one in which the function is true). error: what
-        stands for the model itself, where that fails (`splitbrain.search.failure`).
+        stands for the model itself, where that fails (`splitbrain.search.failure`). For the kinds of
+        liveness, see `splitbrain.spec.liveness`; `about` is the cause of a leads_to.
     about: a reachable property that says when there is something to speak of; where a search ends
         without meeting it (for at_rest: in a state at rest), the verdict is "vacuous". An at_rest
         property without it speaks of every state at rest, and is vacuous where there is none.
@@ -131,6 +135,16 @@ class Property:
         return skipped_fields(self.function, self.fields)
 
     @property
+    def is_liveness(self) -> bool:
+        """Whether it speaks of every fair execution."""
+        return self.kind in _LIVENESS
+
+    @property
+    def is_progress(self) -> bool:
+        """Whether it has a goal, and is decided on the graph of all states."""
+        return self.kind == "recoverable" or self.is_liveness
+
+    @property
     def is_local(self) -> bool:
         """Whether the property declares that it sees less than all of every view."""
         return self.over != "cluster" or self.fields is not None
@@ -151,7 +165,7 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 
-def _property(
+def make_property(
     kind: Kind,
     function: Callable[..., bool | str],
     about: Property | None = None,
@@ -160,7 +174,9 @@ def _property(
     after: tuple[Help, ...] = (),
     over: Over = "cluster",
     fields: Iterable[str] | None = None,
+    untitled: str = "",
 ) -> Property:
+    """Validate a decorated function. untitled: its sentence if it has no docstring."""
     folds = tuple(folds)
     name = getattr(function, "__name__", repr(function))
     for fold in folds:
@@ -181,7 +197,7 @@ def _property(
         views = ["view"] if over == "process" else ["first view", "second view"]
     taken = [*views, *(fold.name for fold in folds), *words]
     check_signature(function, f"property {name}", ", ".join(taken))
-    doc = " ".join((getdoc(function) or "").split())
+    doc = " ".join((getdoc(function) or untitled).split())
     if not doc:
         raise ModelError(
             f"property {name} has no docstring: state it in one sentence, with its source in square"
@@ -238,7 +254,7 @@ def _words_of(function: Callable[..., Any]) -> tuple[tuple[Word, ...], int]:
     return tuple(words), len(names)
 
 
-def _with_parentheses(decorator: Callable[P, T]) -> Callable[P, T]:
+def with_parentheses(decorator: Callable[P, T]) -> Callable[P, T]:
     """Refuse the decorator without parentheses: it is then given the function that it decorates."""
 
     @wraps(decorator)
@@ -254,7 +270,7 @@ def _with_parentheses(decorator: Callable[P, T]) -> Callable[P, T]:
     return checked
 
 
-@_with_parentheses
+@with_parentheses
 def invariant(
     *,
     about: Property | None = None,
@@ -266,10 +282,12 @@ def invariant(
 
     `messages` and `world` are optional and matched by name. With either, `views` can be omitted.
     """
-    return lambda function: _property("invariant", function, about, folds, over=over, fields=fields)
+    return lambda function: make_property(
+        "invariant", function, about, folds, over=over, fields=fields
+    )
 
 
-@_with_parentheses
+@with_parentheses
 def step(
     *,
     about: Property | None = None,
@@ -283,10 +301,10 @@ def step(
     matched by name. Histories, messages and world are those before the step. A property that takes
     none of the three is not evaluated on steps that change no view.
     """
-    return lambda function: _property("step", function, about, folds, over=over, fields=fields)
+    return lambda function: make_property("step", function, about, folds, over=over, fields=fields)
 
 
-@_with_parentheses
+@with_parentheses
 def at_rest(
     *,
     about: Property | None = None,
@@ -299,20 +317,22 @@ def at_rest(
 
     healed: check only states without a partition.
     """
-    return lambda function: _property(
+    return lambda function: make_property(
         "at_rest", function, about, folds, healed, over=over, fields=fields
     )
 
 
-@_with_parentheses
+@with_parentheses
 def reachable(
     *, folds: Iterable[Fold] = (), over: Over = "cluster", fields: Iterable[str] | None = None
 ) -> Decorator:
     """Declare a property that must hold in some reachable state: (views, *histories)."""
-    return lambda function: _property("reachable", function, folds=folds, over=over, fields=fields)
+    return lambda function: make_property(
+        "reachable", function, folds=folds, over=over, fields=fields
+    )
 
 
-@_with_parentheses
+@with_parentheses
 def recoverable(
     *,
     healed: bool = True,
@@ -336,7 +356,7 @@ def recoverable(
                 f"recoverable: after has {word!r}{did_you_mean(str(word), get_args(Help))}: write"
                 ' after=("restart",) or after=("heal",), or both words'
             )
-    return lambda function: _property(
+    return lambda function: make_property(
         "recoverable",
         function,
         folds=folds,
@@ -346,7 +366,7 @@ def recoverable(
     )
 
 
-@_with_parentheses
+@with_parentheses
 def history(
     initial: Any, *, fields: Iterable[str] | None = None
 ) -> Callable[[Callable[[Any, Any, Any], Any]], Fold]:

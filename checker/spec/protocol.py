@@ -11,12 +11,23 @@ annotation of its state names, `def vote(self, s: Sentinel, ...)`; without one, 
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from inspect import isfunction
-from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Generic, Literal, NamedTuple, TypeVar
+from typing import (
+    TYPE_CHECKING,
+    Annotated,
+    Any,
+    ClassVar,
+    Generic,
+    Literal,
+    NamedTuple,
+    TypeVar,
+    get_args,
+)
 
 import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.spec.components import Share, shares_of
+from splitbrain.spec.fairness import Condition
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
 from splitbrain.spec.values import Id, ids, same
 
@@ -216,6 +227,9 @@ Kind = Literal[
 NAMED: tuple[Kind, ...] = ("timeout", "poll", "meet", "request")
 
 
+Fair = Literal["weak", "strong", "none"]
+
+
 class Handler(NamedTuple):
     """One decorated method.
 
@@ -225,7 +239,7 @@ class Handler(NamedTuple):
     back by it alone is not at rest. reply: the method whose value a poll or meeting reads of a peer;
     without one it is given the local state, and may change that. roles: the classes of local states
     that it is for; met: those of the other process in a meeting.
-    shares: the shared components that it takes. anonymous: see `upon`. times: see `timeout`.
+    shares: the shared components that it takes. anonymous, fairness: see `upon`. times: see `timeout`.
     """
 
     kind: Kind
@@ -239,16 +253,22 @@ class Handler(NamedTuple):
     shares: tuple[Share, ...] = ()
     anonymous: bool = False
     times: int | str | None = None
+    fairness: Fair = "weak"
 
 
-def _mark(make: Callable[[str], Sequence[Handler]]) -> Callable[[F], F]:
+def _mark(make: Callable[[str], Sequence[Handler]], fairness: Fair = "weak") -> Callable[[F], F]:
+    if fairness not in get_args(Fair):
+        raise ModelError(f"fairness={fairness!r} is not one of {', '.join(get_args(Fair))}")
+
     def decorate(function: F) -> F:
         if hasattr(function, _MARK):
             raise ModelError(
                 f"{function.__qualname__} has two decorators: write a method for each kind of event"
                 " (@upon takes several classes at once)"
             )
-        setattr(function, _MARK, tuple(make(function.__name__)))
+        setattr(
+            function, _MARK, tuple(h._replace(fairness=fairness) for h in make(function.__name__))
+        )
         return function
 
     setattr(decorate, _UNUSED, True)
@@ -268,7 +288,7 @@ _BEFALLING: dict[type, Kind] = {
 }
 
 
-def upon(*events: type, anonymous: bool = False) -> Callable[[F], F]:
+def upon(*events: type, anonymous: bool = False, fairness: Fair = "weak") -> Callable[[F], F]:
     """Declare a handler of the given message classes: (self, s, msg, src).
 
     It also accepts Suspect, Trust, Restart, DiskLost, DiskDamaged, DiskFailed, Expire and Drift.
@@ -278,18 +298,23 @@ def upon(*events: type, anonymous: bool = False) -> Callable[[F], F]:
 
     anonymous: hide the sender from properties too; `Envelope.src` is then None under the same
     network conditions.
+    fairness: for liveness properties, in this and the other decorators. "weak": a step that stays
+    enabled is taken; "strong": so is one that is enabled again and again; "none": it need never be.
     """
     wrong = [event for event in events if not isinstance(event, type)]
     if wrong or not events:
         given = f"not {wrong[0]!r}" if wrong else "and none is given"
         raise ModelError(f"@upon takes the classes of messages, {given}: write @upon(Message)")
+    if fairness == "strong" and {*events} & {Restart, DiskLost, DiskDamaged, DiskFailed, Drift}:
+        raise ModelError("faults and restarts are never fair: remove fairness=")
     return _mark(
         lambda name: [
             Handler(_BEFALLING[e], name)
             if e in _BEFALLING
             else Handler("deliver", name, message=e, anonymous=anonymous)
             for e in events
-        ]
+        ],
+        fairness,
     )
 
 
@@ -297,6 +322,7 @@ def timeout(
     when: Callable[..., bool] | None = None,
     limit: Callable[..., bool] | None = None,
     times: int | str | None = None,
+    fairness: Fair = "weak",
 ) -> Callable[[F], F]:
     """Declare a local event, (self, s), enabled while `when(s)` holds, within `limit(self, s)`.
 
@@ -305,7 +331,9 @@ def timeout(
     times: in an `Implementation` or `Subprocess`, how often the event may occur at each node, as a
     number or the name of a parameter.
     """
-    return _mark(lambda name: [Handler("timeout", name, when=when, limit=limit, times=times)])
+    return _mark(
+        lambda name: [Handler("timeout", name, when=when, limit=limit, times=times)], fairness
+    )
 
 
 def request(when: Callable[..., bool] | None = None) -> Callable[[F], F]:
@@ -317,6 +345,7 @@ def poll(
     reply: Callable[..., Any] | None = None,
     when: Callable[..., bool] | None = None,
     limit: Callable[[Any, Any], bool] | None = None,
+    fairness: Fair = "weak",
 ) -> Callable[[F], F]:
     """Declare a request-reply round as one atomic step: (self, s, replies).
 
@@ -328,13 +357,16 @@ def poll(
     local states and returns those that change, as in `Outcome(s, peers={t.id: t})`.
     """
     asked = reply.__name__ if reply else ""
-    return _mark(lambda name: [Handler("poll", name, when=when, limit=limit, reply=asked)])
+    return _mark(
+        lambda name: [Handler("poll", name, when=when, limit=limit, reply=asked)], fairness
+    )
 
 
 def meet(
     when: Callable[..., bool] | None = None,
     limit: Callable[[Any, Any], bool] | None = None,
     reply: Callable[..., Any] | None = None,
+    fairness: Fair = "weak",
 ) -> Callable[[F], F]:
     """Declare a joint step of two processes, (self, s, t), enabled while `when(s)` holds.
 
@@ -345,7 +377,9 @@ def meet(
     reply: if `s` only reads from the peer, the method that returns the value read, as in `poll`.
     """
     asked = reply.__name__ if reply else ""
-    return _mark(lambda name: [Handler("meet", name, when=when, limit=limit, reply=asked)])
+    return _mark(
+        lambda name: [Handler("meet", name, when=when, limit=limit, reply=asked)], fairness
+    )
 
 
 def _mark_bound(method: F) -> F:
@@ -449,6 +483,10 @@ class Protocol(Generic[State]):
 
     def symmetric(self) -> tuple[tuple[Id, ...], ...]:
         """Groups of interchangeable processes, for symmetry reduction. Verified when used."""
+        return ()
+
+    def fairness(self) -> tuple[Condition, ...]:
+        """Conditions made with `weak` and `strong`. They replace the default ones of their steps."""
         return ()
 
     def promises(self) -> tuple[Any, ...]:

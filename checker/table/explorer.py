@@ -139,13 +139,9 @@ class TableExplorer:
                 from splitbrain.table.search.livelock import find_livelock
 
                 livelock = find_livelock(search)
-            if (
-                self.monitor.recoverable
-                and request.search == "bfs"
-                and request.limits.depth is None
-            ):
+            if self.monitor.recoverable and request.search == "bfs":
                 # Imported late, too.
-                from splitbrain.table.search.recovery import judge_tables
+                from splitbrain.table.search.progress import judge_tables
 
                 judge_tables(search, stopped)
             if self._file:

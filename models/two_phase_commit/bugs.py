@@ -11,6 +11,8 @@ from splitbrain.models.two_phase_commit.model import (
     Phase,
     TwoPhaseCommit,
 )
+from splitbrain.properties.atomic_commit import every_wait_ends
+from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id
 
 
@@ -55,3 +57,11 @@ class ForgetsWithoutAcks(TwoPhaseCommit):
 
     def may_forget(self, outcome: Phase, acks: frozenset[Id]) -> bool:
         return True
+
+
+@frozen
+class UnderFairness(TwoPhaseCommit):
+    """The unchanged protocol, with the liveness property that it does not have."""
+
+    def promises(self) -> tuple[Property, ...]:
+        return (every_wait_ends,)

@@ -202,7 +202,7 @@ def opens_with_its_violation(file):
     sim = Simulation.from_trace(file)
     claimed = sim.plan.properties[0]
     assert claimed.kind == "at_rest" or not sim.system.reductions.skips_no_ops
-    assert claimed.kind == "recoverable" or claimed.name in {*sim.violations, *sim.reached}
+    assert claimed.is_progress or claimed.name in {*sim.violations, *sim.reached}
 
 
 @pytest.mark.parametrize("name", ["raft/vote-without-log", "two_phase_commit/*"])

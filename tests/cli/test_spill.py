@@ -14,6 +14,7 @@ import splitbrain
 from benchmarks.models import two_phase
 from splitbrain.checks import long_search
 from splitbrain.errors import UsageError
+from splitbrain.models.two_phase_commit.bugs import UnderFairness
 from splitbrain.search.sharding import Sharding
 from splitbrain.table.search.state_store import NoRoomError, StateStore
 from splitbrain.table.shards.coordinator import Coordinator
@@ -204,6 +205,12 @@ def test_recoverability_is_undetermined_only_after_leaving_memory(tmp_path, requ
     open_ = [r for r in found.report.results if r.property.kind == "recoverable"]
     assert found.verdicts == expected | {r.property.name: "undetermined" for r in open_}
     assert "needs all states in memory" in open_[0].reason
+
+
+def test_liveness_is_undetermined_after_leaving_memory(tmp_path, early):
+    found = splitbrain.check(UnderFairness(nodes=3), engine="table", spill=tmp_path)
+    assert found.verdicts == {"every_wait_ends": "undetermined"}
+    assert "needs all states in memory" in found.report.results[0].reason
 
 
 @pytest.mark.extended

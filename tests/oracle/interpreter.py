@@ -12,6 +12,7 @@ A model lists its handlers in `rules`, so that not even the decorators are trust
 from collections import Counter
 from enum import Enum
 from itertools import combinations, permutations, product
+from math import inf
 from types import SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -40,6 +41,9 @@ class Action(NamedTuple):
     name: str
     process: Any = None
     message: Any = None
+    #: For fairness: the rule, unless the step is a fault or request, and the sender or subject.
+    rule: str = ""
+    other: Any = None
 
 
 class Claim(NamedTuple):
@@ -97,7 +101,8 @@ class Interpreter:
 
     def initial(self):
         nodes = {id: self.model.initial(id) for id in self.model.processes()}
-        state = State(nodes, {k: v for k, v in self.scope.items() if type(v) is int}, None)
+        scope = {name: inf if value == "unlimited" else value for name, value in self.scope.items()}
+        state = State(nodes, {k: v for k, v in scope.items() if not isinstance(v, str)}, None)
         for view in self.views(state) if self.fold else ():
             state = state._replace(seen=self.fold(state.seen, None, view))
         return state
@@ -131,7 +136,10 @@ class Interpreter:
                 taken = state if stays else state._replace(letters=earlier + later)
                 (rule,) = (r for r in self.rules("deliver") if r.message is type(message))
                 for after in self.run(taken, rule, dst, message, *([src] if rule.sender else [])):
-                    yield Action("deliver", type(message).__name__, dst, message), after
+                    yield (
+                        Action("deliver", type(message).__name__, dst, message, rule.name, src),
+                        after,
+                    )
 
     def timers(self, state, limited):
         for kind, id in product(("timeout", "poll", "meet"), state.running()):
@@ -139,8 +147,12 @@ class Interpreter:
                 node = state.nodes[id]
                 if rule.when(node) and (not limited or rule.limit(self.model, node)):
                     for start, event in self.timer_events(state, kind, id, limited):
+                        is_lossy = kind == "poll" and len(event[0]) < len(self.replies(state, id))
                         for after in self.run(start, rule, id, *event):
-                            yield Action(kind, rule.name, id), after
+                            yield (
+                                Action(kind, rule.name, id, rule="" if is_lossy else rule.name),
+                                after,
+                            )
 
     def timer_events(self, state, kind, id, lossy):
         if kind == "timeout":
@@ -148,11 +160,14 @@ class Interpreter:
         elif kind == "meet":
             yield from ((state, (state.nodes[peer],)) for peer in state.peers(id))
         else:
-            replies = [(peer, self.model.reply(state.nodes[peer])) for peer in state.peers(id)]
-            replies = [reply for reply in replies if reply[1] is not None]
-            for lost in range(1 + min(len(replies), state.budget["drops"] * lossy)):
+            replies = self.replies(state, id)
+            for lost in range(1 + min(len(replies), state.budget["drops"] if lossy else 0)):
                 for heard in combinations(replies, len(replies) - lost):
                     yield state.spend("drops", lost), (dict(heard),)
+
+    def replies(self, state, id):
+        replies = [(peer, self.model.reply(state.nodes[peer])) for peer in state.peers(id)]
+        return [reply for reply in replies if reply[1] is not None]
 
     def suspicions(self, state, false):
         if self.scope["detector"] == "none" or (false and not state.budget["suspicions"]):
@@ -160,7 +175,10 @@ class Interpreter:
         for rule, id, peer in product(self.rules("suspect"), state.running(), state.nodes):
             if peer != id and (peer in state.peers(id)) == false:
                 for after in self.run(state.spend("suspicions", false), rule, id, peer):
-                    yield Action("suspect", "suspect", id), after
+                    yield (
+                        Action("suspect", "suspect", id, None, "" if false else rule.name, peer),
+                        after,
+                    )
 
     def requests(self, state):
         for rule, id in product(self.rules("request"), state.running()):

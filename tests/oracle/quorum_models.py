@@ -57,6 +57,8 @@ def shown(view, fields):
 class QuorumModel:
     """seen: what the safety properties have been asked."""
 
+    most_states = 1_000
+
     def __init__(self, seed):
         self.seed, self.random, self.seen = seed, Random(seed), set()
         choice = self.random.choice

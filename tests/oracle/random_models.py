@@ -169,16 +169,23 @@ class RandomModel:
             count = self.pick((0, 1, 1, 1, 1, 1, 2), rule.name, s, event)
             return tuple(self._outcome(rule, s, *event, at) for at in range(count))
 
-        timing = {"when": rule.when, "limit": rule.limit}
+        fair = {} if rule.kind == "request" else {"fairness": self.fairness_of(rule)}
+        timing = {"when": rule.when, "limit": rule.limit, **fair}
         decorator, parameters = {
-            "deliver": (sb.upon(rule.message or Put), ["msg", "src"][: 1 + rule.sender]),
-            "suspect": (sb.upon(sb.Suspect), ["peer"]),
+            "deliver": (sb.upon(rule.message or Put, **fair), ["msg", "src"][: 1 + rule.sender]),
+            "suspect": (sb.upon(sb.Suspect, **fair), ["peer"]),
             "request": (sb.request(), []),
             "timeout": (sb.timeout(**timing), []),
             "poll": (sb.poll(reply, **timing), ["replies"]),
             "meet": (sb.meet(**timing), ["t"]),
         }[rule.kind]
         return decorator(signed(handle, rule.name, ["self", "s", *parameters]))
+
+    def fairness_of(self, rule):
+        return "weak"
+
+    def is_limited(self):
+        return True
 
     def _model(self):
         def reply(_, s):
@@ -187,7 +194,9 @@ class RandomModel:
         chance = self.random.random
         timing = {
             "when": lambda s: bool(s.fuel) or self.draw("when", s) % 4 == 0,
-            "limit": lambda _, s: bool(s.fuel) or self.draw("limit", s) % 2 == 0,
+            "limit": lambda _, s: (
+                bool(s.fuel) or self.draw("limit", s) % 2 == 0 or not self.is_limited()
+            ),
         }
         rules = [Rule("deliver", m.__name__.lower(), m, chance() < 0.4) for m in (Put, Delete)]
         rules += [Rule(kind, f"on_{kind}", **timing) for kind in ("timeout", "request", "suspect")]

@@ -2,6 +2,7 @@
 
 from typing import Any, NamedTuple
 
+from tests.oracle import witnesses
 from tests.oracle.quorum_models import QuorumModel
 
 
@@ -20,48 +21,64 @@ CHOICE, DEAD, CACHE = "checks.reducing", "semantics.dead_messages", "semantics.h
 STEPS, CLOSURES = "search.deferred.steps", "search.deferred.closures"
 
 CONDITIONS = {
-    "messages are not observed": Condition(CHOICE, "Observes.MESSAGES | ", "", 0),
+    "messages are not observed": Condition(CHOICE, "Observes.MESSAGES | ", "", 204),
     "stuttering is not observed": Condition(CHOICE, " | Observes.STUTTERING", "", 14),
     "no bound with progress": Condition(CHOICE, " or unconsumed", "", 41),
     "dead messages are confirmed": Condition(DEAD, "return not all(", "return False and all(", 12),
     "crashes are transitions": Condition(DEAD, "self._environment.budget.restarts", "False", 13),
     "joint steps are transitions": Condition(DEAD, "    if effect.others:", "    if False:", 36),
-    "transitions are renamed": Condition(DEAD, "rename(old), rename(new)", "old, new", 0),
-    "a held step stays": Condition(
-        DEAD, " or not self._model.within_limit(handler, args[0])", "", 0
+    "transitions are renamed": Condition(
+        DEAD, "rename(old), rename(new)", "old, new", witnesses.renamed_transition
     ),
-    "a timer's messages stay": Condition(DEAD, "return consumes or ", "return ", 0),
-    "a loop's messages stay": Condition(DEAD, "return observed and", "return False and", 0),
-    "a refused message blocks": Condition(CACHE, "effects or not self._in_order", "True", 0),
+    "a held step stays": Condition(
+        DEAD, " or not self._model.within_limit(handler, args[0])", "", witnesses.held_step
+    ),
+    "a timer's messages stay": Condition(
+        DEAD, "return consumes or ", "return ", witnesses.endless_timer
+    ),
+    "a loop's messages stay": Condition(
+        DEAD, "return observed and", "return False and", witnesses.endless_loop
+    ),
+    "a refused message blocks": Condition(
+        CACHE, "effects or not self._in_order", "True", witnesses.refused_message
+    ),
     "a component may matter": Condition(
         CACHE,
         "local):\n            return False\n        known",
         "local):\n            return True\n        known",
         162,
     ),
-    "a set network": Condition(
-        CHOICE, 'environment.network == "set"', "True", lambda: QuorumModel(0)
-    ),
+    "a set network": Condition(CHOICE, 'environment.network == "set"', "True", 0),
     "asynchronous timing": Condition(CHOICE, 'environment.timing == "asynchronous"', "True", 33),
     "no partitions": Condition(
-        CHOICE, "<= _LOCAL_BUDGETS", '<= {*_LOCAL_BUDGETS, "partitions"}', 0
+        CHOICE, "<= _LOCAL_BUDGETS", '<= {*_LOCAL_BUDGETS, "partitions"}', witnesses.partition
     ),
-    "no pauses": Condition(CHOICE, "<= _LOCAL_BUDGETS", '<= {*_LOCAL_BUDGETS, "pauses"}', 0),
+    "no pauses": Condition(
+        CHOICE, "<= _LOCAL_BUDGETS", '<= {*_LOCAL_BUDGETS, "pauses"}', witnesses.pause
+    ),
     "no meetings": Condition(CHOICE, 'h.kind == "meet"', "False", 30),
-    "no joint polls": Condition(CHOICE, 'h.kind == "poll"', "False", 0),
+    "no joint polls": Condition(CHOICE, 'h.kind == "poll"', "False", witnesses.joint_poll),
     "no components": Condition(CHOICE, " or components(model)", "", 162),
-    "no bounds": Condition(CHOICE, " or bounds_of(plan.protocol)", "", 0),
+    "no bounds": Condition(CHOICE, " or bounds_of(plan.protocol)", "", witnesses.bound),
     "safety only": Condition(CHOICE, '"step", "reachable")', '"step", "reachable", "at_rest")', 2),
-    "views only": Condition(CHOICE, "prop.words or (", "(", 0),
+    "views only": Condition(CHOICE, "prop.words or (", "(", 111),
     "sending to oneself is loud": Condition(
         STEPS, " and effect.local.id not in receivers", "", 172
     ),
-    "changing a history is loud": Condition(STEPS, " and following == history", "", 0),
-    "changing a reply is loud": Condition(STEPS, "[self.replies[local], *read]", "read", 0),
+    "changing a history is loud": Condition(STEPS, " and following == history", "", 194),
+    "changing a reply is loud": Condition(
+        STEPS, "[self.replies[local], *read]", "read", witnesses.changed_reply
+    ),
     "a joint step is loud": Condition(
         STEPS, "[self.replies[local], *read]", "[self.replies[local]]", 22
     ),
-    "a visible step is not silent": Condition(STEPS, "seen == seen_after", "True", 0),
-    "histories are confirmed": Condition(STEPS, "return bool(wrong)", "return False", 0),
-    "offers are made together": Condition(CLOSURES, "not more & of_sender & ~each", "True", 0),
+    "a visible step is not silent": Condition(
+        STEPS, "seen == seen_after", "True", witnesses.visible_step
+    ),
+    "histories are confirmed": Condition(
+        STEPS, "return bool(wrong)", "return False", witnesses.history_of_an_order
+    ),
+    "offers are made together": Condition(
+        CLOSURES, "not more & of_sender & ~each", "True", witnesses.exclusive_offers
+    ),
 }

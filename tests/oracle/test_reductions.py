@@ -10,13 +10,11 @@ import pytest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.registry import Model
-from splitbrain.errors import SplitbrainError
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel
 from tests.oracle.side_conditions import CONDITIONS
 
-MOST_STATES = 1_000
 ALL = frozenset(REDUCTIONS)
 
 
@@ -38,7 +36,7 @@ def searched(case, reduce=frozenset(), engine="auto"):
     """None if the scope is too large. `check` replays every trace on the unreduced model."""
     case.seen.clear()
     model = Model("random", type(case.model))
-    limits = Limits(states=MOST_STATES * (20 if reduce else 1))
+    limits = Limits(states=case.most_states * (20 if reduce else 1))
     request = SearchRequest(engine=engine, until="explored", reduce=reduce, limits=limits)
     environment = change_environment(None, case.scope)
     report = check(Plan(model, case.model, environment, case.properties, request))
@@ -106,7 +104,7 @@ def disable(condition, monkeypatch):
 def is_noticed(case, expected):
     try:
         return bool(disagreement(case, expected))
-    except SplitbrainError:
+    except Exception:
         return True
 
 

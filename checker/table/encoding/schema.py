@@ -34,6 +34,7 @@ class Tables(Record):
     keeps: int  #: whether a message stays in its channel when it has arrived
     loops: int  #: whether a step that changes nothing is a successor
     prunes: int  #: whether dead messages are removed
+    spread: int  #: how far epochs may be apart; -1 if their shifts are not identified
     folds: int  #: whether there is a history
     shared: int  #: how many of the n are no processes but shared components
     drop: int  #: where the effect of a drop stands in `lists`, and behind it that of a duplicate
@@ -183,15 +184,18 @@ FLAGS = {
 # poll: answers, handler, process, local state; who joins an event: the event, its place, and its local
 # state, or -1 where it is not reached. What is outside is said by all fields of the state.
 # A pruning has channel, local state and content; an exchange has history and offset. Only checkpoints
-# of earlier releases have HISTORY_IMAGE, which numbers a whole orbit.
+# of earlier releases have HISTORY_IMAGE, which numbers a whole orbit. A span has field and number, and
+# a shift also the rounds.
 ARITY = dict(
-    enumerate((1, 2, 3, 3, 4, 4, 3, 3, 4, 2, 3, 3, 3, 2, 4, 4, 3, 3, 2, 2, 2, 1, 1, 0, 4, 3, 1, 2))
+    enumerate(
+        (1, 2, 3, 3, 4, 4, 3, 3, 4, 2, 3, 3, 3, 2, 4, 4, 3, 3, 2, 2, 2, 1, 1, 0, 4, 3, 1, 2, 2, 3)
+    )
 )
 (
     WORLD, CONTENT, DELIVERY, PUSH, TIMER, GUARD, REPLY, REQUEST, REPORT, RESTART, HARM, VIEW,
     FOLD, ANSWERS, POLL, MEETING, JOIN, EXPIRY, DRIFT, LOCAL_IMAGE, CONTENT_IMAGE, WORLD_IMAGE,
-    HISTORY_IMAGE, OUTSIDE, PACKED_POLL, PRUNING, HISTORY_SIGNATURE, HISTORY_EXCHANGE,
-) = range(28)  # fmt: skip
+    HISTORY_IMAGE, OUTSIDE, PACKED_POLL, PRUNING, HISTORY_SIGNATURE, HISTORY_EXCHANGE, SPAN, SHIFT,
+) = range(30)  # fmt: skip
 
 # Whether a peer would reply to a process: see `Tables.reach`.
 ANSWERING, SILENT = 1, 2
@@ -199,7 +203,7 @@ ANSWERING, SILENT = 1, 2
 # Kinds of entries in the memo.
 MEMO_VIEWS, MEMO_WORD, MEMO_STEP, MEMO_FOLD, MEMO_ANSWERS, MEMO_POLL, MEMO_PACKED = range(7)
 #: More: the tag of a key has four bits, and these have the highest one set.
-MEMO_JOIN, MEMO_PRUNING, MEMO_EXCHANGE = -2, -3, -4
+MEMO_JOIN, MEMO_PRUNING, MEMO_EXCHANGE, MEMO_SPAN, MEMO_SHIFT = range(-2, -7, -1)
 
 # Kinds of entries among the sights.
 (

@@ -16,7 +16,8 @@ from splitbrain.table.encoding.schema import (
     memo_get,
     memo_key,
 )
-from splitbrain.table.kernels.fields import unpack
+from splitbrain.table.kernels.epochs import lower_epochs
+from splitbrain.table.kernels.fields import unpack, used_field
 from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.visited_set import OCCUPIED
 from splitbrain.table.kernels.worklists import record_miss
@@ -25,12 +26,6 @@ from splitbrain.table.native.record import Int64_1D, Int64_2D
 
 #: Columns of `Scratch.ranks`: the signature of a member, and a label that it shares with its twins.
 SIGNATURE, TWIN = 0, 1
-
-
-@inlined
-def used_field(tables: Tables, x: int) -> int:
-    """The x-th field in use, for x below `n + 2 + channels`."""
-    return x if x < tables.n + 2 else tables.n + 2 + tables.used[x - tables.n - 2]
 
 
 @inlined
@@ -184,6 +179,8 @@ def write_canonical_form(
     """Write the canonical form of rows[at] to keys[at]. Returns False after a miss."""
     fields, members = scratch.fields, tables.members.shape[0]
     unpack(tables, rows, at, fields)
+    if tables.spread >= 0 and not lower_epochs(tables, scratch):
+        return False
     if not sign(tables, scratch):
         return False
     sort_members(tables, scratch, 0, members, SIGNATURE)

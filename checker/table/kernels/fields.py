@@ -46,3 +46,9 @@ def any_differs(rows: Int64_2D, at: int, others: Int64_2D, begin: int, end: int)
             if others[k, x] != rows[at, x]:
                 return True
     return False
+
+
+@inlined
+def used_field(tables: Tables, x: int) -> int:
+    """The x-th field in use, for x below `n + 2 + channels`."""
+    return x if x < tables.n + 2 else tables.n + 2 + tables.used[x - tables.n - 2]

@@ -27,6 +27,8 @@ from splitbrain.table.kernels.worklists import add_event, record_miss
 from splitbrain.table.native.instructions import lowest, prefetch
 from splitbrain.table.native.kernel import device, inlined, linked
 
+#: In place of the channel of an event: a reply to this poll is lost.
+LOSSY = -2
 #: The lower half of a word.
 LOW = 2**32 - 1
 
@@ -120,7 +122,8 @@ def add_poll(tables: Tables, scratch: Scratch, unlimited: int, h: int, i: int) -
             break
         at = tables.choices[answers, lost]
         for x in range(lists[at]):
-            add_event(scratch, poll_effects(tables, scratch, h, i, lists[at + 1 + x]), i, after)
+            effects = poll_effects(tables, scratch, h, i, lists[at + 1 + x])
+            add_event(scratch, effects, i, after, LOSSY if lost else -1)
 
 
 @device

@@ -16,6 +16,7 @@ from splitbrain.table.encoding.schema import (
     memo_key,
     packed_key,
 )
+from splitbrain.table.kernels.epochs import is_within_spread
 from splitbrain.table.kernels.fields import field
 from splitbrain.table.native.kernel import device, inlined
 from splitbrain.table.native.record import Int64_2D
@@ -82,6 +83,10 @@ def sight(tables: Tables, rows: Int64_2D, at: int, views: int, footprint: int) -
 @device
 def within_bounds(tables: Tables, rows: Int64_2D, at: int) -> int:
     """Whether the state rows[at] is within the bounds of the model; -1 if that is not known."""
+    if tables.spread >= 0:
+        within = is_within_spread(tables, rows, at)
+        if within <= 0:
+            return within
     views = views_of(tables, rows, at)
     if views < 0:
         return views

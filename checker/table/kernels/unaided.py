@@ -21,7 +21,7 @@ from splitbrain.table.kernels.enabled import (
 from splitbrain.table.kernels.fields import field, unpack
 from splitbrain.table.kernels.joint_events import APART
 from splitbrain.table.kernels.local_steps import write_listed_steps, write_straight
-from splitbrain.table.kernels.polls import add_polls
+from splitbrain.table.kernels.polls import LOSSY, add_polls
 from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.sleep_sets import timeout_units
 from splitbrain.table.kernels.successors import write_successors
@@ -85,10 +85,10 @@ def expand_unaided(
         add_timeouts(tables, scratch, unlimited)
         if tables.guards.shape[1]:
             add_polls(tables, scratch, unlimited)
-            # An answer that is lost is a fault, and shows in the world.
+            # An answer that is lost is a fault.
             kept = 0
             for x in range(status[EVENTS]):
-                if events[x, 2] == world:
+                if events[x, 3] != LOSSY:
                     for y in range(events.shape[1]):
                         events[kept, y] = events[x, y]
                     kept += 1

@@ -14,10 +14,10 @@ from contextlib import suppress
 from typing import Any, ClassVar, Literal
 
 #: Kinds of numbers, as `memoryview` and `array` name them, and how many bytes each takes.
-CODES: dict[str, Literal["q", "i", "b", "Q"]] = {
-    "int64": "q", "int32": "i", "int8": "b", "uint64": "Q"
+CODES: dict[str, Literal["q", "i", "h", "b", "Q"]] = {
+    "int64": "q", "int32": "i", "int16": "h", "int8": "b", "uint64": "Q"
 }  # fmt: skip
-WIDTHS = {"int64": 8, "int32": 4, "int8": 1, "uint64": 8}
+WIDTHS = {"int64": 8, "int32": 4, "int16": 2, "int8": 1, "uint64": 8}
 #: Bytes in a line of the cache. No two blocks share one, for workers that write to the same line wait
 #: for each other.
 LINE = 64

@@ -20,14 +20,16 @@ from splitbrain.table.native.fingerprint import sources_digest
 from splitbrain.table.native.kernel_cache import SYMBOL
 from splitbrain.table.native.link import load
 
-_BREADTH_FIRST = "bfs", "recovery"
+_BREADTH_FIRST = "bfs", "recovery", "liveness"
+_PROGRESS = "recovery", "liveness"
 #: Which kinds of search need the kernels of a module; every kind needs those of all others. "recovery"
-#: is a breadth-first search that also looks whether the cluster recovers. A large one compiles the
-#: random walks beside it when it first takes them.
+#: is a breadth-first search that also looks whether the cluster recovers, and "liveness" also for fair
+#: cycles. A large one compiles the random walks beside it when it first takes them.
 _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,
-    "recovery": ("recovery",), "beyond_bounds": ("recovery",), "unaided": ("recovery",),
+    "recovery": _PROGRESS, "beyond_bounds": _PROGRESS, "unaided": _PROGRESS,
+    "fair_cycles": ("liveness",),
     "dfs": ("dfs",), "shards": (), "deltas": (),
     "random_walks": ("random",),
 }  # fmt: skip

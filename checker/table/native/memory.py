@@ -15,7 +15,8 @@ from splitbrain.table.native.fingerprint import CHECKS_BOUNDS
 from splitbrain.table.native.record import ArrayType, Record
 
 TYPES = {
-    "int64": WORD, "uint64": WORD, "int32": ir.IntType(32), "int8": ir.IntType(8)
+    "int64": WORD, "uint64": WORD,
+    "int32": ir.IntType(32), "int16": ir.IntType(16), "int8": ir.IntType(8),
 }  # fmt: skip
 #: The type of all heads.
 HEAD = WORD.as_pointer()

@@ -24,6 +24,7 @@ class ArrayType(NamedTuple):
 
 Int8_1D = Annotated[Any, ArrayType("int8", "i")]
 Int8_2D = Annotated[Any, ArrayType("int8", "ij")]
+Int16_1D = Annotated[Any, ArrayType("int16", "i")]
 Int32_1D = Annotated[Any, ArrayType("int32", "i")]
 Int32_2D = Annotated[Any, ArrayType("int32", "ij")]
 Int32_4D = Annotated[Any, ArrayType("int32", "ijkl")]

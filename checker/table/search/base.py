@@ -153,8 +153,9 @@ class Workspace:
             self.request.search != "random"
             and self.symmetry is None
             and not self.system.folds
+            and not any(prop.is_liveness for prop in properties)
             and bool(whole or self.system.bounds)
-            and not any(prop.kind in ("step", "recoverable") for prop in whole)
+            and not any(prop.kind == "step" or prop.is_progress for prop in whole)
         )
         tables = SystemTables(
             self.system,
@@ -164,7 +165,7 @@ class Workspace:
             narrows_views,
             view_fields=None if whole else self._history_fields(),
         )
-        return PropertyTables(tables, self.monitor, keep=self.request.symmetry)
+        return PropertyTables(tables, self.monitor, keep=self.symmetry is not None)
 
     def _history_fields(self) -> Fields:
         """The fields that histories read; None if some part of the search needs whole views."""

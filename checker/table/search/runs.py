@@ -17,7 +17,7 @@ class RunFinder:
         self, system: System, symmetry: Symmetry | None, tables: SystemTables, store: StateStore
     ) -> None:
         self._successors = system.successors
-        self._key = symmetry.key if symmetry else lambda state: state
+        self.key = symmetry.key if symmetry else lambda state: state
         self._tables, self._store = tables, store
         #: Returns the rows on the path to a state, if the store does not hold its ancestors.
         self.lineage: Callable[[int], list[list[int]]] | None = None
@@ -39,5 +39,5 @@ class RunFinder:
             rows = self.lineage(at)
             row, parents, at = rows.__getitem__, range(-1, len(rows)), len(rows) - 1
         return trace_back(
-            self._successors, self._key, lambda at: decode(row(at)), parents, at, beyond, breaks
+            self._successors, self.key, lambda at: decode(row(at)), parents, at, beyond, breaks
         )

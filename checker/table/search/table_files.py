@@ -126,6 +126,8 @@ def table_file(
     if (
         request.symmetry
         or system.dead_messages
+        or system.spread is not None
+        or any(prop.is_liveness for prop in properties)
         or request.checkpoints
         or "<" in model.__qualname__
         or not is_shipped(model)

@@ -29,7 +29,8 @@ class Event(NamedTuple):
 
     run: gives the effects, for the local states of those that have `joined`. waiting: who has yet to
     join: shared components, or None for a process. idle: whether effects count that change nothing.
-    reads: whether the next one joins with a reply in place of its local state.
+    reads: whether the next one joins with a reply in place of its local state. subject: see
+    `Interners.action`.
     """
 
     kind: str
@@ -40,7 +41,7 @@ class Event(NamedTuple):
     waiting: tuple[Share | None, ...] = ()
     joined: tuple[Any, ...] = ()
     idle: bool = False
-    message: Any = None
+    subject: Any = None
     reads: bool = False
 
 
@@ -132,7 +133,7 @@ class HandlerTables:
             place = self._interners.place[Id(share.name, 0)]
             return self._storage.lists.intern((-1, self._number(event), place, share.needed))
         effects = event.run(*event.joined)
-        return self._store(effects, *event[:4], event.idle, event.message) if effects else 0
+        return self._store(effects, *event[:4], event.idle, event.subject) if effects else 0
 
     def _store(
         self,
@@ -142,7 +143,7 @@ class HandlerTables:
         i: int,
         before: Any,
         idle: bool = False,
-        message: Any = None,
+        subject: Any = None,
     ) -> int:
         """Add effects to the lists. Returns their position, or 0 if none is a step. See `Event`."""
         numbers, interners = [0, 0], self._interners
@@ -162,7 +163,7 @@ class HandlerTables:
                 numbers += -1 - j, self._locals[j](local)
         if not numbers[0]:
             return 0
-        numbers[1] = interners.action(kind, name, self._ids[i], message)
+        numbers[1] = interners.action(kind, name, self._ids[i], subject)
         return self._storage.lists.intern(numbers)
 
     def _number(self, event: Event) -> int:
@@ -188,10 +189,10 @@ class HandlerTables:
         if shares:
             run = partial(self._deliver, local, envelope)
             pointer = self._pointer(
-                Event("deliver", name, i, local, run, shares, (), idle, message)
+                Event("deliver", name, i, local, run, shares, (), idle, envelope)
             )
         elif effects := self._deliver(local, envelope):
-            pointer = self._store(effects, "deliver", name, i, local, idle, message)
+            pointer = self._store(effects, "deliver", name, i, local, idle, envelope)
         self._deliveries += (c, local_id, m, pointer)
 
     def fill_timer(self, unlimited: int, h: int, i: int, local_id: int) -> None:
@@ -227,7 +228,7 @@ class HandlerTables:
     def _report(self, kind: str, i: int, local: Any, *peer: Id) -> Event:
         shares = self._model_cache.shares(kind, local)
         run = partial(self._model_cache.report, kind, local, *peer)
-        return Event(kind, kind, i, local, run, shares)
+        return Event(kind, kind, i, local, run, shares, subject=peer[0] if peer else None)
 
     def fill_expiry(self, i: int, j: int, local_id: int) -> None:
         """Find what becomes of component i when it gives up on process j."""
@@ -350,5 +351,5 @@ class HandlerTables:
             if waiting := event.waiting[1:]:
                 pointer = self._pointer(event._replace(waiting=waiting, joined=joined, reads=False))
             elif effects := event.run(*joined):
-                pointer = self._store(effects, *event[:4], event.idle, event.message)
+                pointer = self._store(effects, *event[:4], event.idle, event.subject)
             combinations.put(a.MEMO_JOIN, number, joining, pointer)

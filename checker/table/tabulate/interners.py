@@ -4,8 +4,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from operator import le
 from typing import Any
 
+from splitbrain.semantics.fair_steps import Label
 from splitbrain.semantics.handlers import UNSEEN
 from splitbrain.semantics.network import Flight
+from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Event
@@ -30,6 +32,8 @@ class Interners:
         self.ids = system.ids
         n = self.n = len(system.ids)
         self.tells_events = tells_events
+        #: Whether they have one for each `Label` instead. No search needs both.
+        self._tells_labels = Observes.SENDERS in system.observed and not tells_events
         self.place = {id: i for i, id in enumerate(self.ids)}
         tally = self.tally = Tally()
         self.locals = [IdentityInterner(tally) for _ in range(n)]
@@ -61,8 +65,12 @@ class Interners:
         self.in_fields = [items for axis in "lwyq" for items in self._on_axes[axis]]
         self._sized = [items for each in self._on_axes.values() for items in each]
 
-    def action(self, kind: str, name: str, process: Id | None = None, message: Any = None) -> int:
-        """The number of an action."""
+    def action(self, kind: str, name: str, process: Id | None = None, subject: Any = None) -> int:
+        """The number of an action. subject: the envelope that it delivers, or the peer of a report."""
+        is_delivery = isinstance(subject, Envelope)
+        if self._tells_labels:
+            return self.names(Label(kind, name, process, subject.src if is_delivery else subject))
+        message = subject.message if is_delivery else None
         if not self.tells_events:
             return self.names(name)
         # Messages belong to interned envelopes, so their `id()` is stable.
@@ -74,7 +82,7 @@ class Interners:
     @property
     def action_names(self) -> Iterator[str]:
         """The names of the actions, by their numbers."""
-        return (item.name if isinstance(item, Event) else item for item in self.names.items)
+        return (item if isinstance(item, str) else item.name for item in self.names.items)
 
     def counts(self) -> list[int]:
         """How many numbers each field of a state must be able to hold."""

@@ -85,7 +85,7 @@ class PropertyTables:
     def _questions(self) -> list[Question]:
         """What is asked of each state."""
         questions = [
-            Question(1 << bit, prop, prop.kind in ("reachable", "recoverable"))
+            Question(1 << bit, prop, prop.kind == "reachable" or prop.is_progress)
             for bit, prop in enumerate(self._state_properties)
         ]
         questions += [
@@ -216,7 +216,8 @@ class PropertyTables:
             if prop.name not in self._monitor.decided:
                 bits |= 1 << bit
         for bit, prop in enumerate(self._monitor.properties):
-            if prop.name not in self._monitor.non_vacuous:
+            # The cause of a liveness property is needed in every state.
+            if prop.name not in self._monitor.non_vacuous or prop.is_liveness:
                 bits |= 1 << a.HALF + bit
         return bits
 
@@ -294,7 +295,7 @@ class PropertyTables:
                 healed |= bit if prop.healed else 0
 
         for at, prop in enumerate(self._state_properties):
-            if prop.kind == "recoverable":
+            if prop.is_progress:
                 # No single state decides it, but of each one must know whether the goal is met.
                 always |= a.NO_BIT
             elif prop.name not in self._monitor.decided:

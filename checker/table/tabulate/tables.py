@@ -16,6 +16,7 @@ from splitbrain.table.encoding.storage import Storage
 from splitbrain.table.kernels.sleep_sets import timeout_unit
 from splitbrain.table.tabulate.bounds import BoundTables
 from splitbrain.table.tabulate.channels import ChannelTables
+from splitbrain.table.tabulate.epochs import EpochTables
 from splitbrain.table.tabulate.handlers import HandlerTables
 from splitbrain.table.tabulate.interners import Interners
 from splitbrain.table.tabulate.projections import Projections
@@ -23,7 +24,7 @@ from splitbrain.table.tabulate.renaming import TABLES as RENAME_TABLES
 from splitbrain.table.tabulate.renaming import RenameTables
 from splitbrain.table.tabulate.sights import Sights
 from splitbrain.table.tabulate.views import ViewTables
-from splitbrain.table.tabulate.world import WorldTables
+from splitbrain.table.tabulate.world import WorldTables, most_lost
 
 
 class Unnumbered(Protocol):
@@ -78,6 +79,7 @@ class SystemTables:
         everything = system, self.interners, self.storage
         self.worlds = WorldTables(*everything)
         self.channels = ChannelTables(*everything)
+        self._epochs = EpochTables(*everything, self.channels)
         self.handlers = HandlerTables(
             *everything, keep_calls=bool(symmetry or system.dead_messages)
         )
@@ -116,6 +118,8 @@ class SystemTables:
             a.JOIN: self.handlers.fill_join,
             a.EXPIRY: self.handlers.fill_expiry,
             a.DRIFT: self.handlers.fill_drift,
+            a.SPAN: self._epochs.fill_span,
+            a.SHIFT: self._epochs.fill_shift,
             a.PRUNING: self.channels.fill_pruning,
             a.HISTORY_SIGNATURE: self.renames.fill_history_signature,
             a.HISTORY_EXCHANGE: self.renames.fill_history_exchange,
@@ -160,6 +164,7 @@ class SystemTables:
             return
         if kind == a.OUTSIDE:
             # What that numbers is in the log already, or comes into it now.
+            self._epochs.fill_spans(miss[1:])
             self._bounds.fill(miss[1:])
             return
         self.log.frombytes(_ENTRY.pack(*miss))
@@ -273,7 +278,7 @@ def _axes(system: System, symmetry: Symmetry | None, capacities: Capacities) -> 
     return {
         "i": n, "c": n * n, "u": 2, "T": len(of("timeout")), "P": len(of("poll")),
         "M": len(of("meet")), "R": len(of("request")), "H": len(system.harmful), "a": n + 1,
-        "k": system.environment.budget.drops + 2,
+        "k": most_lost(system.environment.budget, n) + 2,
         "p": len(symmetry.orbits.members) if symmetry else 0, "f": 2 + n + n * n,
         **dict.fromkeys("lmqgwy", capacities.entries),
     }  # fmt: skip

@@ -3,6 +3,8 @@
 from collections.abc import Iterable
 from typing import Any
 
+from splitbrain.semantics.environment import Budget
+from splitbrain.semantics.shares import is_unlimited
 from splitbrain.semantics.system import System
 from splitbrain.semantics.world import World
 from splitbrain.spec.values import Id
@@ -13,6 +15,11 @@ from splitbrain.table.tabulate.interners import Interners
 
 #: Budgets that handlers spend, and no fault of the world.
 _OF_HANDLERS = ("requests", "suspicions", "expiries", "drifts")
+
+
+def most_lost(budget: Budget, processes: int) -> int:
+    """How many drops one step may spend, as far as the tables must know."""
+    return processes if is_unlimited(budget.drops) else budget.drops
 
 
 class WorldTables:
@@ -85,7 +92,7 @@ class WorldTables:
                 joined = 3 if world.joins(id, component) else 4
                 put("reach", joined, w, i, c)
                 put("reach", joined, w, c, i)
-        for k in range(1, world.budget.drops + 1):
+        for k in range(1, most_lost(world.budget, n) + 1):
             put("lost", steps["drops", k], w, k)
         put("graves", bool(dead), w)
         put("calm", not (world.blocked or world.paused), w)
@@ -102,7 +109,7 @@ class WorldTables:
         found: dict[Any, int] = {}
         for kind in (*_OF_HANDLERS, "duplicates"):
             found[kind] = self.worlds(world.spending(kind)) if getattr(budget, kind) else -1
-        for lost in range(1, budget.drops + 1):
+        for lost in range(1, most_lost(budget, self._interners.n) + 1):
             found["drops", lost] = self.worlds(world.spending("drops", lost))
         befallen = {(kind, id): after for kind, id, after in self.system.harms(world)}
         befallen |= {("restart", id): after for id, after in world.restarts(self.ids)}

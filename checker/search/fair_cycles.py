@@ -1,0 +1,143 @@
+"""Liveness under fairness: the meaning of `@eventually`, `@leads_to` and their relatives.
+
+A violation is a fair cycle in the *region*: the states that can follow the cause without passing the
+goal. A strongly connected component is unfair if a weak condition is enabled in all its states and
+taken on none of its edges. If a strong one is enabled somewhere and never taken, the states that enable
+it are removed and the rest is decomposed again. A state in which nothing fair is enabled is a cycle of
+its own.
+
+A step that a `limit` holds back is enabled but never taken, so a limit makes no cycle. It leaves the
+property undetermined, as does any state whose successors are unknown, because a run may go on
+to a cause or leave the goal. Only for `@eventually` do states outside the region not matter.
+
+This is the plain version, over the states of the reference engine.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.errors import CallError
+from splitbrain.search.fair_lassos import Edge, fair_lasso, undecided
+from splitbrain.search.lasso import Recovery
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.recovery import Explored
+from splitbrain.search.runs import Run
+from splitbrain.semantics.fair_steps import Fairness, Label
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+
+
+class PlainGraph:
+    """The region of one property. See `FairGraph`."""
+
+    def __init__(
+        self, system: System, monitor: Monitor, prop: Property, explored: Explored
+    ) -> None:
+        self.system, self._monitor, self._prop, self._explored = system, monitor, prop, explored
+        self.fairness = Fairness(system.model_cache)
+        self.key = explored.key
+        self._lacks = [monitor.value(prop, state) is not True for state in explored.states]
+        self._edges: dict[int, list[Edge]] = {}
+        self._components: dict[int, int] = {}
+
+    def state(self, at: int) -> ClusterState:
+        """The state with this number."""
+        return self._explored.states[at]
+
+    def run_to(self, at: int, /) -> Run:
+        """See `FairGraph`."""
+        return self._explored.path(at)
+
+    def edges(self, at: int) -> Sequence[Edge]:
+        """See `FairGraph`."""
+        return self._edges[at]
+
+    def are_connected(self, first: int, second: int) -> bool:
+        """Whether a state is in the fair component of the first."""
+        return self._components.get(second) == self._components[first]
+
+    def find(self) -> Recovery:
+        """Decide the property."""
+        parents: dict[int, int | None] = dict.fromkeys(self._starts())
+        region, held = list(parents), []
+        for at in region:
+            if not self._expand(at):
+                held.append(at)
+            for after, _ in self._edges.get(at, ()):
+                if after >= 0 and after not in parents:
+                    parents[after] = at
+                    region.append(after)
+        for component in self._fair_components(set(self._edges)):
+            self._components |= dict.fromkeys(component, min(component))
+        entry = next((at for at in region if at in self._components and self._lacks[at]), None)
+        if entry is None:
+            if self._prop.kind != "eventually":
+                held += [
+                    at
+                    for at in range(len(self._lacks))
+                    if at not in parents and not self._expand(at)
+                ]
+            return undecided(self.system, self.state(min(held)) if held else None)
+        path = [entry]
+        while (parent := parents[path[0]]) is not None:
+            path.insert(0, parent)
+        return Recovery(True, True, lasso=fair_lasso(self, self._prop, path))
+
+    def _starts(self) -> Iterator[int]:
+        prop, explored = self._prop, self._explored
+        initial = set(map(explored.find, self.system.initial_states()))
+        for at, state in enumerate(explored.states):
+            if self._lacks[at] and (prop.kind != "eventually" or at in initial):  # noqa: SIM102
+                if prop.about is None or self._monitor.value(prop.about, state) is True:
+                    yield at
+
+    def _expand(self, at: int) -> bool:
+        """Note the edges of a state, if it can be in a cycle. Returns whether they are all of them."""
+        system, state = self.system, self.state(at)
+        try:
+            if not system.is_within(state):
+                return False
+            moves = [(Label.of(action), after) for action, after in system.unaided(state)]
+            enabled, is_held = system.enabled(state)
+            others = [(None, after) for _, after in system.successors(state) if after != state]
+        except CallError:
+            return False
+        edges: list[Edge] = []
+        for label, after in (*moves, *others):
+            target = self._explored.find(after)
+            is_held |= target is None
+            if target is None or not (
+                self._lacks[target] or self._prop.kind == "eventually_always"
+            ):
+                target = -1
+            if label or all(target != known for known, _ in edges):
+                edges.append((target, label))
+        self._edges[at] = edges + [(-1, Label.of(action)) for action in enabled]
+        return not is_held
+
+    def _fair_components(self, states: set[int]) -> Iterator[set[int]]:
+        # Imported late: it takes longer to load than many a search.
+        import networkx
+
+        conditions, is_strong = self.fairness.conditions, self.fairness.is_strong
+        waiting = [states]
+        for part in waiting:
+            graph: networkx.DiGraph[int] = networkx.DiGraph()
+            graph.add_nodes_from(part)
+            graph.add_edges_from((at, to) for at in part for to, _ in self._edges[at] if to in part)
+            for component in networkx.strongly_connected_components(graph):
+                inner = [
+                    label for at in component for to, label in self._edges[at] if to in component
+                ]
+                taken = {condition for label in inner for condition in conditions(label)}
+                unmet = {
+                    at: {c for _, label in self._edges[at] for c in conditions(label)} - taken
+                    for at in component
+                }
+                if set.intersection(*unmet.values()):
+                    continue
+                rest = {at for at in component if not any(is_strong[c] for c in unmet[at])}
+                if rest == component:
+                    yield component
+                else:
+                    waiting.append(rest)

@@ -1,0 +1,147 @@
+"""Liveness properties over the states of a breadth-first search: see `splitbrain.search.fair_cycles`.
+
+An edge takes 6 bytes and a state 13, besides the index by which the edges are found.
+"""
+
+from collections.abc import Sequence
+from itertools import accumulate, chain
+
+from splitbrain.errors import CallError
+from splitbrain.search.fair_lassos import Edge, fair_lasso, undecided
+from splitbrain.search.lasso import Recovery
+from splitbrain.semantics.fair_steps import Fairness, Label
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.spec.properties import Property
+from splitbrain.table.encoding.schema import HALF
+from splitbrain.table.kernels import evaluate as look
+from splitbrain.table.kernels import fair_cycles as k
+from splitbrain.table.native.buffer import Block
+from splitbrain.table.search.bfs import BreadthFirst
+from splitbrain.table.search.indexed import SPAN, IndexedStates
+
+#: Edges are numbered in 32 bits, and labels in 16.
+MOST_EDGES, MOST_LABELS = 2**31 - 1, 2**15
+
+
+class CycleSearch(IndexedStates):
+    """Decides one property. See `FairGraph`."""
+
+    def __init__(self, search: BreadthFirst, prop: Property, is_complete: bool) -> None:
+        super().__init__(search)
+        workspace = self._workspace
+        self._prop, self.system = prop, workspace.system
+        self.fairness = Fairness(self.system.model_cache)
+        self.key, self.run_to = workspace.run_finder.key, workspace.run_finder.run_to
+        has_limits = any(handler.limit for handler in self.system.model_cache.table)
+        # Memory that is never touched costs nothing.
+        room = min(workspace.counts.transitions + self._size, MOST_EDGES)
+        self._graph = k.Graph(
+            marks=self._met.marks,
+            begins=Block("int32", self._size + 1),
+            targets=Block("int32", room),
+            labels=Block("int16", room),
+            has_limits=int(has_limits),
+            tests_all=int(prop.kind != "eventually" and bool(has_limits or self.system.bounds)),
+            is_partial=int(not is_complete),
+        )
+        self._stacks = k.Stacks(
+            low=Block("int32", self._size),
+            states=Block("int32", self._size),
+            frames=Block("int32", self._size, 3),
+        )
+
+    def state(self, at: int) -> ClusterState:
+        """The state with this number."""
+        return self._workspace.tables.decode(self._workspace.store.rows.row(at))
+
+    def edges(self, at: int) -> Sequence[Edge]:
+        """See `FairGraph`."""
+        graph, labels = self._graph, self._labels
+        edges = slice(graph.begins.flat[at], graph.begins.flat[at + 1])
+        named = [None if x < 0 else labels[x] for x in graph.labels.flat[edges]]
+        return list(zip(graph.targets.flat[edges], named, strict=True))
+
+    def are_connected(self, first: int, second: int) -> bool:
+        """Whether a state is in the fair component of the first."""
+        return bool(self._stacks.low.flat[first] == self._stacks.low.flat[second])
+
+    @property
+    def _labels(self) -> list[Label]:
+        return self._workspace.tables.interners.names.items
+
+    def find(self) -> Recovery:
+        """Decide the property."""
+        self._mark()
+        if not self._write_edges() or len(self._labels) > MOST_LABELS:
+            return Recovery(stopped=StopReason("memory"))
+        del self._met
+        graph, stacks, conditions, passes = self._graph, self._stacks, self._conditions(), 1
+        k.walk_region(graph, stacks, 0)
+        while k.decompose(graph, conditions, stacks, passes):
+            self._look()
+            passes += 1
+        if self._first_with(k.FAIR | k.LACKS) < 0:
+            held = self._first_with(k.HELD | (k.REGION if self._prop.kind == "eventually" else 0))
+            return undecided(self.system, None if held < 0 else self.state(held))
+        path = [k.walk_region(graph, stacks, k.FAIR | k.LACKS)]
+        while (parent := stacks.frames.flat[3 * path[-1]]) >= 0:
+            path.append(parent)
+        return Recovery(True, True, lasso=fair_lasso(self, self._prop, path[::-1]))
+
+    def _first_with(self, marks: int) -> int:
+        """The first state that has these marks, or -1."""
+        has = bytes(x & marks == marks for x in range(256))
+        return bytes(self._graph.marks.flat).translate(has).find(1)
+
+    def _mark(self) -> None:
+        workspace, prop = self._workspace, self._prop
+        cause = 1 << HALF + workspace.monitor.properties.index(prop) if prop.about else 0
+        kinds = prop.kind == "eventually", prop.kind == "eventually_always"
+        bits = Block.from_values("int64", (workspace.evaluation.bit_of(prop), cause, *kinds), 1, 4)
+        self._over_states(
+            lambda tables, worker, begin, end: k.mark_states(
+                tables, worker.scratch, self._met, begin, end, bits
+            ),
+            lambda worker, at: workspace.evaluation.respond(look.UNSEEN, worker, at, at + 1),
+        )
+
+    def _write_edges(self) -> bool:
+        """Returns whether they fit."""
+        worker, at = self._workspace.workers[0], 0
+        while at < self._size:
+            self._look()
+            end, keys = min(at + SPAN, self._size), self._keys(worker)
+            answer = k.write_edges(
+                self._tables, worker.scratch, self._met, keys, self._graph, at, end
+            )
+            at = end if answer == k.DONE else worker.found.flat[0]
+            if answer == k.CROWDED and not self._grow():
+                return False
+            try:
+                self._resolve()
+            except CallError:
+                # The model fails beyond a limit, or in a state that the search did not expand.
+                worker.clear()
+                self._graph.marks.flat[at] |= k.HELD
+                at += 1
+            self._fit()
+        return True
+
+    def _grow(self) -> bool:
+        graph = self._graph
+        room = min(2 * len(graph.targets) + SPAN, MOST_EDGES)
+        self._graph = graph.replace(
+            targets=graph.targets.copy_to(Block("int32", room)),
+            labels=graph.labels.copy_to(Block("int16", room)),
+        )
+        return room > len(graph.targets)
+
+    def _conditions(self) -> k.Conditions:
+        numbers = [self.fairness.conditions(label) for label in self._labels]
+        return k.Conditions(
+            begins=Block.from_values("int32", accumulate(map(len, numbers), initial=0)),
+            numbers=Block.from_values("int32", chain(*numbers)),
+            is_strong=Block.from_values("int8", self.fairness.is_strong),
+            tally=Block("int64", len(self.fairness.is_strong), 4),
+        )

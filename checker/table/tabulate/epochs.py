@@ -1,0 +1,64 @@
+"""Epoch tables: the span of each field of a state, and what it becomes when its epochs are lowered."""
+
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+from splitbrain.semantics.system import System
+from splitbrain.table.encoding import schema as a
+from splitbrain.table.encoding.storage import Storage
+from splitbrain.table.kernels.epochs import NO_SPAN
+from splitbrain.table.tabulate.channels import ChannelTables
+from splitbrain.table.tabulate.interners import Interners
+
+
+class EpochTables:
+    """The model is not asked."""
+
+    def __init__(
+        self, system: System, interners: Interners, storage: Storage, channels: ChannelTables
+    ) -> None:
+        self._shifts, self._interners, self._channels = (
+            system.model_cache.shifts,
+            interners,
+            channels,
+        )
+        self._combinations = storage.combinations
+        self.is_used = system.spread is not None
+        storage.arena.update(spread=-1 if system.spread is None else system.spread)
+
+    def fill_spans(self, fields: Sequence[int]) -> None:
+        """Find the span of each field of a state."""
+        for f, number in enumerate(fields if self.is_used else ()):
+            self.fill_span(f, number)
+
+    def fill_span(self, f: int, number: int) -> None:
+        """Find the lowest and highest round in a field."""
+        if self._combinations.get(a.MEMO_SPAN, f, number) < 0:
+            span = self._shifts.joint_span(self._values(f, number))
+            packed = span[0] << a.HALF | span[1] if span else NO_SPAN
+            self._combinations.put(a.MEMO_SPAN, f, number, packed)
+
+    def fill_shift(self, f: int, number: int, rounds: int) -> None:
+        """Find what a field becomes when its epochs are lowered by so many rounds."""
+        interners, n = self._interners, self._interners.n
+        key = rounds * (n + 2 + n * n) + f
+        if self._combinations.get(a.MEMO_SHIFT, key, number) >= 0:
+            return
+        lower, lowered = partial(self._shifts.shifted, rounds=-rounds), number
+        if f < n:
+            lowered = interners.locals[f](lower(interners.locals[f].items[number]))
+        elif f == n + 1:
+            lowered = interners.histories(tuple(map(lower, interners.histories.items[number])))
+        elif f > n:
+            lowered = self._channels.renamed_content(f - n - 2, number, f - n - 2, lower)
+        self._combinations.put(a.MEMO_SHIFT, key, number, lowered)
+
+    def _values(self, f: int, number: int) -> Sequence[Any]:
+        interners, n = self._interners, self._interners.n
+        if f < n:
+            return [interners.locals[f].items[number]]
+        if f < n + 2:
+            return interners.histories.items[number] if f > n else ()
+        messages = interners.messages[f - n - 2].items
+        return [messages[m] for m in interners.contents[f - n - 2].items[number]]

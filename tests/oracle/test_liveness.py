@@ -1,0 +1,106 @@
+"""Both engines agree with a naive oracle on liveness under random fairness."""
+
+from contextlib import suppress
+from itertools import count, islice
+from pathlib import Path
+from random import Random
+
+import pytest
+
+import splitbrain as sb
+from splitbrain.checks.check import check
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.registry import Model
+from splitbrain.search.request import SearchRequest
+from tests.oracle import fairness
+from tests.oracle.interpreter import Interpreter, TooLargeError
+from tests.oracle.random_models import RandomModel, signed
+
+MOST_STATES = 120
+KINDS = ("eventually", "leads_to", "infinitely_often", "eventually_always")
+#: These keep the state space finite.
+UNLIMITED = ("crashes", "restarts", "pauses", "partitions", "drops", "suspicions")
+
+
+class FairModel(RandomModel):
+    def __init__(self, seed):
+        self.chance = Random(f"fair {seed}")
+        self.fairness, self.groups = {}, []
+        super().__init__(seed)
+        for name in UNLIMITED if self.chance.random() < 0.4 else ():
+            self.scope[name] = self.scope[name] and "unlimited"
+        for _ in range(self.chance.choice((0, 0, 1, 2))):
+            rules = self.chance.sample(sorted(self.fairness), self.chance.choice((0, 1, 2)))
+            processes = self.chance.choice((None, self.ids[:1], self.ids[1:]))
+            self.groups.append((self.chance.random() < 0.4, rules, processes))
+        conditions = tuple(
+            (sb.strong if is_strong else sb.weak)(*rules, processes=processes)
+            for is_strong, rules, processes in self.groups
+        )
+        type(self.model).fairness = lambda _: conditions
+        self.goals = [self._goal(kind) for kind in KINDS]
+
+    def fairness_of(self, rule):
+        fairness = self.chance.choice(("weak",) * 4 + ("strong", "strong", "none"))
+        return self.fairness.setdefault(rule.name, fairness)
+
+    def is_limited(self):
+        return self.seed % 4 == 0
+
+    def _goal(self, kind):
+        def predicate(name, rarity):
+            def holds(views):
+                return self.draw(name, [(view.memory, view.disk) for view in views]) % 6 < rarity
+
+            return signed(holds, name, ["views"])
+
+        goal = predicate(kind, self.chance.choice((2, 3, 4, 5)))
+        cause = predicate("cause", 2) if kind == "leads_to" else None
+        fields = self.chance.choice((None, ["memory", "disk"]))
+        return kind, goal, cause, getattr(sb, kind)(*filter(None, [cause]), fields=fields)(goal)
+
+
+def solved(first_seed):
+    for seed in count(first_seed):
+        case = FairModel(seed)
+        with suppress(TooLargeError):
+            oracle = fairness.Liveness(
+                Interpreter(case.model, case.scope), case.fairness, case.groups, MOST_STATES
+            )
+            yield case, [oracle.verdict(*goal[:3]) for goal in case.goals]
+
+
+def results(case, engine, workers=1):
+    """`check` tests each lasso on a new system before it reports it."""
+    model, environment = Model("random", type(case.model)), change_environment(None, case.scope)
+    request = SearchRequest(engine=engine, until="decided", workers=workers)
+    report = check(Plan(model, case.model, environment, tuple(g[3] for g in case.goals), request))
+    return [result.verdict for result in report.results], [len(r.run or ()) for r in report.results]
+
+
+def assert_agreement(first_seed, models):
+    for case, expected in islice(solved(first_seed), models):
+        verdicts, lengths = results(case, "reference")
+        assert verdicts == expected, f"seed {case.seed}"
+        for workers in (1, 2):
+            assert results(case, "table", workers) == (verdicts, lengths), f"seed {case.seed}"
+
+
+@pytest.fixture(autouse=True)
+def deterministic(monkeypatch):
+    """These models are, and asking them again would take half of the time."""
+    monkeypatch.setattr("splitbrain.checks.check.ask_again", lambda system, monitor: None)
+
+
+def test_a_seeded_share():
+    assert_agreement(0, 15)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("batch", range(1, 13))
+def test_three_thousand_models(batch):
+    assert_agreement(batch * 10_000, 250)
+
+
+def test_the_oracle_imports_nothing_from_the_checker():
+    assert "splitbrain" not in Path(fairness.__file__).read_text()
