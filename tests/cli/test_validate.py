@@ -139,12 +139,14 @@ def test_a_node_without_lines_is_unobserved(validate, command):
     assert "n2 RequestVote ← n1 (term 1, last_index 0, last_term 0)  [unobserved]" in command.out
 
 
+@pytest.mark.extended
 def test_gaps_allow_missing_lines(validate):
     sampled = [role("n2", "follower", 0), role("n3", "follower", 0), role("n1", "leader", 2)]
     assert validate(sampled, "--requests", 0) == 12
     assert validate(sampled, "--requests", 0, "--gaps") == 0
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("network", ["set", "bag", "fifo"])
 def test_events_match_by_name_sender_and_fields(validate, network):
     ask = {"node": "n2", "event": "RequestVote", "from": "n1", "message": {"term": 1}}
@@ -159,6 +161,7 @@ def test_events_match_by_name_sender_and_fields(validate, network):
     assert validate([start, ask, ask], *options) == (0 if network == "set" else 12)
 
 
+@pytest.mark.extended
 def test_a_crash_needs_no_line_but_a_budget(validate, command):
     restart = role("n1", "follower", 1) | {"event": "restart"}
     faults = "--crashes", 1, "--restarts", 1, "--requests", 0
@@ -170,10 +173,11 @@ def test_a_crash_needs_no_line_but_a_budget(validate, command):
 
 
 def test_a_very_late_message_is_no_rejection(validate):
-    waiting = [role("n2", "follower", 0)] * (validation.WINDOW * validation.GROWTH + 1)
-    assert validate([ELECTION[0], *waiting, ELECTION[1]], "--nodes", 2) == 0
+    waiting = [role("n3", "candidate", term) for term in range(1, validation.WINDOW + 3)]
+    assert validate([ELECTION[0], *waiting, vote("n2", "n1", 1)], *SCOPE) == 0
 
 
+@pytest.mark.extended
 def test_the_states_searched_grow_with_the_lines(command, tmp_path):
     def states(terms):
         events = [

@@ -144,6 +144,7 @@ def test_a_lost_disk_is_empty():
     assert "disk-lost" in kinds
 
 
+@pytest.mark.extended
 def test_messages_of_the_constructor_are_in_flight():
     class Eager(Voter):
         def __init__(self, id, peers, disk, send):
@@ -201,6 +202,7 @@ class Patient(Voter):
         self.leads |= self.ticks == 3
 
 
+@pytest.mark.extended
 def test_hidden_state_that_takes_several_inputs_to_matter_is_an_error(monkeypatch):
     with pytest.raises(ModelError, match="incomplete state key"):
         check(Patient, nodes=2)
@@ -233,6 +235,7 @@ def test_an_ignored_attribute_in_the_view_is_an_error():
         check(Ignoring)
 
 
+@pytest.mark.extended
 def test_an_interrupted_key_test_is_no_verdict(monkeypatch):
     def stop(histories):
         raise Stopped(StopReason("time", 1))
@@ -361,6 +364,7 @@ def stamping(stamp):
     return Stamping
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "stamp", [lambda: time.time_ns(), lambda: monotonic(), lambda: random.uniform(1, 2)]
 )
@@ -373,6 +377,7 @@ def test_the_clock_and_random_numbers_are_controlled(stamp):
     assert (random.getstate(), time.time_ns, monotonic, random.uniform) == (state, *real)
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("stamp", "hint"),
     [
@@ -420,6 +425,7 @@ def test_a_thread_is_an_error_even_if_the_code_catches_it():
 # -- crashes ------------------------------------------------------------------------------------
 
 
+@pytest.mark.extended
 def test_a_crashed_node_is_seen_as_its_disk_has_it():
     class Forgets(Forgetful):
         properties = (terms_never_fall,)
@@ -435,6 +441,7 @@ def test_a_crashed_node_is_seen_as_its_disk_has_it():
     assert check(Forgets, crashes=1).traces["terms_never_fall"].length == 2
 
 
+@pytest.mark.extended
 def test_an_exception_is_a_trace_with_its_line_and_inputs():
     class Failing(Voter):
         def count(self, src):
@@ -557,6 +564,7 @@ def test_the_explorer_steps_and_searches():
     assert "← n1 ask" in client("/run.trace", run=found["run"]).text
 
 
+@pytest.mark.extended
 def test_no_other_process_is_asked_to_repeat_calls(monkeypatch, capsys):
     monkeypatch.delenv(hash_seeds.MARK)
     report = check(Voter, nodes=2)

@@ -64,6 +64,7 @@ def test_verdicts(adapter, command):
     assert found["notes"] == ["traces were confirmed on long-lived nodes"]
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     ("fault", "message"), [("short-key", "incomplete state key"), ("chance", "not deterministic")]
 )
@@ -95,6 +96,7 @@ def test_a_failure_names_the_inputs(adapter, command, fault, message):
     assert "inputs of n1: 1. start 2. stand 3. yes from n2" in printed
 
 
+@pytest.mark.extended
 def test_a_hang_is_an_error(adapter, command, monkeypatch):
     # The deadline passes once the driver hangs, however slow the machine is.
     hung = adapter.with_name("pids.hung")
