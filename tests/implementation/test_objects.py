@@ -18,6 +18,8 @@ import splitbrain
 from splitbrain import Implementation, Outcome, Protocol, Simulation, bound, request, timeout, upon
 from splitbrain.checks import hash_seeds
 from splitbrain.errors import ModelError, UnsoundError, UsageError
+from splitbrain.explore.runs import Runs
+from splitbrain.explore.server import Explorer
 from splitbrain.implementation import key_test, model
 from splitbrain.implementation.fingerprint import Fingerprint
 from splitbrain.properties.election import election_safety, terms_never_fall
@@ -25,7 +27,6 @@ from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.api import Limits
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
-from tests.explore.test_server import Client
 from tests.support.places import ROOT
 
 TUTORIAL = ROOT / "examples/implementations/server.py"
@@ -556,12 +557,19 @@ def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
 
 @pytest.mark.extended
 def test_the_explorer_steps_and_searches():
-    client = Client(Simulation(Forgetful.model(), crashes=1, restarts=1))
-    client.explorer._limits = Limits()
-    assert "stand" in client("/view", run="0").json["choices"]
-    found = client.search("0.0")
+    simulation = Simulation(Forgetful.model(), crashes=1, restarts=1)
+    explorer = Explorer(Runs(simulation, {}), (0,), "", Limits())
+
+    def ask(route, run, method="GET"):
+        query = {"run": run, "token": explorer.token}
+        return explorer.app.test_client().open(route, method=method, query_string=query)
+
+    assert "stand" in ask("/view", "0").json["choices"]
+    ask("/search", "0.0", "POST")
+    explorer.searches.latest.perform()
+    found = ask("/search", "").json
     assert "election_safety is violated after 7 more steps" in found["message"]
-    assert "← n1 ask" in client("/run.trace", run=found["run"]).text
+    assert "← n1 ask" in ask("/run.trace", found["run"]).text
 
 
 @pytest.mark.extended
