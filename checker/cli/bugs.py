@@ -37,7 +37,8 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
     """List the catalogued bugs; `bugs show NAME` describes one.
 
     Each entry gives the length of the shortest counterexample, the kind of
-    bug, related tickets, a summary, and the violated property.
+    bug, related tickets, a summary, and the violated property. "reproduces"
+    marks a bug that `splitbrain reproduce` has shown on real servers.
     """
     if ctx.invoked_subcommand is not None:
         ctx.obj = (model, as_json)
@@ -50,7 +51,8 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
     for catalogue in catalogues(model):
         for bug in catalogue.bugs:
             # A name is copied into the next command: it begins a line, and stays whole.
-            tags = filter(None, (bug.kind, *catalogue.references(bug)))
+            reproduces = "reproduces" if bug.reproduced_on else ""
+            tags = filter(None, (bug.kind, *catalogue.references(bug), reproduces))
             ids = "".join(f" · {escape(tag)}" for tag in tags)
             name = f"[bold]{escape(catalogue.full_name(bug))}[/]"
             console.print(f"{name}  [dim]{counted(bug.depth, 'step')}{ids}[/]")

@@ -17,6 +17,12 @@ def test_rows_and_controls_can_be_staged(model):
         assert prepare(example, *control_of(example, row)).control, row.name
 
 
+def test_the_list_marks_the_bugs_that_reproduce(command):
+    assert command("bugs", "--model", "redis-sentinel") == 0
+    marked = {line.split()[0] for line in command.out.splitlines() if "· reproduces" in line}
+    assert marked and marked == {name for name in ROWS if name.startswith("redis-sentinel/")}
+
+
 def test_bugs_show_names_the_server(command):
     assert command("bugs", "show", "no-raft") == 0
     assert "Redis 7.0.15" in command.out
