@@ -3,7 +3,7 @@ site_name: splitbrain
 site_description: A model checker for leader election and consensus
 docs_dir: docs
 site_dir: build/site
-exclude_docs: make_pages.py
+exclude_docs: "*.py"
 strict: true
 theme:
   name: material
@@ -19,9 +19,17 @@ theme:
       primary: indigo
 nav:
   - Start: index.md
+  - Algorithms:
+      - Bully: bully.md
+      - Paxos: paxos.md
+      - Raft: raft.md
+      - ZAB: zab.md
+      - Atomic commit: atomic-commit.md
+      - Comparison: comparison.md
   - For operators:
       - Audit a repository: audit.md
       - The failure table: failure-table.md
+      - Guesses and "no verdict": guesses.md
       - Findings without a search: pitfalls.md
       - Rule ids: rules.md
       - Compose and Kubernetes: deployment-formats.md
@@ -49,6 +57,7 @@ nav:
       - Properties: properties.md
       - Liveness: liveness.md
       - Five nodes and more: reductions.md
+      - Searching: searching.md
       - Coming from TLA+: tla.md
       - Step through a model: stepping.md
       - Check real code: implementations.md

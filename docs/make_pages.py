@@ -3,8 +3,10 @@
 Command output needs searches, so it is rewritten only in the pages that are named.
 """
 
+import ast
 import io
 import re
+import runpy
 import shlex
 import sys
 from collections import Counter
@@ -22,7 +24,7 @@ import click
 
 from splitbrain import Protocol
 from splitbrain.audit.rules import RULES
-from splitbrain.checks.catalogue import KINDS, read
+from splitbrain.checks.catalogue import KINDS, Scope, read
 from splitbrain.checks.events import Event, describe_events
 from splitbrain.checks.registry import Model, find, installed
 from splitbrain.cli.bugs import bug_facts
@@ -31,6 +33,7 @@ from splitbrain.cli.text_report import text
 from splitbrain.configuration.schema import SettingSpec
 from splitbrain.failures.systems import GROUP, installed_systems
 from splitbrain.properties import views as families
+from splitbrain.traces.render import render
 
 ROOT = Path(__file__).resolve().parent.parent
 PAGES = ROOT / "docs"
@@ -216,11 +219,103 @@ def claim(name: str) -> str:
     )
 
 
-def draw_claims(page: str) -> None:
-    """Write the diagrams that the claims of a page show."""
-    for name in (part[3] for part in PART.finditer(page) if part[2] == "claim"):
-        trace = _bug(name)["counterexample"]
-        output(shlex.join(["replay", trace, "--out", str(PAGES / _diagram(name))]))
+def counterexample(name: str) -> str:
+    """Write the story, command and diagram of a catalogue row."""
+    bug = _bug(name)
+    return (
+        f"{fill(bug['story'], 120, break_on_hyphens=False)}\n\n"
+        f"```sh\n{bug['check']}  # violated\n```\n\n"
+        f"![Counterexample to {bug['property']}]({_diagram(name)})\n"
+    )
+
+
+def mutations(names: str) -> str:
+    """Write the bugs of some models, each with the command that finds it."""
+    catalogues = [read(find(name)) for name in names.split()]
+    facts = (bug_facts(rows, bug) for rows in catalogues for bug in rows.bugs)
+    return table(
+        ("row and change", "command, with the violated property"),
+        ((f"{code(bug['name'])}<br>{bug['title']}", code(bug["check"])) for bug in facts),
+    )
+
+
+def scopes(names: str) -> str:
+    """Write the complete searches in the catalogues of some models."""
+    return table(
+        ("row", "nodes", "states", "scope and verdict"),
+        (
+            (
+                code(rows.full_name(scope)),
+                str(scope.set.get("nodes", rows.model.build({}).nodes)),
+                f"{scope.distinct:,}",
+                f"{' '.join(scope.story.split())}<br>{_verdict(scope)}",
+            )
+            for rows in (read(find(name)) for name in names.split())
+            for scope in rows.scopes
+        ),
+    )
+
+
+def _verdict(scope: Scope) -> str:
+    """The verdict, and the properties if they are not the default ones."""
+    names = scope.properties
+    checked = ", ".join(map(code, names)) if len(names) <= 3 else f"{len(names)} properties"
+    return f"**{scope.verdict}**" + (f" (checks {checked})" if names else "")
+
+
+def ordinary(name: str) -> str:
+    """Write the diagram of a run in `runs.py`."""
+    return f"![{getdoc(_runs()[name]).rstrip('.')}]({_diagram(f'/{name}')})\n"
+
+
+def _runs() -> dict[str, Any]:
+    return runpy.run_path(str(PAGES / "runs.py"))
+
+
+def draw(page: Path, text: str) -> None:
+    """Write the diagrams that the generated parts of a page show."""
+    for kind, name in (part.group(2, 3) for part in PART.finditer(text)):
+        if kind in ("claim", "counterexample"):
+            trace = _bug(name)["counterexample"]
+            output(shlex.join(["replay", trace, "--out", str(page.parent / _diagram(name))]))
+        elif kind == "ordinary":
+            render(_runs()[name]().trace(), str(page.parent / _diagram(f"/{name}")))
+
+
+def guesses(_: str) -> str:
+    """Write the wording of the guesses in the readers' source, by system."""
+    found: dict[str, set[str]] = {}
+    for file in sorted((ROOT / "deployments").rglob("*.py")):
+        source = file.read_text(encoding="utf-8")
+        if "Guess(" not in source:
+            continue
+        nodes = list(ast.walk(ast.parse(source)))
+        values = [(n.targets[0], n.value) for n in nodes if isinstance(n, ast.Assign)]
+        package, folder = file.relative_to(ROOT / "deployments").parts[:2]
+        texts = found.setdefault(folder if package == "systems" else "all", set())
+        for call in nodes:
+            if isinstance(call, ast.Call) and ast.unparse(call.func) == "Guess":
+                argument = ast.unparse(call.args[0])
+                assigned = [value for name, value in values if ast.unparse(name) == argument]
+                texts.update(_wording(value, file) for value in assigned or call.args)
+    rows = ((name, guess) for name, texts in found.items() for guess in sorted(texts - {"…"}))
+    return table(("system", "guess"), rows)
+
+
+def _wording(node: ast.expr, file: Path) -> str:
+    """The text of a string expression, with an ellipsis for each part that varies."""
+    match node:
+        case ast.Constant(str(words)):
+            return words
+        case ast.JoinedStr(parts):
+            return "".join(_wording(part, file) for part in parts)
+        case ast.FormattedValue(value) | ast.Call(ast.Name("printable"), [value]):
+            return _wording(value, file)
+        case ast.Name(name) if name.isupper():
+            module = ".".join(file.relative_to(ROOT / "deployments").with_suffix("").parts)
+            prefix = "splitbrain.models" if module.startswith("systems.") else "splitbrain"
+            return str(getattr(import_module(f"{prefix}.{module}"), name))
+    return "…"
 
 
 def commands(_: str) -> str:
@@ -268,7 +363,8 @@ def _api_entry(heading: str, name: str, value: Any) -> str:
     call = ""
     if isfunction(value) or attrs.has(value) or hasattr(value, "_fields"):
         parameters = signature(value).parameters.values()
-        call = str(Signature([p.replace(annotation=p.empty) for p in parameters]))
+        public = (p for p in parameters if p.name != "is_id")
+        call = str(Signature([p.replace(annotation=p.empty) for p in public]))
         call = re.sub(r"<[^<>]*(?:<[^<>]*>[^<>]*)?>|NOTHING", "...", call)
     return f"{heading} {name}\n\n`{name}{call}`\n\n```text\n{getdoc(value)}\n```\n"
 
@@ -285,7 +381,13 @@ def output(arguments: str) -> str:
 
 
 MODEL_PARTS = {part.__name__: part for part in (knobs, promises, events, bugs, catalogue, views)}
-PARTS = {part.__name__: part for part in (settings, rules, totals, claim, commands, api, output)}
+PARTS = {
+    part.__name__: part
+    for part in (
+        settings, rules, totals, claim, commands, api, output,
+        counterexample, mutations, scopes, ordinary, guesses,
+    )
+}  # fmt: skip
 
 
 def made(page: str, search: bool = False) -> str:
@@ -308,7 +410,7 @@ if __name__ == "__main__":
         if page.stem in sys.argv[1:] or not sys.argv[1:]:
             old = page.read_text(encoding="utf-8")
             new = made(old, search=page.stem in sys.argv[1:])
-            draw_claims(new)
+            draw(page, new)
             if new != old:
                 page.write_text(new, encoding="utf-8")
                 print(f"written: {page.relative_to(ROOT)}")

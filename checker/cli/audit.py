@@ -115,8 +115,8 @@ def audit(
     """Find the clusters in files or folders, and check each.
 
     PATH is a file, a folder, or - for standard input: settings, Compose files, Kubernetes manifests,
-    Helm values, systemd units, scripts. Nothing is fetched, and without --render nothing is executed.
-    The exit code is that of the worst verdict.
+    Helm values, systemd units, scripts, Ansible, Vagrant, Terraform. Nothing is fetched, and without
+    --render nothing is executed. The exit code is that of the worst verdict.
     """
     if options["list_only"] and (out or baseline or form != "text"):
         raise UsageError("--list gives no verdicts: omit --format, --out and --baseline")

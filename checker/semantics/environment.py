@@ -137,7 +137,8 @@ class Environment(_Fixed):
     detector: none; perfect: suspects exactly the peers that are down, paused or unreachable in
         either direction (as pings would), and trusts the others; eventually-perfect: can also
         suspect falsely, within the `suspicions` budget.
-    network: bag, set or fifo; see `splitbrain.semantics.network`.
+    network: bag reorders messages; set also loses and duplicates them; fifo keeps the order between
+        two processes.
     storage: write-through: durable fields are on disk at once; write-back: only after a flush,
         which can occur at any time (with synchronous timing, when no message can be delivered) or
         not before a crash. Messages can overtake the flush unless the outcome sets `sync`.

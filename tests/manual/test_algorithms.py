@@ -1,0 +1,50 @@
+"""The pages on algorithms name rules and catalogue rows that exist."""
+
+import re
+import runpy
+
+import pytest
+
+from splitbrain.checks.catalogue import read
+from splitbrain.checks.registry import find, installed
+from splitbrain.traces.render import render
+from tests.support.places import ROOT
+
+PAGES = {page.stem: page.read_text(encoding="utf-8") for page in (ROOT / "docs").rglob("*.md")}
+FAMILIES = ("bully", "paxos", "raft", "zab", "atomic-commit")
+
+
+@pytest.mark.parametrize("page", FAMILIES)
+def test_the_rules_name_methods_of_the_model(page):
+    tables = re.findall(r"\| methods of `(.*)` \|\n((?:\|.*\n)+)", PAGES[page])
+    assert tables
+    for model, rows in tables:
+        cells = " ".join(row.split("|")[-2] for row in rows.splitlines())
+        names = re.findall(r"`(\w+)`", cells)
+        assert names and [name for name in names if not hasattr(find(model).protocol, name)] == []
+
+
+def test_the_comparison_cites_rows_with_the_verdict_of_their_column():
+    catalogues = [read(model) for model in installed() if model.catalogue]
+    verdicts = {
+        rows.full_name(row): getattr(row, "verdict", "violated")
+        for rows in catalogues
+        for row in rows.rows
+    }
+    cited = []
+    for table in re.findall(r"(?m)(?:^\|.*\n)+", PAGES["comparison"]):
+        heads, *rows = (line.split("|") for line in table.splitlines())
+        for head, cell in (pair for row in rows for pair in zip(heads, row, strict=True)):
+            expected = "holds" if head.strip() == "holds" else "violated"
+            cited += [(name, expected) for name in re.findall(r"`([\w-]+/[\w.-]+)`", cell)]
+    assert cited and [(name, verdicts.get(name)) for name, _ in cited] == cited
+
+
+@pytest.mark.parametrize("page", FAMILIES)
+def test_the_diagram_of_an_ordinary_run_is_current(page, tmp_path):
+    (name,) = re.findall(r"made from data: ordinary (\w+)", PAGES[page])
+    simulation = runpy.run_path(str(ROOT / "docs/runs.py"))[name]()
+    simulation.assert_holds()
+    render(simulation.trace(), str(tmp_path / "run.svg"))
+    (picture,) = (ROOT / "docs").rglob(f"{name}.svg")
+    assert (tmp_path / "run.svg").read_bytes() == picture.read_bytes()
