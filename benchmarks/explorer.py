@@ -9,6 +9,7 @@ from shutil import which
 from statistics import median, quantiles
 
 import click
+import psutil
 from playwright.sync_api import Browser, sync_playwright
 
 from benchmarks.chromium import LOOPBACK_ONLY
@@ -56,33 +57,48 @@ def main() -> None:
     program = which("chromium") or which("google-chrome")
     if program is None:
         raise click.ClickException("chromium is not on the PATH")
-    click.echo("| pointer rests | steps | median ms | 95th percentile ms | slowest ms | ratio |")
+    click.echo("| pointer rests, ms | steps | median ms | 95th percentile | CPU ms | ratio |")
     click.echo("| ---: | --- | ---: | ---: | ---: | ---: |")
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=program, args=LOOPBACK_ONLY)
         for rest in RESTS:
-            times = _times(browser, rest)
+            times, cpu = _measure(browser, rest)
             for first, last in (0, STEPS), (STEPS - SAMPLED, STEPS):
                 part = times[first:last]
                 ratio = median(part) / median(times[:SAMPLED])
                 high = quantiles(part, n=20, method="inclusive")[-1]
-                figures = f"{median(part):.0f} | {high:.0f} | {max(part):.0f} | {ratio:.1f}"
-                click.echo(f"| {rest} ms | {first + 1} to {last} | {figures} |")
+                mean = 1000 * (cpu[last] - cpu[first]) / len(part)
+                figures = f"{median(part):.0f} | {high:.0f} | {mean:.0f} | {ratio:.1f}"
+                click.echo(f"| {rest} | {first + 1} to {last} | {figures} |")
+    click.echo(f"load average: {psutil.getloadavg()[0]:.1f}")
 
 
-def _times(browser: Browser, rest: int) -> list[float]:
+def _measure(browser: Browser, rest: int) -> tuple[list[float], list[float]]:
+    """The milliseconds of each step, and the CPU seconds of server and page before each."""
     random = Random(0)
     with serving(*SCOPE.split()) as url:
+        server = next(
+            child for child in psutil.Process().children() if "explore" in child.cmdline()
+        )
         page = browser.new_page(viewport={"width": 1440, "height": 900})
         page.goto(url)
         page.wait_for_selector("[data-step]")
-        times = [
-            page.evaluate(_STEP, [random.random(), random.random(), rest]) for _ in range(STEPS)
-        ]
+        session = page.context.new_cdp_session(page)
+        session.send("Performance.enable", {"timeDomain": "threadTicks"})
+
+        def used() -> float:
+            metrics = session.send("Performance.getMetrics")["metrics"]
+            in_page = next(each["value"] for each in metrics if each["name"] == "TaskDuration")
+            return float(in_page + sum(server.cpu_times()[:2]))
+
+        times, cpu = [], [used()]
+        for _ in range(STEPS):
+            times.append(page.evaluate(_STEP, [random.random(), random.random(), rest]))
+            cpu.append(used())
         if page.inner_text("#position") != f"{STEPS} of {STEPS}":
             raise click.ClickException(f"the run ended early: {page.inner_text('#status')}")
         page.close()
-    return times
+    return times, cpu
 
 
 if __name__ == "__main__":

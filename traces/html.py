@@ -40,7 +40,7 @@ def templates(*packages: str) -> "Environment":
         lstrip_blocks=True,
         auto_reload=False,
     )
-    # The XML writer has escaped all text.
+    # The SVG writer has escaped all text.
     environment.filters["svg"] = lambda picture: Markup(to_svg(picture))
     return environment
 

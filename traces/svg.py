@@ -1,6 +1,7 @@
 """A picture as SVG: the same on every machine, and with more to read under the pointer."""
 
-from xml.etree import ElementTree
+from collections.abc import Iterator
+from html import escape
 
 from splitbrain.traces.picture import HEAD, Hover, Label, Line, Picture, Shape, number
 
@@ -12,29 +13,25 @@ _MONO = "'DejaVu Sans Mono', 'Liberation Mono', Menlo, Consolas, monospace"
 def to_svg(picture: Picture) -> str:
     """The source of an SVG file."""
     width, height = number(picture.width), number(picture.height)
-    root = ElementTree.Element(
-        "svg",
-        xmlns="http://www.w3.org/2000/svg",
-        width=f"{width}pt",
-        height=f"{height}pt",
-        viewBox=f"0 0 {width} {height}",
-    )
-    if picture.title:
-        ElementTree.SubElement(root, "title").text = picture.title
-    ElementTree.SubElement(root, "rect", width=width, height=height, fill="#ffffff")
-    for line in picture.lines:
-        _line(root, line)
-    for shape in picture.shapes:
-        _shape(root, shape)
-    for label in picture.labels:
-        _label(root, label)
-    for hover in picture.hovers:
-        _hover(root, hover)
-    ElementTree.indent(root)
-    return ElementTree.tostring(root, encoding="unicode", xml_declaration=False) + "\n"
+    parts = [
+        *([_element("title", {}, picture.title)] if picture.title else []),
+        _element("rect", {"width": width, "height": height, "fill": "#ffffff"}),
+        *(part for line in picture.lines for part in _line(line)),
+        *map(_shape, picture.shapes),
+        *map(_label, picture.labels),
+        *map(_hover, picture.hovers),
+    ]
+    size = f'width="{width}pt" height="{height}pt" viewBox="0 0 {width} {height}"'
+    return "\n  ".join([f'<svg xmlns="http://www.w3.org/2000/svg" {size}>', *parts]) + "\n</svg>\n"
 
 
-def _line(root: ElementTree.Element, line: Line) -> None:
+def _element(tag: str, attributes: dict[str, str], text: str = "") -> str:
+    """Only the text is escaped: no attribute comes from a model."""
+    start = "".join([tag, *(f' {name}="{value}"' for name, value in attributes.items())])
+    return f"<{start}>{escape(text, quote=False)}</{tag}>" if text else f"<{start} />"
+
+
+def _line(line: Line) -> Iterator[str]:
     points = list(line.points)
     if line.head:
         (x, y), (from_x, from_y) = points[-1], points[-2]
@@ -48,7 +45,7 @@ def _line(root: ElementTree.Element, line: Line) -> None:
             (base[0] + side[0], base[1] + side[1]),
             (base[0] - side[0], base[1] - side[1]),
         ]
-        ElementTree.SubElement(root, "polygon", points=_points(corners), fill=line.color)
+        yield _element("polygon", {"points": _points(corners), "fill": line.color})
     attributes = {
         "class": line.role,
         "points": _points(points),
@@ -58,10 +55,10 @@ def _line(root: ElementTree.Element, line: Line) -> None:
     }
     if _DASHES[line.dash]:
         attributes["stroke-dasharray"] = _DASHES[line.dash]
-    ElementTree.SubElement(root, "polyline", attributes)
+    yield _element("polyline", attributes)
 
 
-def _shape(root: ElementTree.Element, shape: Shape) -> None:
+def _shape(shape: Shape) -> str:
     look = {
         "class": shape.role,
         "fill": shape.fill or "none",
@@ -76,7 +73,7 @@ def _shape(root: ElementTree.Element, shape: Shape) -> None:
             "height": number(shape.height),
             "rx": number(min(4.0, shape.height / 3, shape.width / 3)),
         }
-        ElementTree.SubElement(root, "rect", {**place, **look})
+        return _element("rect", {**place, **look})
     else:
         place = {
             "cx": number(shape.x),
@@ -84,10 +81,10 @@ def _shape(root: ElementTree.Element, shape: Shape) -> None:
             "rx": number(shape.width / 2),
             "ry": number(shape.height / 2),
         }
-        ElementTree.SubElement(root, "ellipse", {**place, **look})
+        return _element("ellipse", {**place, **look})
 
 
-def _label(root: ElementTree.Element, label: Label) -> None:
+def _label(label: Label) -> str:
     attributes = {
         "class": label.role,
         "x": number(label.x + (label.width / 2 if label.centred else 0.0)),
@@ -103,16 +100,16 @@ def _label(root: ElementTree.Element, label: Label) -> None:
         attributes["font-weight"] = "bold"
     if label.italic:
         attributes["font-style"] = "italic"
-    ElementTree.SubElement(root, "text", attributes).text = label.text
+    return _element("text", attributes, label.text)
 
 
-def _hover(root: ElementTree.Element, hover: Hover) -> None:
+def _hover(hover: Hover) -> str:
     place = {"x": hover.x, "y": hover.y, "width": hover.width, "height": hover.height}
     # What is not filled feels no pointer unless told to.
     look = {"class": "hover", "fill": "none", "pointer-events": "all"}
     attributes = {**{name: number(value) for name, value in place.items()}, **look}
-    rectangle = ElementTree.SubElement(root, "rect", attributes)
-    ElementTree.SubElement(rectangle, "title").text = hover.text
+    start = _element("rect", attributes).removesuffix(" />")
+    return f"{start}>\n    {_element('title', {}, hover.text)}\n  </rect>"
 
 
 def _points(points: list[tuple[float, float]]) -> str:
