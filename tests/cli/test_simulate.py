@@ -16,34 +16,8 @@ from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
 from splitbrain.traces.render import render
+from tests.support.broken_model import BROKEN
 from tests.support.output_schema import VALIDATOR
-
-BROKEN = """
-from attrs import evolve, frozen
-from splitbrain import Id, Outcome, Protocol, invariant, timeout
-
-@frozen
-class Node:
-    id: Id
-    count: int = 0
-
-@invariant()
-def anything(views):
-    '''Always true.'''
-    return True
-
-@frozen
-class Broken(Protocol):
-    properties = (anything,)
-
-    def initial(self, id):
-        return Node(id)
-
-    @timeout()
-    def tick(self, s):
-        assert s.count < 2
-        return Outcome(evolve(s, count=s.count + 1))
-"""
 
 
 @pytest.fixture

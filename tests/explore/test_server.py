@@ -16,7 +16,7 @@ from splitbrain.explore.server import Explorer
 from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
-from tests.cli.test_simulate import BROKEN
+from tests.support.broken_model import BROKEN
 from tests.support.places import ROOT
 
 ROUTES = [

@@ -13,7 +13,7 @@ from splitbrain.traces.html import to_html
 from splitbrain.traces.mermaid import to_mermaid
 from splitbrain.traces.partitions import cut_links, partitions
 from splitbrain.traces.text import trace_text
-from tests.traces.test_picture import assert_clean
+from tests.support.pictures import assert_clean
 
 LANES = tuple("abcde")
 CUTS = st.frozensets(st.sampled_from([*permutations(LANES, 2)]))

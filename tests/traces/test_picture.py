@@ -1,7 +1,6 @@
 """The picture: nothing overlaps, everything is on the page, and it shows what happened."""
 
 import re
-from itertools import combinations, pairwise
 from math import hypot
 from pathlib import Path
 from xml.etree import ElementTree
@@ -10,13 +9,12 @@ import pytest
 from attrs import evolve
 from hypothesis import Phase, given, settings
 
-from splitbrain.traces import lettering
 from splitbrain.traces.dot import to_dot
 from splitbrain.traces.drawing import draw
-from splitbrain.traces.picture import Label, Line, Picture
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Action, Envelope, Trace, Trap
 from tests.support.counterexamples import STORED, stored_trace
+from tests.support.pictures import assert_clean, crosses
 from tests.support.traces_samples import (
     SAMPLES,
     Run,
@@ -34,57 +32,6 @@ pytestmark = pytest.mark.smoke
 #: A failing picture is looked at as it is: making it smaller takes minutes.
 PHASES = (Phase.explicit, Phase.reuse, Phase.generate)
 SVG = "{http://www.w3.org/2000/svg}"
-
-
-def overlap(one: Label, other: Label) -> bool:
-    slack = 0.01
-    return (
-        one.x + one.width > other.x + slack
-        and other.x + other.width > one.x + slack
-        and one.y + one.height > other.y + slack
-        and other.y + other.height > one.y + slack
-    )
-
-
-def crosses(line: Line, label: Label) -> bool:
-    """Whether a line touches the box of a label: clips each part of it to the box."""
-    low = (label.x, label.y)
-    high = (label.x + label.width, label.y + label.height)
-    for start, end in pairwise(line.points):
-        enter, leave = 0.0, 1.0
-        for axis in (0, 1):
-            distance = end[axis] - start[axis]
-            if distance == 0:
-                if not low[axis] < start[axis] < high[axis]:
-                    leave = -1.0
-                continue
-            bounds = ((low[axis] - start[axis]) / distance, (high[axis] - start[axis]) / distance)
-            enter, leave = max(enter, min(bounds)), min(leave, max(bounds))
-        if leave - enter > 0.001:
-            return True
-    return False
-
-
-def assert_clean(picture: Picture) -> None:
-    for one, other in combinations(picture.labels, 2):
-        assert not overlap(one, other), (one, other)
-    for label in picture.labels:
-        assert label.x >= 0 and label.x + label.width <= picture.width, label
-        assert label.y >= 0 and label.y + label.height <= picture.height, label
-        needed = lettering.width(label.text, label.size, bold=label.bold, mono=label.mono)
-        assert needed <= label.width + 0.01, label
-        # A tag lies on top of the lines, with a background of its own.
-        crossing = [] if label.role == "tag" else [x for x in picture.lines if crosses(x, label)]
-        assert not crossing, (label, crossing)
-    for line in picture.lines:
-        for x, y in line.points:
-            assert 0 <= x <= picture.width and 0 <= y <= picture.height, line
-    for shape in picture.shapes:
-        assert shape.x - shape.width / 2 >= 0 and shape.x + shape.width / 2 <= picture.width
-        assert shape.y - shape.height / 2 >= 0 and shape.y + shape.height / 2 <= picture.height
-        if shape.role == "ring":
-            box = Label("", "", shape.x - 12, shape.y - 12, 24, 24, 1, "")
-            assert not any(overlap(box, label) for label in picture.labels)
 
 
 @pytest.mark.parametrize("name", SAMPLES)
