@@ -1,11 +1,11 @@
 /* Two-phase commit: the protocol of benchmarks/models/two_phase.py.
  *
- * spin -a -DN=8 twopc.pml: N resource managers (3 to 8). With -DBROKEN the transaction manager may
+ * spin -a -DN=8 twopc.pml: N resource managers (3 to 9). With -DBROKEN the transaction manager may
  * commit before all have prepared.
  *
  * One process with one control location, so that what SPIN stores is the state of the system and
- * nothing else. A set of resource managers is the bits of a byte, so their phases are three bytes; who
- * is in none of them is prepared. The message that tells of the decision is there as soon as the
+ * nothing else. A set of resource managers is the bits of a byte (a short for 9), so their phases are three sets;
+ * who is in none of them is prepared. The message that tells of the decision is there as soon as the
  * decision is, and stays: it needs no variable of its own. The order of the steps is free, and this
  * one was measured to be faster than others. */
 
@@ -17,11 +17,17 @@
 #define EVERYONE   (ONLY(N) - 1)
 #define IN(r, set) ((set) & ONLY(r))
 
+#if N > 8
+#define SET short
+#else
+#define SET byte
+#endif
+
 byte decision;
-byte working = EVERYONE;
-byte committed, aborted;             /* with the above: the phase of each resource manager */
-byte told;                           /* who has sent Prepared */
-byte heard;                          /* whose Prepared the transaction manager has received */
+SET working = EVERYONE;
+SET committed, aborted;              /* with the above: the phase of each resource manager */
+SET told;                            /* who has sent Prepared */
+SET heard;                           /* whose Prepared the transaction manager has received */
 
 #ifdef BROKEN
 #define MAY_COMMIT true
@@ -71,7 +77,13 @@ byte heard;                          /* whose Prepared the transaction manager h
 #else
 #define MANAGER_8(do)
 #endif
-#define MANAGERS(do) do(0) do(1) do(2) MANAGER_4(do) MANAGER_5(do) MANAGER_6(do) MANAGER_7(do) MANAGER_8(do)
+#if N > 8
+#define MANAGER_9(do) do(8)
+#else
+#define MANAGER_9(do)
+#endif
+#define MANAGERS(do) \
+    do(0) do(1) do(2) MANAGER_4(do) MANAGER_5(do) MANAGER_6(do) MANAGER_7(do) MANAGER_8(do) MANAGER_9(do)
 
 active proctype transaction() {
 end:

@@ -142,14 +142,16 @@ class HashSeeds:
         system = self._system
         job = Job(
             system.protocol, system.environment, monitor.properties, system.folds, system.observed,
-            shared, dealt,
+            [*enumerate(shared)],
         )  # fmt: skip
         payload, files = _pickled(job), model_files(type(system.protocol))
+        numbered = [*enumerate(dealt, len(shared))]
         for at, process in enumerate(processes):
             assert process.stdin is not None
+            share = _pickled(numbered[at :: len(processes)])
             # A process that has ended gives no answer, which is reported below.
             with suppress(BrokenPipeError):
-                pickle.dump((files, at, len(processes), payload), process.stdin)
+                pickle.dump((files, payload, share), process.stdin)
                 process.stdin.flush()
         results = []
         for process in processes:
@@ -186,7 +188,7 @@ def _sample(items: list[Any]) -> list[Any]:
     return items[:: len(items) // (MemoisedCall.SAMPLES + 1) + 1]
 
 
-def _pickled(job: Job) -> bytes:
+def _pickled(job: object) -> bytes:
     """Modules are named, so that they run again. Code that no module exports travels by value."""
     from cloudpickle import Pickler
 

@@ -1,5 +1,6 @@
 """The process that loads a model again and repeats calls to it: see `hash_seeds`."""
 
+import gc
 import json
 import os
 import pickle
@@ -35,15 +36,14 @@ class Call(NamedTuple):
 
 
 class Job(NamedTuple):
-    """A system, the calls that every process repeats, and those that the processes divide."""
+    """A system, and the numbered calls that every process repeats."""
 
     protocol: Protocol
     environment: Environment
     properties: tuple[Property, ...]
     folds: tuple[Fold, ...]
     observed: Observes
-    shared: list[Call]
-    dealt: list[Call]
+    shared: list[tuple[int, Call]]
 
 
 def conditions(system: System, properties: Sequence[Property]) -> list[Property]:
@@ -89,15 +89,13 @@ class _Parents:
         return ModuleSpec(name, None, is_package=True) if is_parent else None
 
 
-def repeat(job: Job, part: int, parts: int) -> Differences:
-    """Repeat the shared calls, and one of several parts of the others."""
+def repeat(job: Job, share: list[tuple[int, Call]]) -> Differences:
+    """Repeat the shared calls, and this process's share of the others."""
     system = System(job.protocol, job.environment, job.folds, False, job.observed)
     monitor = Monitor(system, job.properties, job.folds)
     functions, known = named_calls(system), conditions(system, job.properties)
-    calls, first = [*job.shared, *job.dealt], len(job.shared)
     differences = {}
-    for at in (*range(first), *range(first + part, len(calls), parts)):
-        function, args, expected = calls[at]
+    for at, (function, args, expected) in (*job.shared, *share):
         try:
             if isinstance(function, int):
                 result = holds(system, monitor, known[function], *args)
@@ -112,13 +110,14 @@ def repeat(job: Job, part: int, parts: int) -> Differences:
 
 def main() -> None:
     """Read a job from stdin, and write its differences, or why it cannot be loaded, as JSON."""
+    gc.disable()
     output = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)  # The model may print.
-    files, part, parts, payload = pickle.load(sys.stdin.buffer)
+    files, payload, share = pickle.load(sys.stdin.buffer)
     install_finder()
     sys.meta_path[:] = [_Files(files), *sys.meta_path, _Parents(files)]
     try:
-        answer: Any = [*repeat(pickle.loads(payload), part, parts).items()]
+        answer: Any = [*repeat(pickle.loads(payload), pickle.loads(share)).items()]
     except (Exception, SystemExit) as error:
         answer = f"{type(error).__name__}: {error}"
     json.dump(answer, output)

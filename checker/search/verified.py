@@ -8,7 +8,6 @@ import ast
 import sys
 from collections.abc import Sequence
 from functools import cache
-from hashlib import sha256
 from pathlib import Path
 
 import attrs
@@ -32,6 +31,9 @@ def is_verified(system: System, properties: Sequence[Property], request: SearchR
 
 def digest(system: System, properties: Sequence[Property], request: SearchRequest) -> str:
     """Identifies the source of a shipped model, and the calls that a complete search makes to it."""
+    # Imported late: it loads OpenSSL, which most checks do without.
+    from hashlib import sha256
+
     model = type(system.protocol)
     facts = (
         model.__qualname__, attrs.asdict(system.protocol, recurse=False), system.environment,

@@ -1,0 +1,117 @@
+"""`python -m benchmarks.reduced`: five nodes, time to verdict beside SPIN, liveness, and a first
+start."""
+
+import json
+import os
+import shutil
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import click
+
+import splitbrain
+from benchmarks.report import MB
+from benchmarks.running import Ran, run
+from benchmarks.sizes import MODELS, raft, two_phase
+from benchmarks.tools import COMMAND, ROOT, SPIN_DEPTH
+
+Lines = Iterator[tuple[str, ...]]
+
+
+def _only(*properties: str) -> str:
+    return " ".join(f"--property {name}" for name in properties)
+
+
+UNIT = "raft --nodes 5 --max-states 20000000"
+PAXOS = _only("agreement", "integrity", "validity", "one_value_per_ballot", "ballots_never_fall")
+#: Arguments, and the most units that the search should take.
+FIVE = {
+    "rocketmq-dledger --nodes 5": 2,
+    f"two-phase-commit --nodes 5 {_only('consistent', 'commit_needs_all_votes', 'decisions_stay')}": 2,
+    f"paxos --nodes 5 {PAXOS}": 2,
+    f"paxos --nodes 7 {PAXOS}": 2,
+    **{f"{name} --nodes 5": 2 for name in ("raft", "bully", "etcd", "mongodb", "redis-sentinel")},
+}
+FURTHER = dict.fromkeys(
+    ("zab --nodes 5", "multi-paxos --nodes 5", "raft --nodes 5 --crashes 1 --restarts 1"), 20
+)
+
+
+def _check(*arguments: str) -> Ran:
+    options = "--workers=1", "--no-cache", "--json"
+    ran = run([sys.executable, "-c", COMMAND, "check", *arguments, *options], ROOT)
+    if ran.code not in (0, 20):
+        raise click.ClickException(f"{' '.join(arguments)}: exit {ran.code}: {ran.err}")
+    return ran
+
+
+def five(checks: dict[str, int] = FIVE) -> Lines:
+    """Reduced searches in units of a plain one. Each is stopped at 4 GB, or at twice its target."""
+    unit = _check(*UNIT.split())
+    yield "check --reduce", "verdict", "states", "CPU s", "units", "target", "peak MB"
+    yield "the unit", "", "", f"{unit.cpu:.1f}", "1", "", f"{unit.peak / MB:.0f}"
+    for arguments, most in checks.items():
+        limits = "--max-memory=4G", f"--time-limit={2 * most * unit.seconds:.0f}"
+        ran = _check(*arguments.split(), "--reduce", *limits)
+        report = json.loads(ran.out)
+        states = " + ".join(f"{search['distinct']:,}" for search in report["searches"])
+        figures = f"{ran.cpu:.1f}", f"{ran.cpu / unit.cpu:.2f}", str(most), f"{ran.peak / MB:.0f}"
+        yield arguments.partition(" --property")[0], report["verdict"], states, *figures
+
+
+def spin() -> Lines:
+    """SPIN has no symmetry reduction, and its partial-order reduction finds nothing in these models."""
+    yield "workload", "splitbrain, CPU s", "SPIN, CPU s", "SPIN / splitbrain"
+    for size in raft(5, 2), raft(4, 3), raft(3, 5), two_phase(9):
+        ours = _check(size.model, *size.options, "--reduce")
+        with TemporaryDirectory() as place:
+            theirs = run(SPIN_DEPTH.prepare(size, Path(place)), Path(place))
+        if (found := SPIN_DEPTH.read(theirs).distinct) != size.distinct:
+            raise click.ClickException(f"{size.name}: SPIN finds {found} states")
+        yield size.title, *(f"{x:.1f}" for x in (ours.cpu, theirs.cpu, theirs.cpu / ours.cpu))
+
+
+def liveness() -> Lines:
+    """Two-phase commit with 8 resource managers, in which over 99 % of the states lack the goal."""
+    size = two_phase(8)
+    plain = _check(size.model, *size.options)
+    fair = _check(f"{MODELS / 'fair_two_phase.py'}:FairTwoPhase", "--nodes=8")
+    seconds = [json.loads(ran.out)["seconds_in"]["searching"] for ran in (plain, fair)]
+    yield "CPU time / plain", "search time / plain", "further bytes per state"
+    ratios = fair.cpu / plain.cpu, seconds[1] / seconds[0]
+    yield *(f"{x:.2f}" for x in ratios), f"{(fair.peak - plain.peak) / size.distinct:.0f}"
+
+
+def first() -> Lines:
+    """A check in a copy of the package that has no compiled kernels, and the same check again."""
+    yield "run", "seconds", "CPU s"
+    with TemporaryDirectory() as place:
+        package = Path(splitbrain.__file__).parent
+        compiled = shutil.ignore_patterns("*.kernel", "*.kernels")
+        shutil.copytree(package, Path(place, "splitbrain"), ignore=compiled)
+        command = ["env", f"XDG_CACHE_HOME={os.devnull}", sys.executable, "-c", COMMAND, "check"]
+        for name in "first", "second":
+            ran = run([*command, "raft", "--nodes", "5", "--max-states", "1000000"], Path(place))
+            yield name, f"{ran.seconds:.1f}", f"{ran.cpu:.1f}"
+
+
+PARTS: dict[str, Callable[[], Lines]] = {
+    "five": five, "further": lambda: five(FURTHER), "spin": spin, "liveness": liveness, "first": first,
+}  # fmt: skip
+
+
+@click.command()
+@click.argument("parts", nargs=-1, type=click.Choice(list(PARTS)))
+def main(parts: tuple[str, ...]) -> None:
+    """Print the tables of the given parts, or of all. `first` needs a regular install."""
+    run([sys.executable, "-c", COMMAND, "warmup"], ROOT)
+    for part in parts or PARTS:
+        for line in PARTS[part]():
+            click.echo(f"| {' | '.join(line)} |")
+        click.echo()
+
+
+if __name__ == "__main__":
+    main()
