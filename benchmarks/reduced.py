@@ -16,6 +16,7 @@ from benchmarks.report import MB
 from benchmarks.running import Ran, run
 from benchmarks.sizes import MODELS, raft, two_phase
 from benchmarks.tools import COMMAND, ROOT, SPIN_DEPTH
+from splitbrain.checks.registry import installed
 
 Lines = Iterator[tuple[str, ...]]
 
@@ -24,6 +25,9 @@ def _only(*properties: str) -> str:
     return " ".join(f"--property {name}" for name in properties)
 
 
+OPTIONS = "--workers=1", "--no-cache", "--json"
+#: CPU seconds for each size of a model that has no target.
+SECONDS = 10
 UNIT = "raft --nodes 5 --max-states 20000000"
 PAXOS = _only("agreement", "integrity", "validity", "one_value_per_ballot", "ballots_never_fall")
 #: Arguments, and the most units that the search should take.
@@ -40,8 +44,7 @@ FURTHER = dict.fromkeys(
 
 
 def _check(*arguments: str) -> Ran:
-    options = "--workers=1", "--no-cache", "--json"
-    ran = run([sys.executable, "-c", COMMAND, "check", *arguments, *options], ROOT)
+    ran = run([sys.executable, "-c", COMMAND, "check", *arguments, *OPTIONS], ROOT)
     if ran.code not in (0, 20):
         raise click.ClickException(f"{' '.join(arguments)}: exit {ran.code}: {ran.err}")
     return ran
@@ -55,10 +58,31 @@ def five(checks: dict[str, int] = FIVE) -> Lines:
     for arguments, most in checks.items():
         limits = "--max-memory=4G", f"--time-limit={2 * most * unit.seconds:.0f}"
         ran = _check(*arguments.split(), "--reduce", *limits)
-        report = json.loads(ran.out)
-        states = " + ".join(f"{search['distinct']:,}" for search in report["searches"])
+        verdict = json.loads(ran.out)["verdict"]
         figures = f"{ran.cpu:.1f}", f"{ran.cpu / unit.cpu:.2f}", str(most), f"{ran.peak / MB:.0f}"
-        yield arguments.partition(" --property")[0], report["verdict"], states, *figures
+        yield arguments.partition(" --property")[0], verdict, _states(ran), *figures
+
+
+def sizes() -> Lines:
+    """The most nodes, up to 7, with which each other model's default check holds within `SECONDS`."""
+    yield "model", "nodes", "states", "CPU s"
+    for model in installed():
+        largest: tuple[str, ...] = ("", "", "")
+        if any(arguments.startswith(f"{model.name} ") for arguments in FIVE):
+            continue
+        for nodes in range(least := model.build({}).nodes, max(least, 7) + 1):
+            command = [sys.executable, "-c", COMMAND, "check", model.name, f"--nodes={nodes}"]
+            limited = ["sh", "-c", f'ulimit -t {SECONDS}; exec "$@"', "sh", *command]
+            ran = run([*limited, "--reduce", *OPTIONS], ROOT)
+            if ran.code < 0:
+                break
+            if ran.code == 0:
+                largest = str(nodes), _states(ran), f"{ran.cpu:.1f}"
+        yield f"`{model.name}`", *largest
+
+
+def _states(ran: Ran) -> str:
+    return " + ".join(f"{search['distinct']:,}" for search in json.loads(ran.out)["searches"])
 
 
 def spin() -> Lines:
@@ -98,7 +122,8 @@ def first() -> Lines:
 
 
 PARTS: dict[str, Callable[[], Lines]] = {
-    "five": five, "further": lambda: five(FURTHER), "spin": spin, "liveness": liveness, "first": first,
+    "five": five, "further": lambda: five(FURTHER), "sizes": sizes,
+    "spin": spin, "liveness": liveness, "first": first,
 }  # fmt: skip
 
 
