@@ -1,4 +1,4 @@
-"""The interface of every search: what can be explored, its limits, counts and results."""
+"""The interface of every search: transition systems, limits, counts and results."""
 
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal, Protocol
@@ -16,23 +16,23 @@ Search = Literal["bfs", "dfs", "random"]
 Progress = Callable[["Counts"], None]
 
 
-#: How many random walks there are if nothing is said, and how many steps each takes at most.
+#: The default number of random walks, and their maximum length.
 WALKS, WALK_DEPTH = 100, 100
 
 
 class TransitionSystem(Protocol):
-    """What can be explored."""
+    """A graph that a search can explore."""
 
     def initial_states(self) -> Iterable[Any]:
-        """The states in which a behaviour may begin, in a fixed order."""
+        """The initial states, in a fixed order."""
 
     def successors(self, state: Any) -> Sequence[tuple[Any, Any]]:
-        """(action, next state) for all that may happen, in a fixed order; self-loops only if a
-        property observes them. There may be millions: a search takes one at a time."""
+        """All (action, next state) pairs, in a fixed order; self-loops only if a property observes
+        them. There may be millions, so a search takes one at a time."""
 
 
 class Observer(Protocol):
-    """What is told of each new state and each transition, and says which properties they decide."""
+    """Receives each new state and each transition, and returns the properties that they decide."""
 
     def on_state(self, state: Any) -> list[str]:
         """Called once for each distinct state."""
@@ -42,17 +42,17 @@ class Observer(Protocol):
 
     @property
     def violated(self) -> bool:
-        """Whether a property is broken."""
+        """Whether a property is violated."""
 
     @property
     def all_decided(self) -> bool:
-        """Whether no state could tell more."""
+        """Whether every property is decided."""
 
 
 @attrs.frozen
 class Limits:
-    """What ends a search early. states: distinct states; depth: steps from an initial state;
-    seconds: of wall time; memory: bytes resident. walks: how many random walks."""
+    """Limits that end a search early. states: distinct states; depth: steps from an initial state;
+    seconds: wall time; memory: resident bytes; walks: random walks."""
 
     states: int | None = None
     depth: int | None = None
@@ -63,14 +63,13 @@ class Limits:
 
 @attrs.define
 class Counts:
-    """How far a search has come.
+    """The progress of a search.
 
-    coverage: how often each action was taken. walks: random walks begun. views: of random walks: how
-    many different pairs of a process and its view the distinct states showed; last_view: the walk, from
-    1, that was the last to show a new one. phase: what is being done just now: "searching", "filling
-    tables", "compiling", "checking symmetry", "writing". violated: whether a property is broken by
-    now, while others are still open. bounded: of a complete search, how many states are beyond the
-    bounds of the model.
+    coverage: how often each action was taken. walks: random walks started. views: for random walks,
+    the distinct pairs of a process and its view; last_view: the last walk, from 1, that found a new
+    one. phase: "searching", "filling tables", "compiling", "checking symmetry" or "writing".
+    violated: whether a property is violated while others are undecided. bounded: for a complete
+    search, the states outside the model's state constraints.
     """
 
     distinct: int = 0
@@ -88,13 +87,12 @@ class Counts:
 
 @attrs.frozen
 class Exploration:
-    """What a search found, and how many seconds it took.
+    """The result of a search, and its duration in seconds.
 
-    stopped: why not every reachable state was met and expanded; None where all were. stored: bytes that
-    the states took, where the engine knows it.
-    runs: for each property decided, the run that decides it: (None, initial state), (action, state)...
-    failure: where the model itself fails, which ends the search. livelock: what was found, where the
-    search was asked for one and is complete.
+    stopped: why the search is incomplete, or None. stored: the bytes that the states occupy, if
+    known. runs: the run that decides each decided property: (None, initial state), (action,
+    state)... failure: an error in the model, which ends the search. livelock: the result of the
+    livelock analysis, if it was requested and the search is complete.
     """
 
     counts: Counts
@@ -109,7 +107,7 @@ class Exploration:
 
     @property
     def complete(self) -> bool:
-        """Whether every reachable state was met and expanded."""
+        """Whether every reachable state was visited and expanded."""
         return self.stopped is None
 
     @property

@@ -1,4 +1,4 @@
-"""Notices calls of clocks and random numbers, whose effect may be too rare to show in two answers."""
+"""Detects calls to clocks and random numbers, whose effect two calls may not reveal."""
 
 import gc
 import sys
@@ -9,7 +9,7 @@ from typing import Any
 
 from splitbrain.errors import is_engine
 
-#: Functions of the standard library, by module and name, that do not depend on their arguments alone.
+#: Nondeterministic functions of the standard library, by module and name.
 CLOCKS = {
     f"time.{name}{unit}"
     for name in ("time", "monotonic", "perf_counter", "process_time", "thread_time")
@@ -20,20 +20,20 @@ RANDOM = {"posix.urandom", "nt.urandom"}
 
 @contextmanager
 def noticed() -> Iterator[set[str]]:
-    """Give what is done within this block that leads to chance: nothing, if a profiler is at work."""
+    """Collect the nondeterministic calls in this block; none if a profiler is active."""
     found: set[str] = set()
 
     def look(frame: FrameType, event: str, function: Any) -> None:
         if event == "c_call" and (what := _chance(function)):
             caller = str(frame.f_globals.get("__name__"))
-            # Whoever logs something wants to know when.
+            # Logging reads the clock.
             if not is_engine(caller) and caller != "logging":
                 found.add(what)
 
     if sys.getprofile() is not None:
         yield found
         return
-    # The garbage collector calls code that is not the model's: finalizers, and whoever times it.
+    # The garbage collector calls code outside the model: finalizers and callbacks.
     collects = gc.isenabled()
     gc.disable()
     sys.setprofile(look)
@@ -46,13 +46,13 @@ def noticed() -> Iterator[set[str]]:
 
 
 def _chance(function: Any) -> str:
-    """What a built-in function does that leads to chance, or ""."""
+    """The source of nondeterminism in a built-in function, or ""."""
     owner = getattr(function, "__self__", None)
     module = getattr(function, "__module__", None) or getattr(owner, "__module__", None)
     name = f"{module}.{getattr(function, '__qualname__', '')}"
     if name in CLOCKS:
         return f"reads a clock ({name})"
-    # A generator that a function makes for itself, from a seed, gives the same numbers again.
+    # A generator that the function creates from a seed is deterministic.
     common = sys.modules.get("random")
     if name in RANDOM or (common and owner is common.random.__self__):
         return "draws random numbers"

@@ -1,4 +1,4 @@
-"""What checkpoints a search keeps; below the engines, one of which writes them."""
+"""Checkpoint options and identity, independent of the engine that writes the files."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -8,7 +8,7 @@ import attrs
 
 from splitbrain.search.model_code import ModelCode
 
-#: How many seconds lie between two checkpoints if nothing is said.
+#: The default interval between checkpoints, in seconds.
 EVERY = 180.0
 #: Increase this when a change to the engine alters the states, their numbering or a verdict. The
 #: search of a checkpoint with another revision is repeated. Release 9680424 has revision 1.
@@ -17,10 +17,10 @@ REVISION = 2
 
 @attrs.frozen
 class CheckpointPolicy:
-    """Checkpoints of a search. directory: where. identity, sources: what another search must have in
-    common to go on from one. every: seconds between two. resume: go on from the one that is there."""
+    """Checkpoint options. identity, sources: must match for another search to resume. every: the
+    interval in seconds. resume: continue from the checkpoint in `directory`."""
 
-    #: What the names of all files begin with; a dot and a number follow.
+    #: The prefix of all file names; a dot and a number follow.
     NAME: ClassVar[str] = "checkpoint"
 
     #: The single file that release 34e2fff wrote.
@@ -36,11 +36,11 @@ class CheckpointPolicy:
 
     @classmethod
     def part(cls, directory: Path, number: int) -> Path:
-        """One file of a checkpoint, the first if the number is 0."""
+        """The path of one file of a checkpoint, numbered from 0."""
         return directory / f"{cls.NAME}.{number}"
 
     def exists(self) -> bool:
-        """Whether there is a checkpoint to go on from."""
+        """Whether there is a checkpoint to resume."""
         return self.part(self.directory, 0).is_file() or (self.directory / self.OLD_FILE).is_file()
 
     def why_outdated(self, meta: Mapping[str, Any]) -> str:
@@ -51,8 +51,7 @@ class CheckpointPolicy:
         return f"the code of {changed} has changed" if changed else ""
 
     def find_difference(self, then: Mapping[str, Any]) -> str:
-        """What a search of that identity does not have in common with this one, in words; "" if one may
-        go on where the other was."""
+        """Describe how a search of that identity differs from this one; "" if it can be resumed."""
         for what, here in self.identity.items():
             there = then.get(what)
             if what == "scope" and isinstance(there, dict):

@@ -1,10 +1,10 @@
-"""Asks a model everything again after a search, so that one which is not deterministic is found out.
+"""Repeats the calls to a model after a search, to detect nondeterminism.
 
-A search asks each thing once and rests its verdict on the answer. So clocks, random numbers and
-counters would turn a verdict into chance. The same holds for the order in which Python goes through a
-set, and for the identity of a value: both are another in each run of the program. Therefore each thing
-is asked again with copies of its arguments, whose sets are gone through the other way round. A clock in
-seconds, or a rare chance, may still give the same answer; so calls of clocks are looked for too.
+A search makes each call once, so clocks, random numbers and counters would make its verdict
+arbitrary. So would the iteration order of a set and the identity of a value, which vary between
+processes. Calls are therefore repeated on copies of their arguments, whose sets iterate in reverse.
+A coarse clock or a rare random event may still give the same result, so calls to clocks are also
+detected directly.
 """
 
 from collections import Counter
@@ -26,25 +26,25 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.roles import belongs
 from splitbrain.spec.values import Id, Reversed, value_type
 
-#: Of each kind of call so many are made again, and of those beyond one of so many.
+#: For each function: the calls that are all repeated, and the sampling interval of the rest.
 ALL, SHARE = 64, 16
-#: How often each kind is made again with copies, be they few: a coin has no chance then.
+#: The minimum number of repetitions with copies for each function, which exposes a coin toss.
 COPIES = 24
-#: But no more often than gives so many values: a cluster may begin in thousands of ways.
+#: The maximum number of values in those repetitions: there may be thousands of initial states.
 VALUES = 12_000
-#: In so many different ones calls of clocks are looked for, which takes several times as long.
+#: The number of distinct calls that are watched for clocks, which is several times slower.
 WATCHED = 6
 
 
 class Copies:
-    """Equal values that share nothing with the original that could be told from an equal one."""
+    """Makes copies that are equal to the original, but differ in identity and set order."""
 
     def __init__(self) -> None:
-        #: By the `id()` of the original, which is held on to as well.
+        #: By the `id()` of the original, which is retained to keep that id in use.
         self._made: dict[int, tuple[Any, Any]] = {}
 
     def __call__(self, value: Any) -> Any:
-        """A copy of the value, always the same one."""
+        """Return the memoised copy of a value."""
         kind = value.__class__
         if kind in (int, str, bool, NoneType):
             return value
@@ -63,10 +63,10 @@ class Copies:
 
 
 def ask_again(system: System, monitor: Monitor) -> None:
-    """Ask again what a search has asked of the model, the last thing first.
+    """Repeat the search's calls to the model, in reverse order.
 
-    Raises ModelError where an answer is another one now. Everything is asked again where that is
-    little, otherwise an even share, so that this takes a small part of the time of the search.
+    Raises ModelError if a result differs. Beyond a small number the calls are sampled evenly, so
+    that this takes a fraction of the search's time.
     """
     copies = Copies()
     for prop, words in reversed([*system.bounds_said.items(), *monitor.values.items()]):
@@ -84,14 +84,14 @@ def ask_again(system: System, monitor: Monitor) -> None:
             where = partial(place_of, system, call, args)
             _compare(ask, args, behaviour(system, word), copies if copy else None, where, watched)
     for call, count in zip(calls, known, strict=True):
-        # A handler calls its guard, whose results for copies are remembered too.
+        # A handler calls its guard, whose results for copies are memoised too.
         while len(call.results) > count:
             call.results.popitem()
 
 
 def _share(calls: Sequence[Any], least: int = COPIES) -> Iterator[tuple[bool, bool, Any]]:
-    """Choose which of these calls are made again, the last first, whether with copies, and whether
-    watched. least: how many are, be they few."""
+    """Choose the calls to repeat, last first, and whether each uses copies or is watched for
+    clocks. least: the minimum number of repetitions."""
     if not calls:
         return
     count = min(len(calls), ALL + len(calls) // SHARE)
@@ -108,7 +108,7 @@ def _compare(
     where: Callable[[], str],
     watched: bool,
 ) -> None:
-    """Raise ModelError unless the answer is still this word, and where a watched call reads a clock."""
+    """Raise ModelError if the result has changed, or if a watched call reads a clock."""
     given = tuple(map(copies, args)) if copies else args
     if watched:
         with noticed() as chances:
@@ -140,9 +140,9 @@ def _compare(
 
 
 def walk_again(system: System, prop: Property, run: Run) -> None:
-    """Walk the run that decides a property on a system that has not been asked anything yet.
+    """Replay the run that decides a property on a new system, without memoised results.
 
-    Raises ModelError where the model does not take a step now, or the property says otherwise.
+    Raises ModelError if a step is no longer enabled, or the property's value differs.
     """
     monitor = Monitor(system, [prop], system.folds)
     decided: list[str] = []
@@ -161,7 +161,7 @@ def walk_again(system: System, prop: Property, run: Run) -> None:
     if prop.is_liveness:
         return  # The caller tests the whole lasso.
     if prop.kind == "recoverable":
-        # That nothing leads on from there, the search has found out; this is what can be seen of it.
+        # The search proved that the goal is unreachable from there; only the state is checked here.
         decided = [prop.name] if monitor.value(prop, before) is not True else []
     if not decided:
         raise ModelError(
@@ -175,8 +175,8 @@ def _begins(system: System, state: ClusterState) -> bool:
 
 
 def _happens(system: System, before: ClusterState, action: Action, state: ClusterState) -> bool:
-    """Whether the model takes this step. What the world does alone needs no look: there may be millions
-    of cuts, and they come after all that is asked of the model."""
+    """Whether this step is enabled. Steps of the fault model alone are not checked, because they do
+    not call the model and there may be millions of partitions."""
     if action.by_world:
         return True
     for move in system.successors(before):
@@ -199,8 +199,7 @@ def _effects(system: System, call: MemoisedCall, *args: Any) -> Any:
 
 
 def behaviour(system: System, word: Any) -> Any:
-    """The answer in a form in which equal behaviour is equal: where the network keeps no order, that
-    in which messages leave makes no difference."""
+    """Normalise a result for comparison. The order of sends is irrelevant on an unordered network."""
     if not (isinstance(word, tuple) and word and isinstance(word[0], Effect)):
         return word
     if system.environment.network == "fifo":
@@ -213,7 +212,7 @@ def behaviour(system: System, word: Any) -> Any:
 def place_of(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
     """File, line and name of the function that is called."""
     protocol, name = system.protocol, call.what.rpartition(" ")[2]
-    # The ways in which a cluster begins are asked for without arguments, and by no handler.
+    # The call for the initial clusters has no arguments and no handler.
     for handler in system.model_cache.table if args else ():
         if type(args[0]) is not Id and not belongs(type(memory(args[0])), handler.roles):
             continue

@@ -1,4 +1,4 @@
-"""Where a model itself fails: a handler or property that raises is a violation, with a run to it."""
+"""Errors in a model: an exception in a handler or property is a violation, with a trace."""
 
 from functools import partial
 from typing import Any
@@ -17,7 +17,7 @@ from splitbrain.spec.protocol import NAMED
 from splitbrain.spec.values import Id
 from splitbrain.traces.plain import MODEL_ERROR
 
-#: What a report lists as violated where the model fails.
+#: The name under which a report lists an error in the model.
 NO_FAILURE = Property(
     MODEL_ERROR, "error", lambda views: True, "No handler, view or property of the model fails.", ""
 )
@@ -25,14 +25,12 @@ NO_FAILURE = Property(
 
 @attrs.frozen
 class Failure:
-    """A call of one of the model's functions that fails in a reachable state.
+    """A call to the model that fails in a reachable state.
 
-    run: the run to it: (None, initial state), (action, state)... Its last action is the event that
-    fails, and leads nowhere: the state beside it is the one before it. Where it is no event but what
-    was asked of that state, the kind of that action is "property" or "view". Where a history fails that
-    is told of the event, the kind is "history".
-    place: file and line, or "" where they are not known. what: what went wrong there, in words.
-    message: all that is known of it, for a terminal.
+    run: (None, initial state), (action, state)... The last action is the failing event, paired with
+    the state before it. Its kind is "property", "view" or "history" if one of these failed. place:
+    file and line, or "" if unknown. what: a short description. message: the full text, for a
+    terminal.
     """
 
     run: Run
@@ -42,18 +40,18 @@ class Failure:
 
 
 def find_failure(system: System, monitor: Monitor, run: Run) -> Failure | None:
-    """Find the failure that a search has met while it expanded the last state of this run.
+    """Locate the failure that occurred while the search expanded the last state of this run.
 
-    Everything is asked again in the order of the reference explorer, so that every engine reports the
-    same failure. Returns None where nothing fails now, or where no state has been reached yet.
-    run: () where the search was entering the initial states.
+    The calls are repeated in the reference engine's order, so every engine reports the same
+    failure. Returns None if nothing fails now, or if no state was reached. run: () for a failure in
+    the initial states.
     """
-    # What the search has decided it does not ask again, and what it will decide is not decided here.
+    # Skip the properties that the search has decided, and decide no others here.
     left = [prop for prop in monitor.properties if prop.name not in monitor.decided]
     monitor = Monitor(system, left, system.folds)
 
     def enter(state: Any) -> None:
-        # Random walks look at the views of a state even if no property is left to ask.
+        # Random walks compute a state's views even if every property is decided.
         system.views(state)
         monitor.on_state(state)
 
@@ -80,14 +78,14 @@ def find_failure(system: System, monitor: Monitor, run: Run) -> Failure | None:
 
 
 def failed_action(error: CallError, system: System, state: ClusterState) -> Action:
-    """The event in this state of which the failed call was part, or what was asked of the state."""
+    """The event, property or view in this state to which the failed call belongs."""
     call, arguments, note = error.call, error.arguments, error.what
     if isinstance(call, Property):
         return Action("property", call.name, note=note.removeprefix(f"property {call.name} "))
     assert isinstance(call, MemoisedCall)
     handler = call.handler
     if type(arguments[0]) is Id:
-        # With what the process would come back.
+        # The state in which the process would restart.
         return Action("crash", "crash", arguments[0], note=note)
     if call.what == "deliver":
         envelope = arguments[1]
@@ -110,7 +108,7 @@ def failed_action(error: CallError, system: System, state: ClusterState) -> Acti
         return Action("poll", name, process, reads=reads, note=note)
     if handler.kind == "meet":
         if handler.reply:
-            # It is not known who has replied so.
+            # The sender of this reply is unknown.
             return Action("meet", name, process, note=note)
         other = arguments[1].id
         return Action("meet", name, process, peer=other, reads=(other,), note=note)
@@ -120,11 +118,11 @@ def failed_action(error: CallError, system: System, state: ClusterState) -> Acti
 def _event_between(
     system: System, state: ClusterState, fields: Fields, old: Any, new: Any
 ) -> Action | None:
-    """The first event in this state after which some process shows `new` in place of `old`.
+    """The first event in this state that changes some process's view from `old` to `new`.
 
-    A history is asked of such a change, and knows nothing of the event.
+    A history receives only the change of views, not the event.
     """
-    # Without histories, of which one fails.
+    # Without histories, because one of them fails.
     plain = System(system.protocol, system.environment, observed=system.observed)
     before = attrs.evolve(state, history=())
     key = partial(projection_key, fields=fields)

@@ -1,4 +1,4 @@
-"""Runs that never come to where they should: into a trap, and on to its rest or round its cycle."""
+"""Lassos: runs that miss a goal, and end in a quiescent state or a cycle."""
 
 from collections import deque
 
@@ -9,20 +9,19 @@ from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 
-#: How many states are expanded at the most to find the nearest rest, or the shortest cycle, to show.
+#: The maximum number of states to expand for the nearest quiescent state or shortest cycle.
 PATIENCE = 5_000
 
 
 @attrs.frozen
 class Lasso:
-    """A run after which nothing helps any more: from some place on, the goal is out of reach.
+    """A run on which the goal becomes unreachable.
 
-    run: all of it, from an initial state, the steps of the cycle included. trapped: the place in it of
-    the first state from which no run leads to the goal. loop: the place of the state that the last one
-    is equal to, so that the steps between them repeat for ever; None where nothing more can happen of
-    itself after the last state. fair: it violates a liveness property instead. The goal is then false
-    from `trapped` on, or again and again, and a loop of None is stuttering. shift: by how many rounds
-    the cycle raises every epoch.
+    run: from an initial state, including the cycle. trapped: the index of the first state from
+    which no run reaches the goal. loop: the index of the state that equals the last one, or None if
+    the last state is quiescent. fair: the run violates a liveness property instead. The goal is
+    then false from `trapped` on, or infinitely often, and a loop of None is stuttering. shift: the
+    number of rounds by which the cycle raises every epoch.
     """
 
     run: Run
@@ -34,13 +33,13 @@ class Lasso:
 
 @attrs.frozen
 class Recovery:
-    """What a search says of one recoverable or liveness property.
+    """The result for one recoverable or liveness property.
 
-    met: whether the goal is met in some state. asked: whether there is a state in which it is asked.
-    lasso: into a trap, which is a proof. states: from how many states, in which it is asked, the goal
-    is out of reach. suspect: where there is no trap, the run to a state from which a bound of the
-    scope alone may keep the goal out of reach; bounds: the handlers whose `limit` holds a process
-    back there. stopped: why it was not looked for to the end.
+    met: whether some state satisfies the goal. asked: whether the property applies in some state.
+    lasso: a counterexample. states: the number of states in which it applies and the goal is
+    unreachable. suspect: without a counterexample, the run to a state in which only a bound may
+    prevent recovery; bounds: the handlers whose `limit` is reached there. stopped: why the analysis
+    is incomplete.
     """
 
     met: bool = False
@@ -53,16 +52,15 @@ class Recovery:
 
 
 def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
-    """Go on from the end of a run, which is in a trap, until nothing more can happen or a state comes
-    again.
+    """Extend a run that ends in a trap until it is quiescent or repeats a state.
 
-    restarts: whether crashed processes come back of themselves. A trap is finite, so this ends.
+    restarts: whether crashed processes restart. This terminates, because a trap is finite.
     """
     trapped = len(run) - 1
     rest, cycle = _near(system, run[-1][1], restarts)
     if rest is not None:
         return Lasso((*run, *rest), trapped, None)
-    # Where neither is near, what happens first leads to one of them in the end.
+    # If neither is near, always taking the first step eventually reaches one.
     places = {run[-1][1]: trapped}
     while not cycle:
         moves = system.unaided(run[-1][1], restarts=restarts)
@@ -78,8 +76,8 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
 
 
 def _near(system: System, start: ClusterState, restarts: bool) -> tuple[Run | None, Run]:
-    """The shortest way to a state at rest, None if there is none near, and the shortest cycle through
-    the start, () if there is none near."""
+    """The shortest path to a quiescent state, or None, and the shortest cycle through the start, or
+    (), within the limit on states."""
     came: dict[ClusterState, tuple[Move, ClusterState]] = {}
     cycle: Run = ()
 

@@ -1,13 +1,12 @@
-"""Livelocks: states from which no run comes to rest, which properties of states at rest cannot see.
+"""Livelocks: states from which no run reaches quiescence, which `@at_rest` properties cannot see.
 
-Only what happens of itself is followed (`System.unaided`): deliveries, timeouts, polls whose answers
-all arrive, and true reports of the failure detector. No fault, restart, healing or client's request
-counts as a step towards rest. Three kinds of states are never called a livelock, nor is what leads to
-them:
+Only fault-free steps are followed (`System.unaided`): deliveries, timeouts, polls without lost
+replies, and correct reports of the failure detector. Faults, restarts, healing and client requests
+are not. These states, and all that can reach them, are never livelocks:
 
-- states at rest;
-- states in which a `limit` alone keeps a process from going on, for a bound proves nothing;
-- states in which something is cut off or somebody stands still, for that may end.
+- quiescent states;
+- states in which only a `limit` disables a step, because a bound proves nothing;
+- states with a partition or a paused process, because these may end.
 """
 
 from collections.abc import Callable, Sequence
@@ -21,18 +20,18 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 
-#: What runs into a livelock can never come to again, as a trace names it: no function is called so.
+#: The name of the livelock pseudo-property in a trace. No function can have this name.
 COMING_TO_REST = Property(
     "coming-to-rest", "recoverable", lambda views: False, "The cluster becomes quiescent.", ""
 )
 
-#: Up to how many states the reference explorer looks for livelocks.
+#: The maximum number of states in which the reference engine looks for livelocks.
 MOST_STATES = 20_000
 
 
 @attrs.frozen
 class Livelock:
-    """The states from which no run comes to rest: how many there are, and a run that shows one."""
+    """The number of states that cannot reach quiescence, and a run that shows one."""
 
     states: int
     lasso: Lasso
@@ -40,7 +39,7 @@ class Livelock:
 
 @attrs.frozen
 class Unsought:
-    """Livelocks were looked for in vain, or not at all, because this came first."""
+    """Why the livelock analysis was skipped or not finished."""
 
     reason: StopReason
 
@@ -51,9 +50,9 @@ def find_livelock(
     number: Callable[[ClusterState], int],
     path: Callable[[int], Run],
 ) -> Livelock | Unsought | None:
-    """Find the states from which no run comes to rest, among all that a complete search has met.
+    """Find the states of a complete search from which no run reaches quiescence.
 
-    number: the place in `states` of one that counts as the same. path: the run to a state.
+    number: the index in `states` of an equivalent state. path: the run to a state.
     """
     if len(states) > MOST_STATES:
         return Unsought(StopReason("states", MOST_STATES))
@@ -79,7 +78,7 @@ def find_livelock(
 
 
 def may_escape(system: System, state: ClusterState) -> bool:
-    """Whether a state is never called a livelock, although something may happen in it."""
+    """Whether a state is exempt from being a livelock, although it is not quiescent."""
     return (
         bool(state.world.paused)
         or not system.undisturbed(state)

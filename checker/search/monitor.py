@@ -1,4 +1,4 @@
-"""The monitor: evaluates properties on the states and transitions that a search meets."""
+"""The monitor: evaluates properties on the states and transitions that a search visits."""
 
 from collections.abc import Callable, Iterable, Iterator
 from enum import StrEnum
@@ -17,7 +17,7 @@ from splitbrain.spec.values import Exact, same_items
 
 
 class Verdict(StrEnum):
-    """What a check says of one property. The order is that of how bad it is."""
+    """The result for one property, in increasing order of severity."""
 
     HOLDS = "holds"
     VACUOUS = "vacuous"
@@ -26,33 +26,33 @@ class Verdict(StrEnum):
 
 
 class Observed(Protocol):
-    """What a monitor needs of a transition system."""
+    """The part of a transition system that a monitor uses."""
 
     def at_rest(self, state: Any) -> bool:
-        """Whether nothing more can happen."""
+        """Whether the state is quiescent."""
 
     def undisturbed(self, state: Any) -> bool:
         """Whether no partition is in place."""
 
     def views(self, state: Any) -> tuple[Any, ...]:
-        """What properties see."""
+        """The views, which properties read."""
 
     def situation(self, state: Any) -> Situation:
-        """What properties see of the world."""
+        """The fault state, as properties read it."""
 
 
 class Monitor:
-    """Evaluates properties as a search meets states and transitions.
+    """Evaluates properties as a search visits states and transitions.
 
-    `decided` maps the name of a property to the reason why it is broken (or, for a reachable one, to
-    "" once it was reached). `recoveries` has what a search says of recoverable and liveness properties,
-    which no single state decides: it is known once the search has ended.
+    `decided` maps a property's name to the reason for its violation, or to "" for a reachability
+    property that was reached. `recoveries` has the results of recoverable and liveness properties,
+    which are known only after the search.
     """
 
     def __init__(
         self, system: Observed, properties: Iterable[Property], folds: tuple[Fold, ...] = ()
     ) -> None:
-        """folds: those of the system, whose histories stand in the states in this order."""
+        """folds: the system's history variables, in the order in which states store them."""
         self.system = system
         self.properties = tuple(properties)
         self.decided: dict[str, str] = {}
@@ -63,9 +63,9 @@ class Monitor:
         self._steps = [p for p in self.properties if p.kind == "step"]
         self._silent = [p for p in self.properties if p.may_be_silent]
         self._at = {fold: i for i, fold in enumerate(folds)}
-        #: The value of each property, by the views and histories that it was called with.
+        #: The value of each property, by its views and histories.
         self.values: dict[Property, dict[tuple[Any, ...], bool | str]] = {}
-        #: For each declared list of fields, the views that stand for all with the same projection.
+        #: For each declared list of fields, one representative view for each projection.
         self.representatives = cache(Representatives)
         #: Values of local properties for whole clusters, by the `id()` of each argument.
         self._combined: dict[tuple[Any, ...], tuple[bool | str, Any]] = {}
@@ -87,7 +87,8 @@ class Monitor:
                 resting = self.system.at_rest(state)
             return resting
 
-        # A state on which the model fails decides nothing: all is asked before anything is noted.
+        # Evaluate everything before recording anything, so a state in which the model fails decides
+        # nothing.
         found = {}
         for prop in self._open:
             result = self._value_in(prop, views, state)
@@ -99,7 +100,7 @@ class Monitor:
             if about and speaks_of(prop):
                 spoken.add(prop.name)
         for prop in self.recoverable:
-            # It is needed once the search has ended, and where the model fails in it, here is the run.
+            # It is needed only after the search, but an error here still has its trace.
             for asked in filter(None, (prop, prop.about)):
                 self._value_in(asked, views, state)
         if spoken:
@@ -111,7 +112,7 @@ class Monitor:
         return list(found)
 
     def on_step(self, before: Any, after: Any, action: Action | Event | None = None) -> list[str]:
-        """The names of the step properties that this transition breaks."""
+        """The names of the step properties that this transition violates."""
         if not self._steps:
             return []
         old, new = self.system.views(before), self.system.views(after)
@@ -119,7 +120,7 @@ class Monitor:
         found = {}
         for prop in self._steps:
             if same and not prop.words:
-                # It cannot tell that anything has happened.
+                # The property cannot observe this step.
                 continue
             result = self._value_of_step(prop, old, new, before, action)
             if result is not True:
@@ -130,14 +131,14 @@ class Monitor:
         return list(found)
 
     def decide(self, prop: Property) -> None:
-        """Record that a search has found a violation, or a witness, in its own way."""
+        """Record a violation or witness that an engine has found by other means."""
         self.decided.setdefault(prop.name, "")
         self._open = [p for p in self._open if p is not prop]
         self._steps = [p for p in self._steps if p is not prop]
 
     def choice_of(self, name: str) -> Callable[[Any, Any, Any], bool] | None:
-        """What says of a state, an action and the state after it whether that step breaks a property of
-        steps. None where the two states alone decide."""
+        """A predicate of (state, action, next state): whether the step violates a step property.
+        None if the two states alone decide."""
         prop = next(prop for prop in self.properties if prop.name == name)
         if "action" not in prop.words:
             return None
@@ -145,21 +146,21 @@ class Monitor:
 
     @property
     def is_fresh(self) -> bool:
-        """Whether no property is decided yet, nor known not to be vacuous."""
+        """Whether no property is decided or known to be non-vacuous yet."""
         return not (self.decided or self.non_vacuous)
 
     @property
     def violated(self) -> bool:
-        """Whether a property is broken."""
+        """Whether a property is violated."""
         return any(p.name in self.decided and p.kind != "reachable" for p in self.properties)
 
     @property
     def all_decided(self) -> bool:
-        """Whether no state could tell more."""
+        """Whether every property is decided."""
         return bool(self.properties) and not (self._open or self._steps or self.recoverable)
 
     def verdict(self, prop: Property, complete: bool) -> Verdict:
-        """What can be said of the property after a search."""
+        """The property's verdict after a search."""
         if prop.is_progress:
             return self._verdict_on_recovery(prop, complete)
         if prop.kind == "reachable":
@@ -214,7 +215,7 @@ class Monitor:
     def _named(
         self, prop: Property, state: Any, action: Action | Event | None = None
     ) -> Iterator[Any]:
-        """What a property asks for by name."""
+        """The named arguments that a property takes."""
         for word in prop.words:
             if word == "messages":
                 yield state.flight
@@ -225,8 +226,8 @@ class Monitor:
                 yield action.event if isinstance(action, Action) else action
 
     def evaluate(self, prop: Property, *args: Any) -> bool | str:
-        """The property's value for these views (two tuples of them for a step), histories, and what it
-        asks for by name."""
+        """The property's value for these views (two tuples of them for a step), histories and named
+        arguments."""
         if not prop.is_local:
             return self.evaluate_instance(prop, *args)
         representative, histories = self.representatives(prop.fields), args[prop.views :]

@@ -1,13 +1,13 @@
-"""Random walks beside a breadth-first search: what is unsafe at a glance is found at a glance.
+"""Random walks beside a breadth-first search, to find deep violations early.
 
-A cluster too large to be searched completely may break a property deep in its state space, where a walk
-comes in a moment. So now and then, between two levels, the search lets a `Companion` take some walks.
-A violation that they find does not end it at once: the search goes on for a while, for its run would be
-a shortest one. Everything is counted in states and steps, never in time, so the same is found on every
-machine and with any number of workers.
+In a scope too large to complete, a walk may quickly reach a violation at a depth that the search
+never does. A `Companion` therefore takes some walks between levels. If they find a violation, the
+search continues for a while, because its own counterexample would be a shortest one. The schedule
+counts states and steps, never time, so the result is the same on every machine and with any number
+of workers.
 
 Because of that delay, the walks can wait until their result matters. A search that completes before
-then never takes them, and one with several workers takes them while it goes on.
+then never takes them, and one with several workers takes them concurrently.
 """
 
 from collections.abc import Callable, Sequence
@@ -25,12 +25,12 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog
 
-#: How many states a search has met before the first walks, and how many times more before the next.
+#: The number of states before the first walks, and its growth factor before the next.
 FIRST, GROWTH = 1 << 16, 16
-#: For how many states met by the search there is one step of a walk.
+#: The number of visited states per step of a walk.
 STATES_PER_STEP = 16
-#: A search goes on until it has met so many times more states than when walks had found a violation,
-#: and then for as long as it is projected to complete within so many times its size.
+#: After walks find a violation, the search continues until it has grown by this factor, and then
+#: while it is projected to complete within the same factor.
 PATIENCE = 4
 #: Walks wait only while the time and memory limits are so many times what the search has used.
 HEADROOM = 8
@@ -42,7 +42,7 @@ Walk = Callable[[Limits, int, frozenset[str]], Exploration]
 
 
 class Level(NamedTuple):
-    """The end of a level: the states met and the properties decided by then, and see `ends_soon`."""
+    """The states visited and properties decided at the end of a level; see also `ends_soon`."""
 
     distinct: int
     decided: frozenset[str]
@@ -71,9 +71,9 @@ def ends_soon(totals: Sequence[int]) -> bool:
 
 
 class Companion:
-    """Takes walks for one breadth-first search, and keeps what they find.
+    """Takes walks for one breadth-first search, and stores their results.
 
-    runs: by the name of the property that they decide. failure: where the model itself fails.
+    runs: by the name of the property that they decide. failure: an error in the model.
     """
 
     def __init__(
@@ -84,8 +84,8 @@ class Companion:
         watchdog: Watchdog,
         announce: Callable[[Limits, int, frozenset[str]], object] | None = None,
     ) -> None:
-        """monitor, request, watchdog: of the search. A walk goes no deeper than that may. announce:
-        receives the arguments of the next call of `walk` while that call waits."""
+        """monitor, request, watchdog: those of the search, whose depth limit also applies to walks.
+        announce: receives the arguments of the next call of `walk` while that call waits."""
         self.runs: dict[str, Run] = {}
         self.failure: Failure | None = None
         self._walk, self._announce = walk, announce
@@ -99,7 +99,7 @@ class Companion:
         self._enough = 0
 
     def find_end(self, distinct: int) -> StopReason | None:
-        """Return why the search, which has met so many states and completed a level, need not go on."""
+        """Return why the search may end after a level, with this many states visited."""
         self._totals.append(distinct)
         level = Level(distinct, frozenset(self._monitor.decided), ends_soon(self._totals))
         self._levels.append(level)
@@ -138,7 +138,7 @@ class Companion:
         return None
 
     def complete(self, exploration: Exploration) -> Exploration:
-        """Add what the walks have found to what the search has found, if it did not see everything."""
+        """Add the walks' results to those of an incomplete search."""
         if exploration.complete or exploration.failure:
             return exploration
         begun = monotonic()
@@ -168,15 +168,15 @@ class Companion:
         return any(p.name in self.runs and p.kind != "reachable" for p in self._monitor.properties)
 
     def _look_for_shorter(self, distinct: int, decided: frozenset[str]) -> None:
-        """Take walks that are shorter than those that have found something."""
+        """Take walks that are shorter than the counterexamples found so far."""
         for name, run in self.runs.items():
             if name not in decided and len(run) > 2:
                 found = self._take_walks(distinct, frozenset({name}), len(run) - 2)
                 self.runs[name] = found.runs.get(name, run)
 
     def _take_walks(self, distinct: int, names: frozenset[str], depth: int) -> Exploration:
-        """Take some walks that are at most so deep, for the properties of these names."""
-        # The number of states is the seed, which tells the walks of each time apart.
+        """Take walks up to this depth, for the named properties."""
+        # The number of states is the seed, so each batch of walks differs.
         return self._walk(_limits(distinct, depth), distinct, names)
 
 

@@ -1,20 +1,19 @@
-"""Whether a cluster can still recover: the meaning of recoverable properties.
+"""The semantics of recoverable properties.
 
-From each state that is asked, once no fault and no client's request happens any more, some run must
-lead to the goal. Only steps that the world leaves to the processes are followed (`System.unaided`). A
-bound of the scope never becomes a verdict:
+From each state in which the property applies, some run without faults or client requests
+(`System.unaided`) must reach the goal. A bound of the scope never causes a violation:
 
-- a state is *good* if some run from it leads to the goal: such a run is real, whatever the bounds;
-- a state is *held* if a `limit`, or a spent budget of restarts that are to help, keeps something from
-  happening in it, or if the search ended before it was expanded;
-- a state that is not good *may* be, if a run from it leads to one that is held;
-- all others are a *trap*: nothing leads out of it, whatever the bounds, and the goal is not in it.
-  That is a proof, also where the search was ended early.
+- A state is *good* if some run from it reaches the goal. That run exists under any bounds.
+- A state is *held* if a `limit` or an exhausted budget of helpful restarts disables one of its
+  steps, or if the search ended before expanding it.
+- A state that is not good is undecided if it can reach a held state.
+- All other states form a *trap*, which lacks the goal and cannot be left under any bounds. This
+  proves a violation, even in an incomplete search.
 
-What may be good is decided beyond the bounds: a run is looked for that ignores them (`BeyondBounds`).
+For an undecided state, `BeyondBounds` looks for a run to the goal that ignores the bounds.
 
-`find_recovery` is the plain version, over the stored states of the reference explorer, and the
-specification of the one over tables.
+`find_recovery` works on the reference engine's stored states, and specifies the table engine's
+version.
 """
 
 from collections import deque
@@ -40,7 +39,7 @@ from splitbrain.spec.properties import Property
 
 @attrs.frozen
 class Goal:
-    """What a recoverable property asks of the states of one system."""
+    """The goal of a recoverable property, over the states of one system."""
 
     system: System
     monitor: Monitor
@@ -48,33 +47,33 @@ class Goal:
 
     @property
     def restarts(self) -> bool:
-        """Whether crashed processes come back of themselves."""
+        """Whether crashed processes restart."""
         return "restart" in self.prop.after
 
     def is_met(self, state: ClusterState) -> bool:
-        """Whether the cluster is as it should be."""
+        """Whether a state satisfies the goal."""
         return self.monitor.value(self.prop, state) is True
 
     def is_asked(self, world: World) -> bool:
-        """Whether the goal must be within reach in this world. Whoever stands still may come back, and
-        a partition may end; no step that is followed leads to a world in which less is asked."""
+        """Whether the property applies in this fault state. A pause or partition may end, but no
+        step that the analysis follows makes the property stop applying."""
         return not world.paused and not (self.prop.healed and world.blocked)
 
     def is_spent(self, world: World) -> bool:
-        """Whether somebody is down for ever only because the budget of restarts is spent."""
+        """Whether a process stays down only because the restart budget is spent."""
         return self.restarts and bool(world.dead())
 
     def is_held(self, state: ClusterState) -> bool:
-        """Whether a bound alone keeps something from happening in a state."""
+        """Whether only a bound disables some step in a state."""
         return self.is_spent(state.world) or self.system.holding(state) != ()
 
 
 @attrs.frozen
 class Explored:
-    """What a breadth-first search has met.
+    """The states that a breadth-first search has visited.
 
-    states: in the order in which they were met. expanded: how many of them, the first ones, it has
-    expanded. numbers: the place of each, by its key. path: the run to a state.
+    states: in order of discovery. expanded: the length of the expanded prefix. numbers: each
+    state's index, by its key. path: the run to a state.
     """
 
     states: Sequence[ClusterState]
@@ -84,16 +83,16 @@ class Explored:
     path: Callable[[int], Run]
 
     def number(self, state: ClusterState) -> int:
-        """The place of the state that counts as the same as this one."""
+        """The index of the equivalent visited state."""
         return self.numbers[self.key(state)]
 
     def find(self, state: ClusterState) -> int | None:
-        """Like `number`; None if the search has not met the state."""
+        """Like `number`; None if the search has not visited the state."""
         return self.numbers.get(self.key(state))
 
 
 def find_recovery(goal: Goal, explored: Explored) -> Recovery:
-    """Find out whether the goal stays within reach."""
+    """Decide whether the goal always stays reachable."""
     states, steps = explored.states, goal.system.unaided
     asked = [at for at, state in enumerate(states) if goal.is_asked(state.world)]
     good = {at for at in asked if goal.is_met(states[at])}
@@ -118,7 +117,7 @@ def find_recovery(goal: Goal, explored: Explored) -> Recovery:
         return Recovery(met, True, len(trapped), lasso)
     if met and explored.expanded == len(states):
         beyond = BeyondBounds(goal)
-        # Most steps lead to a state that was met later: the last come first.
+        # Most steps lead to a state that was discovered later, so go backwards.
         for at in sorted(doubtful, reverse=True):
             if not (any(each in good for each in after[at]) or beyond.reaches(states[at])):
                 return Recovery(
@@ -129,7 +128,7 @@ def find_recovery(goal: Goal, explored: Explored) -> Recovery:
 
 
 def _leading_to(places: Iterable[int], before: dict[int, list[int]]) -> set[int]:
-    """These states, and all from which steps lead to them."""
+    """These states, and all states that can reach them."""
     found = set(places)
     waiting = list(found)
     while waiting:
@@ -141,8 +140,8 @@ def _leading_to(places: Iterable[int], before: dict[int, list[int]]) -> set[int]
 
 
 class BeyondBounds:
-    """Looks for runs to the goal on which no `limit` is kept. One is enough, so chance may find it;
-    it is the same chance in every search."""
+    """Looks for a run to the goal that ignores every `limit`. One witness suffices, so it uses
+    random walks, with a fixed seed."""
 
     def __init__(self, goal: Goal) -> None:
         self._goal = goal
@@ -171,7 +170,7 @@ class BeyondBounds:
         return False
 
     def bounds(self, state: ClusterState) -> tuple[str, ...]:
-        """What holds a process back in the nearest state in which a bound does."""
+        """The limits that are reached in the nearest state that has any."""
         goal = self._goal
         waiting, known = deque([state]), {state}
         while waiting:
@@ -187,8 +186,7 @@ class BeyondBounds:
         return ()
 
 
-#: After these ends of a search it is still worth looking for traps: no limit on time or memory is
-#: passed.
+#: The stop reasons after which time and memory remain to look for traps.
 JUDGED = ("states", "violated", "decided", "depth")
 
 
@@ -207,9 +205,9 @@ def judge(
 ) -> None:
     """Decide the recoverable and liveness properties after a breadth-first search.
 
-    bounded: whether states may have been met that are beyond the bounds of the model.
-    stopped: why the search ended early, if it did. Where a limit comes first here, only what
-    recoverable properties say is left open. depth: its limit on that.
+    bounded: whether some visited states may be outside the state constraints. stopped: why the
+    search ended early, if it did. A limit that is reached here leaves only these properties
+    undetermined. depth: the search's depth limit.
     """
     if stopped is not None and stopped.kind not in JUDGED:
         return
@@ -217,7 +215,7 @@ def judge(
     for prop in monitor.recoverable:
         if depth is not None and not prop.is_liveness:
             continue
-        # What follows beyond bounds was not met, and may lead to the goal.
+        # Successors beyond a state constraint were not visited, and may reach the goal.
         unknown = StopReason("bounds") if bounded and not prop.is_liveness else None
         found = Recovery(stopped=limit or unknown)
         if found.stopped is None:

@@ -1,9 +1,9 @@
-"""The reference explorer: the specification of every faster engine.
+"""The reference engine: the specification of every faster engine.
 
-One loop over immutable states and `successors(state)`. It runs any transition system, also one that
-is no cluster. Breadth first, it meets every state by a shortest path; depth first, bounded, it
-expands a state again when it meets it at a lesser depth; random walks go where the seed says, from
-an initial state to any successor with the same chance, until nothing follows or they are long enough.
+It is one loop over immutable states and `successors(state)`, for any transition system.
+Breadth-first search reaches each state by a shortest path. Depth-bounded depth-first search expands
+a state again if it reaches it at a lower depth. A random walk chooses uniformly among successors,
+until there is none or it reaches its length.
 """
 
 from array import array
@@ -39,8 +39,8 @@ from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Exact
 
-#: A state with more successors than that is expanded only as far as the search must go. The tables take
-#: no system that has such states, so that both engines agree.
+#: A state with more successors is expanded only as far as needed. The table engine rejects systems
+#: with such states, so both engines agree.
 MOST_WHOLE = 2 * MOST_LISTED
 
 
@@ -61,11 +61,11 @@ class Explorer:
         enough: Callable[[int], StopReason | None] | None = None,
         goes_on: bool = False,
     ) -> None:
-        """key: states with equal keys count as one (the state itself if not given).
-        label: under what name an action is counted in the coverage. views: what a state shows of each
-        process. watchdog: watches time, memory and signals; by default one of this search's own.
-        enough: asked after each level of a breadth-first search, with the number of states met, why it
-        may end. goes_on: whether another engine takes over where the limit on states is reached."""
+        """key: states with equal keys are equivalent; by default the state itself. label: an
+        action's name in the coverage. views: a state's views. watchdog: watches time, memory and
+        signals; by default a new one. enough: called with the number of states after each
+        breadth-first level, and returns a reason to stop. goes_on: whether another engine takes
+        over at the limit on states."""
         self.system = system
         self.monitor = monitor
         self.request = request
@@ -76,7 +76,7 @@ class Explorer:
         self.counts = Counts()
         self.runs: dict[str, Run] = {}
         self.watchdog = watchdog or Watchdog(request.limits.seconds, request.limits.memory)
-        #: Steps that a breadth-first search need not execute, where the request says so.
+        #: Steps that a breadth-first search need not execute, if the request enables sleep sets.
         self.sleep_sets: SleepSets | None = None
         if request.sleep_sets:
             cluster, properties = cast(System, system), cast(Monitor, monitor).properties
@@ -87,13 +87,13 @@ class Explorer:
         self._enough = enough
         self._goes_on = goes_on
         self._livelock: Livelock | Unsought | None = None
-        #: Gives what a breadth-first search has met.
+        #: Returns the states that a breadth-first search has visited.
         self._explored: Callable[[], Explored] | None = None
-        #: Gives the run to the state that is being expanded, () before there is one.
+        #: Returns the run to the state that is being expanded, or () before the first.
         self._trail: Callable[[], Run] = tuple
 
     def explore(self) -> Exploration:
-        """Run the search to its end, a limit or an interrupt (what was found is kept)."""
+        """Search until completion, a limit or an interrupt. Partial results are kept."""
         failure = None
         try:
             stopped = self._walks() if self.request.search == "random" else self._exhaust()
@@ -154,7 +154,7 @@ class Explorer:
             self._explored = lambda: Explored(states, whole, numbers, self.key, run_to)
 
         def enter(state: Any, parent: int, depth: int) -> None:
-            """Take note of a state, unless it is known at no greater depth."""
+            """Record a state, unless it was already visited at the same or a lower depth."""
             nonlocal deepest
             at = numbers.setdefault(self.key(state), len(states))
             if at < len(states):
@@ -177,7 +177,7 @@ class Explorer:
                 return stopped
         while frontier:
             at = frontier.popleft() if breadth_first else frontier.pop()
-            # A state counts once all that follows from it is known: where the model fails, this ends.
+            # A state is counted only after its evaluation, which an error in the model aborts.
             counts.distinct, counts.frontier, counts.depth = len(states), len(frontier), deepest
             level_done = breadth_first and depths[at] > level
             if stopped := self.request.find_end(self.monitor, len(states), level_done=level_done):
@@ -266,7 +266,7 @@ class Explorer:
         return StopReason("walks", limits.walks, depth)
 
     def _on_step(self, before: Any, after: Any, action: Any) -> list[str]:
-        """What a transition breaks. Only properties of clusters ask for its action."""
+        """The properties that a transition violates. Only those of clusters take its action."""
         if isinstance(self.monitor, Monitor):
             return self.monitor.on_step(before, after, action)
         return self.monitor.on_step(before, after)
@@ -280,7 +280,7 @@ class Explorer:
         self.counts.coverage[name] = self.counts.coverage.get(name, 0) + 1
 
     def _look(self) -> StopReason | None:
-        """Why the search must end at once, if it must. Tells how far it has come, now and then."""
+        """Return why the search must stop now, if it must, and report progress periodically."""
         self._looks += 1
         if self._looks % 256 == 0 and self.progress is not None:
             self.progress(self.counts)

@@ -1,4 +1,4 @@
-"""What a user may ask of a search: one record that travels from the command line to the engines."""
+"""The options of a search, as one record from the command line to the engines."""
 
 from typing import Literal
 
@@ -11,8 +11,8 @@ from splitbrain.semantics.stop_reason import StopReason
 
 Engine = Literal["auto", "table", "reference"]
 
-#: violated: until a property is violated or all are decided; decided: until all are decided; explored:
-#: until every reachable state was met, so that the counts are those of the whole scope.
+#: When to stop. violated: at a violation, or once all properties are decided; decided: only the
+#: latter; explored: once every reachable state is visited.
 Until = Literal["violated", "decided", "explored"]
 
 #: What `--reduce` may apply: see docs/reductions.md.
@@ -29,23 +29,23 @@ class SearchRequest:
 
     search: Search = "bfs"
     engine: Engine = "auto"
-    #: Count states that differ in the names of processes only once.
+    #: Identify states that differ only by a renaming of processes.
     symmetry: bool = False
-    #: Of random walks.
+    #: The seed of random walks.
     seed: int = 0
     #: Threads of a breadth-first search by the table engine.
     workers: int = 1
     limits: Limits = attrs.field(factory=Limits)
     until: Until = "violated"
-    #: Look for runs that never come to rest, once a breadth-first search is complete.
+    #: Look for livelocks after a complete breadth-first search.
     livelocks: bool = False
     #: The checkpoints of a breadth-first search by the table engine.
     checkpoints: CheckpointPolicy | None = None
-    #: When the model began to be loaded from its sources, as `time.time` tells it. Only where this is
-    #: known does the table engine begin with what earlier searches have asked, and keep what it asks.
+    #: The `time.time` before the model's source was loaded. The table engine uses its disk cache
+    #: only if this is known.
     loaded_at: float | None = None
-    #: Whether steps may sleep, see `splitbrain.search.sleep_sets`. No result depends on it: it is for
-    #: tests, not for users. None: they do in the table engine, but not in the reference explorer.
+    #: Whether to use sleep sets, for tests: no result depends on it. None: only in the table
+    #: engine.
     sleep_sets: bool | None = None
     #: Whether the tables of a shipped model may be read from and written to the disk cache.
     cache: bool = True
@@ -59,11 +59,10 @@ class SearchRequest:
     def find_end(
         self, monitor: Observer, distinct: int = 0, *, level_done: bool = False
     ) -> StopReason | None:
-        """Return why a search that has met so many states may end before it expands the next one.
+        """Return why a search with this many states may stop before expanding the next.
 
-        level_done: whether all states that are no deeper than those met last are known. A breadth-first
-        search ends at the first violation only there, so that it tells all properties that break in as
-        few steps.
+        level_done: whether the current level is complete. A breadth-first search stops at a
+        violation only then, so that it reports every property that fails at that depth.
         """
         if self.until != "explored" and monitor.all_decided:
             return StopReason("decided")

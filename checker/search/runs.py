@@ -1,4 +1,4 @@
-"""Runs: by which way a search came to a state."""
+"""Reconstructs the run by which a search reached a state."""
 
 from collections.abc import Callable, Sequence
 from typing import Any
@@ -18,12 +18,12 @@ def trace_back(
     beyond: Any = None,
     breaks: Callable[[Any, Any, Any], bool] | None = None,
 ) -> Run:
-    """Return the run to the state of this number, and to a successor `beyond` it if there is one.
+    """Return the run to the state of this number, and to a successor `beyond` it if given.
 
-    parents: which state led to each; -1 for an initial one. A search keeps no actions: they are found
-    again by expanding what the run passes. States are compared by their keys: under symmetry, a run may
-    come to another renaming of a state. breaks: says of the state before, the action and the state
-    after whether a step to the last state is meant, where several lead there.
+    parents: each state's predecessor, or -1 for an initial state. Actions are not stored, so they
+    are recovered by expanding the states on the run. States are compared by key, because under
+    symmetry the run may reach a renaming. breaks: a predicate of (state, action, next state) that
+    selects the last step if there are several.
     """
     line = [] if beyond is None else [beyond]
     while at >= 0:

@@ -29,17 +29,15 @@ Units = frozenset[Unit]
 
 
 def may_sleep(system: System, properties: tuple[Property, ...], request: SearchRequest) -> bool:
-    """Return whether steps may sleep in a search.
+    """Return whether a search may use sleep sets.
 
-    In a synchronous world, what one process does decides whether another may take its timeout.
-    Under symmetry, a state stands for its renamings, in which other units sleep. A step may
-    make the messages of another unit dead. What a history has
-    seen depends on the order of steps. A property of steps is to be evaluated on every step. Beyond a
-    bound nothing is expanded, so that what another order would come by is not known. Steps that take
-    the same shared component touch each other.
+    They need independent steps, which these rule out: synchronous timing, where one process's step
+    enables another's timeout; symmetry, where other units sleep in a renamed state; dead-message
+    removal; histories, which depend on the order of steps; step properties, which must see every
+    step; state constraints, beyond which the other order is not expanded; and shared components.
 
-    Histories and properties concern only steps that change a view. But in the models that have them
-    hardly any other step is left: to tell them apart saved 0 to 8 percent of all steps.
+    Histories and step properties concern only steps that change a view, but exempting the others
+    saved only 0 to 8 percent of all steps.
     """
     return (
         request.search == "bfs"
@@ -51,8 +49,8 @@ def may_sleep(system: System, properties: tuple[Property, ...], request: SearchR
 
 
 def unit_of(action: Action) -> Unit | None:
-    """Return the unit of a step, or None where it never sleeps: where what it does depends on more than
-    its process and one channel."""
+    """Return the unit of a step, or None if it depends on more than one process and channel, and so
+    never sleeps."""
     if action.reads:
         return None
     if action.process is not None and action.kind == "timeout":
@@ -70,14 +68,14 @@ class SleepSets:
 
     def __init__(self, system: System) -> None:
         self.slept = 0
-        #: Whether messages stay where they are, so that to send one again changes nothing.
+        #: Whether delivered messages stay in flight, so that resending one changes nothing.
         self._keeps = system.environment.network == "set"
         self._asleep: dict[int, Units] = {}
         self._here: Units = frozenset()
         self._done: Units = frozenset()
 
     def expand(self, number: int) -> None:
-        """Begin with the successors of a state."""
+        """Start the expansion of a state."""
         self._here = self._done = self._asleep.pop(number, frozenset())
 
     def sleeps(self, action: Action) -> bool:
@@ -87,7 +85,7 @@ class SleepSets:
         return sleeps
 
     def execute(self, before: ClusterState, action: Action, number: int | None) -> None:
-        """Take note that a step was executed. number: of the state after it, if that is new."""
+        """Record an executed step. number: that of the next state, if it is new."""
         unit = unit_of(action)
         if unit is None:
             # It changes the world, or reads other processes: nothing sleeps after it.

@@ -1,4 +1,4 @@
-"""The source files on which a check rests."""
+"""The source files on which a check depends."""
 
 import os
 import sys
@@ -7,18 +7,17 @@ from collections.abc import Iterator, Sequence
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
-#: Folders of installed libraries, which are told apart by their versions.
+#: Folders of installed libraries, which are identified by their versions.
 _LIBRARIES = {"site-packages", "dist-packages"}
-#: The folder of Python's own library.
+#: The folder of the standard library.
 _LIBRARY = os.path.dirname(os.__file__) + os.sep
-#: What is ours, and belongs to models.
+#: The parts of splitbrain that count as model code.
 _MODELS = ("splitbrain.models", "splitbrain.properties")
 
 
 def model_files(model: type) -> dict[str, str]:
-    """The files that a model may rest on, by the names of their modules: all that are loaded but those
-    of the engine, of Python, and of libraries; those of its own package count wherever it is installed.
-    """
+    """The files that a model may depend on, by module name: all loaded modules except the engine,
+    the standard library and other libraries. Its own package counts wherever it is installed."""
     packages = {cls.__module__.partition(".")[0] for cls in model.__mro__}
     packages -= {"splitbrain", *sys.stdlib_module_names}
     return {
@@ -49,6 +48,6 @@ def _is_of_library(file: str) -> bool:
 def _loaded_files() -> Iterator[tuple[str, str]]:
     for name, module in list(sys.modules.items()):
         file = getattr(module, "__file__", None)
-        # What was started is a script that only calls us.
+        # The main module is only the script that starts splitbrain.
         if isinstance(file, str) and name != "__main__":
             yield name, file

@@ -10,19 +10,19 @@ however long the others were. `splitbrain.table.kernels.random_walks` has the sa
 """
 
 WORD, HALF = 2**64, 2**32
-#: Added to the state at each number, and what mixes the state into the number.
+#: The increment of the state, and the constants that mix it into a number.
 STEP, FIRST, SECOND = 0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB
 
 
 def mixed(state: int) -> int:
-    """The number that a state gives."""
+    """The random number for a generator state."""
     state = (state ^ (state >> 30)) * FIRST % WORD
     state = (state ^ (state >> 27)) * SECOND % WORD
     return state ^ (state >> 31)
 
 
 class Draws:
-    """What chance says in one walk: in walk k of a seed it begins with number k of the seed."""
+    """The random numbers of one walk. Walk k is seeded with the k-th number of the search's seed."""
 
     def __init__(self, seed: int, walk: int = 0) -> None:
         """walk: counted from 0."""
@@ -34,7 +34,7 @@ class Draws:
         return mixed(self._state)
 
     def below(self, n: int) -> int:
-        """One of 0, 1 ... n - 1, each as likely as any other."""
+        """A uniform choice among 0, 1 ... n - 1."""
         if n > HALF:
             # Only where a state has more successors than any table holds: compiled code has no such n.
             while True:

@@ -107,7 +107,7 @@ class Symmetry:
 
     def _verify_beginnings(self) -> None:
         system, generators = self.system, self.renamings
-        # Where the model gives whole clusters, these alone are asked of a start.
+        # If the model defines whole initial clusters, only those are verified.
         given = type(system.protocol).clusters is not Protocol.clusters
         starts = [] if given else [system.model_cache.beginnings.initial]
         if system.harmful:
@@ -162,7 +162,7 @@ class Symmetry:
     def _renamed_arguments(
         self, monitor: Monitor, prop: Property, args: tuple[Any, ...], by: "InternedPermutation"
     ) -> Iterator[Any]:
-        """What a property would have been asked, were the processes named otherwise."""
+        """A property's arguments under a renaming of the processes."""
         for views in args[: prop.views]:
             images = by.in_place(views) if prop.over == "cluster" else tuple(map(by, views))
             yield (
@@ -190,14 +190,14 @@ def _growing(results: dict[K, V]) -> Iterator[tuple[K, V]]:
 
 
 class InternedPermutation:
-    """One renaming of everything; what is interned is renamed once."""
+    """A renaming of processes, memoised for interned values."""
 
     def __init__(self, system: System, names: Renaming) -> None:
         self.names = names
         self._value = system.model_cache.value
         self._swap = all(names.get(image, image) == id for id, image in names.items())
         self._done: dict[int, tuple[Any, Any]] = {}
-        #: The `id()` of what has been renamed, and of what it has become.
+        #: The `id()` of each renamed value, and of its image.
         self.image: dict[int, int] = {}
         ids = system.model_cache.ids
         origins = {names.get(id, id): at for at, id in enumerate(ids)}
@@ -211,23 +211,23 @@ class InternedPermutation:
         image = self._value(rename(value, self.names))
         self._keep(value, image)
         if self._swap:
-            # What is renamed twice is what it was.
+            # Renaming twice restores the original.
             self._keep(image, value)
         return image
 
     def _keep(self, value: Any, image: Any) -> None:
-        # The value is held on to, so that nothing else gets its id.
+        # The value is retained to keep its id in use.
         self._done[id(value)] = (value, image)
         self.image[id(value)] = id(image)
 
     def in_place(self, views: tuple[Any, ...]) -> tuple[Any, ...]:
-        """The views renamed, each at the place of the renamed process."""
+        """The renamed views, each at the index of its renamed process."""
         shared = views[len(self._origins) :]
         return (*[self(views[at]) for at in self._origins], *map(self, shared))
 
     def commutes(self, word: Any, given: Any) -> bool:
-        """Whether the word of a model, renamed, is the one given on renamed arguments: of effects the
-        same ones, with sends in an order that does not depend on ids."""
+        """Whether renaming a result gives the result for the renamed arguments. Effects must be the
+        same, with sends in an order that does not depend on ids."""
         if word is NOTHING or isinstance(word, bool):
             return word is given
         if not isinstance(word, tuple) or word[0].__class__ is not Effect:
@@ -243,7 +243,7 @@ class InternedPermutation:
         others = tuple([(self(id), self(local)) for id, local in effect.others])
         if self(effect.local) is not there.local:
             return False
-        # Those of a step of many processes stand in the order of their ids.
+        # The effects on several processes are ordered by id.
         if (others or there.others) and set(map(Exact, others)) != set(map(Exact, there.others)):
             return False
         sends = tuple(map(self, effect.sends))
