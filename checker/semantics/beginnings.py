@@ -1,7 +1,7 @@
-"""How a cluster begins, and with what a process comes back after a crash.
+"""The initial states of a cluster, and the state in which a process restarts.
 
-A model says it with `processes`, `initial`, `boot` and `clusters`, and with a method for each shared
-component. All that it gives is looked at here, and refused with the user's file and line.
+A model defines them with `processes`, `initial`, `boot`, `clusters` and a method for each shared
+component. Invalid results are rejected here, with the user's file and line.
 """
 
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -20,7 +20,7 @@ from splitbrain.spec.values import Exact, Id, Interned, order_key, volatile_fiel
 
 
 def process_ids(protocol: Protocol) -> Sequence[Id]:
-    """The ids of all processes. Raises ModelError unless there are some, and each is named once."""
+    """The ids of all processes. Raises ModelError if there are none, or duplicates."""
     made = call(protocol.processes)
     named = isinstance(made, tuple | list) and all(isinstance(id, Id) for id in made)
     if not named or not made or len(set(made)) < len(made):
@@ -32,9 +32,9 @@ def process_ids(protocol: Protocol) -> Sequence[Id]:
 
 
 class Beginnings:
-    """The local states in which processes and shared components begin, interned.
+    """The interned initial states of processes and shared components.
 
-    calls: the calls into the model by which they are known.
+    calls: the memoised calls that produce them.
     """
 
     def __init__(
@@ -45,7 +45,7 @@ class Beginnings:
         value: Interned[Any],
         anonymous: frozenset[type],
     ) -> None:
-        """anonymous: the messages of which it makes no difference who has sent them."""
+        """anonymous: the message types whose sender is irrelevant."""
         self._protocol, self._ids = protocol, ids
         self._value, self._anonymous = value, anonymous
         self._initial = MemoisedCall("initial", partial(self._started, protocol.initial))
@@ -63,27 +63,27 @@ class Beginnings:
         return self._initial(id)  # type: ignore[no-any-return]
 
     def boot(self, id: Id) -> tuple[Any, ...]:
-        """The local states in which the process may come back after a crash, were nothing durable."""
+        """The possible local states after a restart, before durable fields are restored."""
         return self._boot(id)  # type: ignore[no-any-return]
 
     def clusters(self) -> tuple[Cluster, ...]:
-        """The ways in which the whole cluster may begin, its processes in the order of their ids."""
+        """The initial clusters, each with its processes in the order of their ids."""
         if type(self._protocol).clusters is not Protocol.clusters:
             return self._clusters()  # type: ignore[no-any-return]
         return tuple(map(Cluster, product(*map(self.initial, self._ids))))
 
     def shared(self) -> Iterator[tuple[Any, ...]]:
-        """The ways in which the shared components may begin, in their order."""
+        """The initial states of the shared components, in their order."""
         return product(*(start(id) for id, start in self._components.items()))
 
     def locals(self) -> Iterator[Any]:
-        """The local states with which processes begin."""
+        """The initial local states of the processes."""
         if type(self._protocol).clusters is Protocol.clusters:
             return (local for id in self._ids for local in self.initial(id))
         return (local for cluster in self.clusters() for local in cluster.states)
 
     def _begun(self) -> tuple[Cluster, ...]:
-        """What `Protocol.clusters` gives, each once, in an order that does not depend on hashing."""
+        """The distinct results of `Protocol.clusters`, in an order independent of hashing."""
         method = self._protocol.clusters
         try:
             made = tuple(call(method))
@@ -97,7 +97,7 @@ class Beginnings:
         return tuple(sorted((cluster for (cluster,) in found), key=order_key))
 
     def _cluster(self, method: Callable[..., Any], cluster: Any) -> Cluster:
-        """One cluster, interned. Raises CallError where it is none."""
+        """One cluster, interned. Raises CallError if it is invalid."""
         if not isinstance(cluster, Cluster):
             raise misused(method, f"yields {cluster!r}: yield Cluster(states, messages)")
         states = {getattr(local, "id", None): local for local in cluster.states}
@@ -124,7 +124,7 @@ class Beginnings:
 
     def _started(self, start: Callable[[Id], Any], id: Id) -> tuple[Any, ...]:
         made = call(start, id)
-        # What typing.NamedTuple makes is a tuple too, and no choice.
+        # A NamedTuple is a single state, not a tuple of choices.
         locals_ = made if type(made) is tuple else (made,)
         if not locals_:
             raise ModelError(f"{place(start)}: {start.__name__}({id}) returns no initial state")
@@ -142,10 +142,10 @@ class Beginnings:
         return tuple(accept(start, local, self._value) for local in locals_)
 
     def fresh(self, local: Any) -> Any:
-        """A local state in which the process comes back: it has what the crash sets volatile fields to.
+        """The local state from which a crash takes the values of volatile fields.
 
-        Raises ModelError where this depends on the choice with which the process began: which one that
-        was is not known any more, and to take another would be another process.
+        Raises ModelError if these differ between the process's initial states, because a state does
+        not record which of them was chosen.
         """
         key = (local.id, memory(local).__class__)
         if key in self._fresh:

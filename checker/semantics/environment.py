@@ -1,7 +1,7 @@
-"""What the world may do to a cluster: timing, failure detector, network and a budget of faults.
+"""The fault model: timing, failure detector, network, storage and a budget of faults.
 
-The types of the fields say which words and numbers there are. Each is checked when an `Environment`
-or a `Budget` is made, so a model and the command line are held to the same ones.
+The types of the fields define their valid values. Construction validates them, so models and the
+command line follow the same rules.
 """
 
 from collections.abc import Sequence
@@ -23,7 +23,7 @@ CUTS: tuple[Cut, ...] = ("symmetric", "one-way", "intersecting")
 
 
 def _known_word(name: str, word: Any, words: tuple[str, ...]) -> None:
-    """Raise ModelError unless this is one of the words that the rule knows."""
+    """Raise ModelError unless the value is one of the field's literals."""
     if word not in words:
         hint = did_you_mean(str(word).lower(), words)
         raise ModelError(f"{name}: {word!r} is not one of {', '.join(words)}{hint}")
@@ -43,12 +43,12 @@ def _shapes(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
 
 
 class _Fixed:
-    """Base of a class whose fields are all there is: any other name is told with the nearest one."""
+    """Base class that rejects an unknown field, and suggests the nearest name."""
 
     __slots__ = ()
 
     def __new__(cls, *values: Any, **named: Any) -> Any:
-        """Raise ModelError for a name that is no field."""
+        """Raise ModelError for an unknown field."""
         # Its subclasses are attrs classes.
         known = [field.name for field in attrs.fields(cls)]  # type: ignore[arg-type]
         for name in named:
@@ -70,24 +70,24 @@ class Budget(_Fixed):
     Any number may be "unlimited".
     """
 
-    #: They stop and lose what is not durable.
+    #: A crashed process loses its volatile state.
     crashes: Times = budget("Crashes of processes.", "crash", "role")
     restarts: Times = budget("Restarts of crashed processes.", "restart", "role")
-    #: Those of processes that are down: they come back empty, or with what the model says is left.
+    #: For crashed processes, which restart empty or with the remains that the model defines.
     lost_disks: Times = budget("Disks lost by crashed processes.", "disk-lost", "role")
     damaged_disks: Times = budget("Disks damaged while a process is down.", "disk-damaged", "role")
-    #: The disk then takes nothing more until the process has crashed.
+    #: A failed disk accepts no writes until its process crashes.
     failed_disks: Times = budget("Disks on which writes fail.", "disk-failed", "role")
     #: Each may heal at any time or never.
     partitions: Times = budget("Network partitions; each may heal.", "cut", "link")
     #: Messages, or answers to a poll.
     drops: int = budget("Messages lost.", "drop")
     duplicates: int = budget("Messages delivered twice.", "duplicate")
-    #: They keep all they know, and each may go on at any time or never.
+    #: A paused process keeps its state, and may resume at any time or never.
     pauses: Times = budget("Process pauses.", "pause", "role")
-    #: False reports of an eventually perfect one.
+    #: False suspicions of an eventually perfect failure detector.
     suspicions: int = budget("False suspicions of the failure detector.")
-    #: Each session of one that is down, paused or cut off may end without this.
+    #: The session of a crashed, paused or unreachable process can expire without this budget.
     expiries: int = budget("Session expiries of healthy processes.")
     drifts: int = budget("Clock-drift faults.", "drift")
     requests: int = budget("Client requests.")

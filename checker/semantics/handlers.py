@@ -1,4 +1,4 @@
-"""What the handlers of a model return, asked once for each local state and event."""
+"""The results of a model's handlers, computed once for each local state and event."""
 
 from collections.abc import Callable, Collection
 from functools import cached_property, partial
@@ -33,7 +33,7 @@ from splitbrain.spec.values import Id, Interned, Parts, same
 Replies = tuple[tuple[Id, Any], ...]
 #: The view of a shared component that properties do not see.
 UNSEEN = "unseen"
-#: What a process meets without having a say in it. The other handlers have guards.
+#: The events that a process cannot refuse. The other handlers have guards.
 TAKEN = (
     "deliver", "suspect", "trust", "restart", "disk-lost", "disk-damaged", "disk-failed", "expire",
     "drift",
@@ -41,13 +41,12 @@ TAKEN = (
 
 
 class ModelCache:
-    """What the functions of one protocol return.
+    """The memoised functions of one protocol.
 
-    Local states, envelopes, replies and views that come from here are interned: equal ones are the
-    same object. `calls` has every kind of call.
+    The local states, envelopes, replies and views that they return are interned. `calls` lists the
+    functions.
 
-    With write-back storage a local state may be one whose disk lags
-    (`splitbrain.semantics.storage`); the model's functions are given what is in memory.
+    With write-back storage a local state may be `Unflushed`; the model receives its in-memory part.
     """
 
     def __init__(
@@ -59,9 +58,9 @@ class ModelCache:
         erases_senders: bool = True,
         in_order: bool = False,
     ) -> None:
-        """looks_at_senders: whether the network does, so that no message goes without one.
-        erases_senders: whether a sender that no handler takes is dropped without `anonymous=True`.
-        in_order: whether a message that is not taken blocks those behind it."""
+        """looks_at_senders: whether the network needs every message's sender. erases_senders:
+        whether a sender that no handler takes is dropped without `anonymous=True`. in_order:
+        whether a refused message blocks those behind it."""
         check_overrides(type(protocol))
         self.protocol = protocol
         self.value: Interned[Any] = Interned()
@@ -76,7 +75,7 @@ class ModelCache:
         self._guards_with_model = {h.name for h in self.table if h.when and takes_model(h.when)}
         #: Each distinct tuple of replies, by the `id()` of its peers and replies.
         self._heard: dict[tuple[int, ...], Replies] = {}
-        #: The messages of which it makes no difference who has sent them.
+        #: The message types whose sender is irrelevant.
         delivers = self.of("deliver")
         anonymous = frozenset(h.message for h in delivers if h.message and not looks_at_senders) - {
             h.message
@@ -104,11 +103,11 @@ class ModelCache:
 
         #: Handlers of messages and reports, each with the event that it takes.
         self._takers = [(h.message or h.kind, h, run(h)) for h in self.table if h.kind in TAKEN]
-        #: Which of them runs, by the event and the class of the local state.
+        #: The handler for each event and class of local state.
         self._chosen: dict[tuple[type | str, type], HandlerCall | None] = {}
-        #: What may happen when a message arrives: (local state, envelope) -> effects.
+        #: The outcomes of a delivery: (local state, envelope) -> effects.
         self.deliver = self.memoise("deliver", self._delivered)
-        #: Whether a message has no effect in a local state. The two need not meet in any run.
+        #: Whether a message has no effect in a local state. The pair need not occur in any run.
         self.ignores = self.memoise("the test whether it ignores a message", self._ignores)
         #: The changes of local states by crashes and disk faults so far, after their kind.
         self.harms_seen: dict[tuple[int, int], tuple[str, Any, Any]] = {}
@@ -163,12 +162,12 @@ class ModelCache:
         call_renamed: Callable[..., Any] | None = None,
         handler: Handler | None = None,
     ) -> MemoisedCall:
-        """Add a kind of call, which must commute with renaming where symmetry is claimed."""
+        """Register a memoised call, which must commute with renaming under symmetry."""
         self.calls.append(MemoisedCall(what, compute, call_renamed, handler))
         return self.calls[-1]
 
     def all_calls(self) -> list[MemoisedCall]:
-        """Every kind of call, including the initial states and the guards, which are added late."""
+        """All memoised calls, including the initial states and the guards, which are added late."""
         guards = [*self._guards.values()]
         return [*self.beginnings.calls, *(c for c in self.calls if c not in guards), *guards]
 
@@ -179,7 +178,7 @@ class ModelCache:
         return (self._polls if handler.kind == "poll" else self._meets)[handler.name]
 
     def local_event(self, handler: Handler, local: Any, *shared: Any) -> tuple[Effect, ...]:
-        """What may happen at a timeout or request; `limit` is not consulted.
+        """The effects of a timeout or request, ignoring `limit`.
 
         shared: here and below, the components that the handler takes.
         """
@@ -195,7 +194,7 @@ class ModelCache:
         return handler.limit is None or self._limits[handler.name](local)
 
     def held(self, local: Any) -> bool:
-        """Whether a bound of the scope alone keeps a timeout, poll or meeting from happening."""
+        """Whether only a `limit` disables a timeout, poll or meeting."""
         return any(
             self.guard(handler, local) and not self.within_limit(handler, local)
             for handler in self.table
@@ -215,16 +214,16 @@ class ModelCache:
         return [call[-1] for views in self._views for call in views.results.values()]
 
     def report(self, kind: str, local: Any, *event: Any) -> tuple[Effect, ...]:
-        """What may happen when the detector suspects or trusts a peer, or when a component gives up on
-        one or its clock drifts. event: the peer, if there is one, and components."""
+        """The effects of a failure detector's report, a session expiry or a clock drift. event: the
+        peer, if there is one, and components."""
         return self._reports[kind](local, *event) if kind in self._reports else ()
 
     def crashed(self, local: Any) -> Any:
-        """What a crash leaves of the process."""
+        """The local state after a crash."""
         return self.value(crashed(local, self.beginnings.fresh(local)))
 
     def harmed(self, kind: str, local: Any, no_ops: bool = False) -> tuple[Effect, ...]:
-        """What may become of a process when this befalls it or its disk: see `World.harms`."""
+        """The possible local states after a process or disk fault: see `World.harms`."""
         effects = self._harmed(kind, local, no_ops)
         for effect in effects:
             self.harms_seen[id(local), id(effect.local)] = kind, local, effect.local
@@ -247,32 +246,31 @@ class ModelCache:
         return tuple(effect for effect in effects if no_ops or effect.changes(local))
 
     def restart(self, local: Any, *shared: Any) -> tuple[Effect, ...]:
-        """What may happen when the process comes back; without a handler, nothing else."""
+        """The effects of a restart. Without a handler the state is unchanged."""
         report = self._reports.get("restart")
         return report(local, *shared) if report else (Effect(local, ()),)
 
     def reply(self, handler: Handler, local: Any) -> Any:
-        """What the process would answer to this poll; None for nothing, as from another role."""
+        """The process's reply to this poll; None if it has none, as for another role."""
         return self._replies[handler.name](local)
 
     def poll(
         self, handler: Handler, local: Any, replies: Replies, *shared: Any
     ) -> tuple[Effect, ...]:
-        """What may happen when these answers, in the order of ids, have come; neither guard nor limit
-        is consulted."""
+        """The effects of a poll with these replies, in the order of ids, ignoring guard and limit."""
         heard = self._heard.setdefault(tuple(map(id, chain.from_iterable(replies))), replies)
         return self._polls[handler.name](local, heard, *shared)  # type: ignore[no-any-return]
 
     def meet(self, handler: Handler, local: Any, other: Any, *shared: Any) -> tuple[Effect, ...]:
-        """What may happen when two processes meet; neither guard nor limit is consulted. Nothing does
-        where the other one does not have the role that the handler asks for.
+        """The effects of a joint step of two processes, ignoring guard and limit. There are none if
+        the peer lacks the handler's role.
 
-        other: its local state, or what it replies.
+        other: the peer's local state, or its reply.
         """
         return self._meets[handler.name](local, other, *shared)  # type: ignore[no-any-return]
 
     def view(self, local: Any, up: bool = True) -> Any:
-        """What properties may see of the process; of a crashed one, with `up` False if it has one."""
+        """The view of a process. If it has crashed, a field `up` is False."""
         return self._views[up](local)
 
     # -- roles -----------------------------------------------------------------------------
@@ -293,7 +291,7 @@ class ModelCache:
 
     @cached_property
     def stopping(self) -> frozenset[Id]:
-        """The processes that stop when they cannot write: no handler says what else they do."""
+        """The processes that stop on a failed write, because they have no handler for it."""
         going = {
             local.id for local in self.beginnings.locals() if self._taker("disk-failed", local)
         }
@@ -301,7 +299,7 @@ class ModelCache:
 
     @cached_property
     def _guards(self) -> dict[str, MemoisedCall]:
-        """What says whether a timeout, poll or request may happen, where that is not always so."""
+        """The guards of the timeouts, polls and requests that have one."""
         return {
             h.name: self.memoise(f"the guard of {h.name}", partial(self._allowed, h), handler=h)
             for h in self.table
@@ -310,8 +308,8 @@ class ModelCache:
         }
 
     def _has_role(self, state: type, handler: Handler) -> bool:
-        """Whether a handler is for local states of this class; one for all processes is for no
-        component."""
+        """Whether a handler applies to this class of local state. A handler for all processes
+        applies to no component."""
         return belongs(state, handler.roles) and bool(
             handler.roles or state not in self._component_classes
         )
@@ -321,12 +319,12 @@ class ModelCache:
         return frozenset(type(state) for states in self.beginnings.shared() for state in states)
 
     def shares(self, event: type | str, local: Any) -> tuple[Share, ...]:
-        """The components that are taken by what handles a message of this class, or a report."""
+        """The components that the handler of this message class or report takes."""
         run = self._taker(event, local)
         return run.shares if run else ()
 
     def _taker(self, event: type | str, local: Any) -> HandlerCall | None:
-        """What runs when a process of this role meets the event."""
+        """The handler of this event for this role."""
         key = event, memory(local).__class__
         if key not in self._chosen:
             able = [run for e, h, run in self._takers if e == event and self._has_role(key[1], h)]
@@ -334,12 +332,12 @@ class ModelCache:
         return self._chosen[key]
 
     def _is_shown(self, component: type) -> bool:
-        """Whether properties see components of this class: where `view` names it."""
+        """Whether properties see components of this class, as they do if `view` names it."""
         shown = roles_of(type(self.protocol), "view")
         return bool(shown) and belongs(component, shown)
 
     def _check_components(self) -> None:
-        """Raise ModelError for what a handler cannot do to a shared component."""
+        """Raise ModelError for a handler's invalid use of a shared component."""
         if wrong := {id.kind for id in self.components} & {id.kind for id in self.ids}:
             raise ModelError(
                 f"{type(self.protocol).__name__}: {wrong.pop()} is a shared component and a process:"
@@ -364,7 +362,7 @@ class ModelCache:
                     " component cannot take other components"
                 )
 
-    # -- what the model says ---------------------------------------------------------------
+    # -- calls to the model ----------------------------------------------------------------
 
     def _delivered(self, local: Any, envelope: Envelope, *shared: Any) -> tuple[Effect, ...]:
         run = self._taker(envelope.message.__class__, local)
@@ -385,7 +383,7 @@ class ModelCache:
         return unchanged and bool(effects or not self._in_order)
 
     def _unhandled(self, local: Any, envelope: Envelope) -> CallError:
-        """The error that says that no handler takes this message."""
+        """The error for a message without a handler."""
         name, role = type(envelope.message).__name__, type(memory(local)).__name__
         sent = f"{type(self.protocol).__name__} sends {name} from {envelope.src} to {envelope.dst}"
         for event, handler, _ in self._takers:

@@ -1,4 +1,4 @@
-"""What outside observers of a cluster have seen: one value for each fold, kept in every state."""
+"""History variables: one value for each fold, stored in every state."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -13,7 +13,7 @@ from splitbrain.spec.properties import Fold
 
 
 class Histories:
-    """Brings the histories of a state up to date when the view of a process changes."""
+    """Updates the histories of a state when the view of a process changes."""
 
     def __init__(self, model_cache: ModelCache, folds: tuple[Fold, ...]) -> None:
         self.folds = folds
@@ -29,7 +29,7 @@ class Histories:
         ]
 
     def begun(self, locals_: tuple[Any, ...]) -> tuple[Any, ...]:
-        """The histories once every process of an initial state has been seen."""
+        """The histories of an initial state, after folding in each process's view."""
         history = tuple(self._model_cache.value(fold.initial) for fold in self.folds)
         for local in locals_ if history else ():
             view = self._model_cache.view(local)

@@ -1,8 +1,7 @@
-"""Calls handlers, checks that they are pure and deterministic, and reports failures with file and line.
+"""Calls handlers, checks their purity and determinism, and reports errors by file and line.
 
-A model that mutates what it is given, or that is not deterministic, is an error that names the
-handler. Mutation is looked for at every run. To find a handler that is not deterministic it is run
-twice, and what it returned compared: at each of its first runs, and then now and then.
+Every call is checked for mutation of its arguments. To detect nondeterminism, a handler's first
+calls and a sample of the later ones are made twice, and their results compared.
 """
 
 from collections.abc import Callable, Iterator
@@ -21,18 +20,18 @@ from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
 from splitbrain.spec.views import missing_family
 
-#: How many of its first runs a handler is run twice in, and that of the later ones it is every so many.
+#: The number of a handler's first calls that are made twice, and the sampling interval afterwards.
 DOUBLE_RUNS, SAMPLED = 100, 16
-#: What a function of a model may raise: to end the program is as much its fault as to fail.
+#: The exceptions that count as errors in the model, including an attempt to exit.
 FAULTS = (Exception, SystemExit, KeyboardInterrupt)
-#: What is not enabled; there is but one empty tuple.
+#: The result of a disabled event. The empty tuple is a singleton.
 NOTHING: tuple[Any, ...] = ()
 
 
 # Not frozen, because that triples the cost of construction.
 @attrs.define(unsafe_hash=True)
 class Effect:
-    """One outcome, interned: what becomes of the process, and what it puts on the network.
+    """One interned outcome: the next local state and the messages sent.
 
     others: the other processes that the step changes, each with its next local state.
     """
@@ -44,7 +43,7 @@ class Effect:
     label: str = attrs.field(default="", eq=False)
 
     def changes(self, local: Any) -> bool:
-        """Whether something is another one after the step, the process having been in this state."""
+        """Whether the step changes anything, starting from this local state."""
         return self.local is not local or bool(self.sends or self.others)
 
 
@@ -62,7 +61,7 @@ def place(function: Callable[..., Any]) -> str:
 
 @calls_model
 def call(function: Callable[..., Any], *args: Any) -> Any:
-    """Call a function of the model; what it raises becomes a CallError that names the place."""
+    """Call a function of the model. An exception becomes a CallError with its location."""
     try:
         return function(*args)
     except ModelError:
@@ -74,12 +73,12 @@ def call(function: Callable[..., Any], *args: Any) -> Any:
 def raised(
     function: Callable[..., Any], args: tuple[Any, ...], error: BaseException, name: str = ""
 ) -> CallError:
-    """The error that says what a function of the model raised. Raises a real Ctrl-C again, and that
-    there is no more memory: it is chance in which function a search runs out of it.
+    """Build the CallError for an exception in the model. Re-raises a real Ctrl-C and a MemoryError,
+    which can occur in any function.
 
-    The place is that of the innermost frame in the function's own file. An exception without a
-    message is told by the line that raised it, as in "AssertionError: assert s.holder is None".
-    name: what the function is called; its own name if not given.
+    The location is the innermost frame in the function's own file. An exception without a message
+    is described by its source line, as in "AssertionError: assert s.holder is None". name: the
+    function's name in messages; by default its own.
     """
     if isinstance(error, MemoryError):
         raise error
@@ -87,13 +86,13 @@ def raised(
         raise error
     if explanation := missing_family(function, error):
         return CallError("", explanation)
-    # Needed only where something has failed.
+    # Needed only after an error.
     from traceback import extract_tb
 
     frames = extract_tb(error.__traceback__)
     own = [f for f in frames if f.filename == getsourcefile(unwrap(function))]
     if not own:
-        # It was not even entered: it takes other arguments.
+        # The call failed on its arguments, before entering the function.
         return misused(function, f"cannot be called: {error}", name)
     last = own[-1]
     shown = ", ".join(str(a) for a in args if not isinstance(a, Protocol))
@@ -105,7 +104,7 @@ def raised(
 
 
 def is_true(condition: Callable[..., Any], *args: Any) -> bool:
-    """Whether a guard or limit says yes. Raises CallError where it forgets to ask."""
+    """Evaluate a guard or limit. Raises CallError if its result is not a truth value."""
     return _truth(condition, call(condition, *args))
 
 
@@ -132,8 +131,8 @@ def _truth(condition: Callable[..., Any], word: Any) -> bool:
 
 
 def _raises_itself(error: BaseException) -> bool:
-    """Whether a statement of the model raises this, and no signal."""
-    # Needed only where somebody presses Ctrl-C.
+    """Whether a statement of the model raised this, rather than a signal."""
+    # Needed only after Ctrl-C.
     from dis import opname
 
     trace = error.__traceback__
@@ -145,16 +144,16 @@ def _raises_itself(error: BaseException) -> bool:
 
 
 def misused(function: Callable[..., Any], what: str, name: str = "") -> CallError:
-    """The error that says what a function of the model did that it may not do.
+    """Build the CallError for a function that broke a rule for models.
 
-    name: what the function is called; its own name if not given.
+    name: the function's name in messages; by default its own.
     """
     where, _, own = place(function).rpartition(": ")
     return CallError(where, f"{name or own} {what}")
 
 
 def accept(function: Callable[..., Any], made: Any, value: Callable[[Any], Any]) -> Any:
-    """What `value` makes of what a function has made. Raises CallError where it is no value."""
+    """Intern a function's result with `value`. Raises CallError if it is not a valid value."""
     try:
         return value(made)
     except ModelError as error:
@@ -164,10 +163,10 @@ def accept(function: Callable[..., Any], made: Any, value: Callable[[Any], Any])
 
 
 class HandlerCall:
-    """Runs one handler of a protocol, and makes effects of its outcomes.
+    """Calls one handler, and converts its outcomes to effects.
 
-    Local states and envelopes in effects are interned. With write-back storage the handler is given
-    what a process has in memory.
+    Local states and envelopes in effects are interned. With write-back storage the handler receives
+    the in-memory state.
     """
 
     def __init__(
@@ -181,20 +180,20 @@ class HandlerCall:
         lags: bool = True,
         keys: dict[int, tuple[Any, Any]] | None = None,
     ) -> None:
-        """value: where everything is interned. fresh: what a process comes back with after a crash, or
-        None unless a disk may lag behind memory. lags: whether it does so without a fault. held: what
-        interned values held when they were first given to a handler, by `id()`; shared by the handlers
-        of a protocol. anonymous: the messages of which it makes no difference who has sent them.
-        keys: a shared cache of local states and their sort keys, by `id()`."""
+        """value: the interning table. fresh: returns a process's state after a crash; None unless a
+        disk can lag behind memory. lags: whether it lags without a fault. held: the contents of
+        interned values when a handler first received them, by `id()`; shared by a protocol's
+        handlers. anonymous: the message types whose sender is irrelevant. keys: a shared cache of
+        local states and their sort keys, by `id()`."""
         self._keys = {} if keys is None else keys
         self._method = getattr(protocol, handler.name)
         self.shares = handler.shares
         self._message, self._poll = handler.kind == "deliver", handler.kind == "poll"
-        #: The names under which the handler is given, and gives back, what else takes part in the step.
+        #: The names under which the handler receives and returns the step's other participants.
         self._partners = tuple(share.name for share in handler.shares)
         if handler.kind == "meet" and not handler.reply:
             self._partners = (tuple(signature(self._method).parameters)[1], *self._partners)
-        #: Where the handler changes many processes, the name under which it is given these.
+        #: The name under which it receives its peers, if it changes several processes.
         self._peers = ""
         if handler.kind == "poll" and not handler.reply:
             self._peers = tuple(signature(self._method).parameters)[1]
@@ -209,21 +208,21 @@ class HandlerCall:
         self._runs = 0
 
     def deliver(self, local: Any, envelope: Envelope, *shared: Any) -> tuple[Effect, ...]:
-        """What may happen when a message arrives."""
+        """The effects of a delivery."""
         if self._takes_sender:
             return self(local, envelope.message, envelope.src, *shared)
         return self(local, envelope.message, *shared)
 
     @calls_model
     def __call__(self, local: Any, *event: Any) -> tuple[Effect, ...]:
-        """What may happen at this event, each effect once."""
+        """The distinct effects of this event."""
         method, partners = self._method, NOTHING
         now = memory(local) if self._fresh else local
         parts = self._held.get(id(now)) or self._parts(now)
         if self._poll:
             event = (dict(event[0]), *event[1:])
         elif self._message:
-            # Other events are ids, which cannot be changed, and answers, in a dict made for each run.
+            # Other events are immutable ids, or replies in a new dict for each call.
             parts += self._parts(event[0])
         if self._partners:
             partners = event[-len(self._partners) :]
@@ -237,7 +236,7 @@ class HandlerCall:
             event = ({id: memory(peer) for id, peer in peers.items()}, *event[1:])
             for peer in peers.values():
                 parts += self._parts(peer)
-        # This is `call`, which would cost as much as many a handler.
+        # `call`, inlined, because it costs as much as a typical handler.
         try:
             first = again = method(now, *event)
         except ModelError:
@@ -257,7 +256,7 @@ class HandlerCall:
                 )
         if first is not again and first != again:
             for outcome in (*first, *again):
-                # What is no value may not even be equal to itself.
+                # An invalid value may not even equal itself.
                 accept(method, (outcome.state, outcome.sends), order_key)
             raise ModelError(
                 f"{place(method)} is not deterministic: for the same state and event it returned"
@@ -290,7 +289,7 @@ class HandlerCall:
         return found[1]
 
     def _parts(self, value: Any) -> Parts:
-        """What an interned value holds, when a handler is first given it."""
+        """The contents of an interned value when a handler first receives it."""
         found = self._held.get(id(value))
         if found is None:
             found = self._held[id(value)] = held(value)
@@ -312,8 +311,8 @@ class HandlerCall:
     def _effect(
         self, local: Any, outcome: Outcome, partners: tuple[Any, ...], peers: dict[Id, Any]
     ) -> Effect:
-        """The effect of an outcome. partners: the local states of what else takes part in the step.
-        peers: those of the processes that a step of many may change."""
+        """The effect of an outcome. partners: the local states of the step's other participants.
+        peers: those of the processes that a step of several may change."""
         if outcome.note.__class__ is not str:
             raise misused(self._method, f"has the note {outcome.note!r}: use a string")
         if outcome.label.__class__ is not str:
@@ -385,7 +384,7 @@ class HandlerCall:
     def _outcomes_of_peers(
         self, outcome: Outcome, peers: dict[Id, Any]
     ) -> Iterator[tuple[Any, Any]]:
-        """The local states that an outcome changes of many processes, and what becomes of each."""
+        """The peers' local states that an outcome changes, each with its result."""
         changed = dict(outcome.others).get(self._peers, {})
         if not isinstance(changed, dict):
             raise misused(
@@ -399,7 +398,7 @@ class HandlerCall:
             yield peers[id], self._outcome_of_other(str(id), changed[id])
 
     def _outcome_of_other(self, name: str, made: Any) -> Any:
-        """What an outcome says of another one that takes part in the step."""
+        """An outcome's result for another participant of the step."""
         if isinstance(made, Outcome) and (made.note or made.others):
             raise misused(
                 self._method,

@@ -14,13 +14,13 @@ from splitbrain.spec.protocol import Handler
 class MemoisedCall:
     """A function of the model that runs once for each local state (or view) and event.
 
-    what: its name in messages. handler: the one to which it belongs, if it is a single one.
-    results: for each call its arguments, and behind them what it returned. sampled: an even share of
-    the calls that are not remembered, in the same form. call_renamed: for arguments in which processes
-    were renamed. compute: runs the function, whatever it returned before.
+    what: its name in messages. handler: its handler, if it has exactly one. results: each call's
+    arguments, followed by its result. sampled: an even sample of the calls that are not memoised,
+    in the same form. call_renamed: for renamed arguments. compute: calls the function without
+    memoisation.
     """
 
-    #: The most entries of `sampled`.
+    #: The maximum size of `sampled`.
     SAMPLES = 16_384
 
     def __init__(
@@ -39,7 +39,7 @@ class MemoisedCall:
         self._every, self._passed = 1, 0
 
     def __call__(self, *args: Any) -> Any:
-        """Return what the model says. Arguments are interned, so their `id()` tells them apart."""
+        """Return the memoised result. Arguments are interned, so their `id()` identifies them."""
         key = tuple(map(id, args))
         found = self.results.get(key)
         if found is not None:

@@ -1,7 +1,7 @@
-"""How much memory this process holds, has held, and may still take, in bytes, and its processors.
+"""The current, peak and available memory of this process, in bytes, and its processors.
 
-Where the kernel says so in a file, as on Linux, it is read there: to load psutil takes longer than many
-a search.
+On Linux the figures are read from the kernel's files, because importing psutil takes longer than a
+small search.
 """
 
 import os
@@ -12,13 +12,13 @@ from pathlib import Path
 
 _STATM = Path("/proc/self/statm")
 _MEMINFO = Path("/proc/meminfo")
-#: Which control groups this process belongs to, and where all of them are.
+#: This process's control groups, and the root of their hierarchy.
 _MEMBERSHIP = Path("/proc/self/cgroup")
 _GROUPS = Path("/sys/fs/cgroup")
 
 
 def resident(statm: Path = _STATM) -> int:
-    """Return the memory that this process holds. statm: where the kernel says so, if it does."""
+    """Return the resident memory of this process. statm: the kernel's file, if it exists."""
     with suppress(OSError, ValueError, IndexError):
         return int(statm.read_bytes().split()[1]) * os.sysconf("SC_PAGE_SIZE")
     import psutil
@@ -27,18 +27,18 @@ def resident(statm: Path = _STATM) -> int:
 
 
 def obtainable() -> int:
-    """What this process may take: what is available, or less where it or its container has a limit."""
+    """The available memory, reduced to the limits of this process and its container."""
     return max(min(available(), *_address_space(), *group_room()), 0)
 
 
 def available(meminfo: Path = _MEMINFO) -> int:
-    """What may be taken before the system swaps. meminfo: where the kernel says so, if it does."""
+    """The memory available without swapping. meminfo: the kernel's file, if it exists."""
     with suppress(OSError, ValueError, KeyError, IndexError):
         figures = dict(line.split(b":", 1) for line in meminfo.read_bytes().splitlines())
         sizes = {
             name: int(figures[name].split()[0]) << 10 for name in (b"MemTotal", b"MemAvailable")
         }
-        # In a container that is told the figures of its host, the two do not belong together.
+        # A container may see its host's figures, and then the two are inconsistent.
         if 0 < sizes[b"MemAvailable"] <= sizes[b"MemTotal"]:
             return sizes[b"MemAvailable"]
     import psutil
@@ -47,9 +47,9 @@ def available(meminfo: Path = _MEMINFO) -> int:
 
 
 def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterator[int]:
-    """What is left of each limit on the control groups of this process, as a container has them.
+    """The remainder of each memory limit on this process's control groups (v1 or v2).
 
-    membership, groups: where the kernel tells of them, if it does; both versions of groups are read.
+    membership, groups: the kernel's files, if they exist.
     """
     try:
         lines = membership.read_text().splitlines()
@@ -63,18 +63,19 @@ def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterat
             root, limit, used = groups / "memory", "memory.limit_in_bytes", "memory.usage_in_bytes"
         else:
             continue
-        # The limit of a group holds for those in it. A container may see its own group as the root.
+        # A group's limit also applies to its descendants. A container may see its own group as the
+        # root.
         parts = [part for part in own.split("/") if part and part != ".."]
         for depth in range(len(parts) + 1):
             group = root.joinpath(*parts[:depth])
-            # Without a limit, "max" stands there.
+            # Without a limit, the file contains "max".
             with suppress(OSError, ValueError):
                 most = int((group / limit).read_text())
                 yield most - int((group / used).read_text()) + _cached(group)
 
 
 def _cached(group: Path) -> int:
-    """What a group holds of files, which the kernel drops when memory is wanted."""
+    """A group's page cache, which the kernel reclaims under pressure."""
     with suppress(OSError, ValueError):
         figures = dict(line.split() for line in (group / "memory.stat").read_text().splitlines())
         return int(figures.get("inactive_file", 0)) + int(figures.get("active_file", 0))
@@ -94,7 +95,7 @@ def _address_space() -> Iterator[int]:
 
 
 def peak() -> int:
-    """The most that this process has held."""
+    """The peak resident memory of this process."""
     # Windows alone has no getrusage; psutil knows its peak.
     if sys.platform == "win32":
         import psutil

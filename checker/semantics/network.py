@@ -21,10 +21,10 @@ NetworkKind = Literal["bag", "set", "fifo"]
 
 @attrs.frozen
 class Network:
-    """How messages travel. `key` orders envelopes (by content, never by hash).
+    """The semantics of a network. `key` orders envelopes by content, never by hash.
 
-    In a bag and a set the flight is sorted by `key`; in a fifo network by the (destination, source)
-    of the channel, and within a channel the oldest comes first.
+    In a bag or set, the messages in flight are sorted by `key`. In a fifo network they are sorted
+    by (destination, source), and oldest first within a channel.
     """
 
     kind: NetworkKind
@@ -37,9 +37,9 @@ class Network:
         return self.key(envelope)
 
     def put(self, flight: Flight, envelopes: Iterable[Envelope]) -> Flight:
-        """The flight after these were sent, in order."""
+        """The messages in flight after these are sent, in order."""
         for envelope in envelopes:
-            # To the right of its equals: in a channel, behind what was sent before.
+            # After equal keys, so that a channel keeps its order.
             at = bisect_right(flight, self._order(envelope), key=self._order)
             if self.kind == "set" and at and flight[at - 1] == envelope:
                 continue
@@ -60,19 +60,19 @@ class Network:
             previous = envelope
 
     def delivered(self, flight: Flight, envelope: Envelope) -> Flight:
-        """The flight after the envelope arrived."""
+        """The messages in flight after the envelope is delivered."""
         return flight if self.kind == "set" else self.lost(flight, envelope)
 
     def lost(self, flight: Flight, envelope: Envelope) -> Flight:
-        """The flight without one copy of the envelope: in a channel, the oldest."""
+        """The messages in flight without one copy of the envelope: in a channel, the oldest."""
         at = flight.index(envelope)
         return flight[:at] + flight[at + 1 :]
 
     def duplicated(self, flight: Flight, envelope: Envelope) -> Flight:
-        """The flight with one more copy, which in a channel comes right behind the first."""
+        """The messages in flight with one more copy, which in a channel directly follows the first."""
         at = flight.index(envelope)
         return (*flight[:at], envelope, *flight[at:])
 
     def without(self, flight: Flight, dead: frozenset[Id]) -> Flight:
-        """The flight after messages to processes that can never come back are discarded."""
+        """The messages in flight without those to processes that can never restart."""
         return tuple(e for e in flight if e.dst not in dead) if dead else flight

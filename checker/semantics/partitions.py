@@ -1,7 +1,7 @@
-"""Every partition that one cut of the network can make, in order, each made only when it is asked for.
+"""A lazy, ordered sequence of the partitions that one cut of the network can make.
 
-Twenty processes can be parted in half a million ways, so nobody holds them all: a search takes them one
-after the other, and a random walk takes one by its number.
+Twenty processes have half a million partitions, so they are never stored: a search iterates over
+them, and a random walk selects one by index.
 """
 
 import sys
@@ -16,9 +16,9 @@ from splitbrain.semantics.environment import Cut
 from splitbrain.semantics.world import Pair
 from splitbrain.spec.values import Id
 
-#: The greatest length that Python gives a sequence, less what stands beside the partitions of a state.
+#: Python's maximum length of a sequence, less room for a state's other successors.
 MOST_COUNTED = sys.maxsize - (1 << 32)
-#: The most partitions that may be listed for every state of the world, as tables do.
+#: The maximum number of partitions that the table engine lists for each fault state.
 MOST_LISTED = 1 << 14
 
 
@@ -31,8 +31,8 @@ class Partitions(Sequence[frozenset[Pair]]):
         self._numbers = {id: number for number, id in enumerate(ids)}
         self._pairs = {(a, b): (a, b) for a in ids for b in ids if a != b}
         n = len(ids)
-        #: How many sides of each size there are. Of two equal halves the one with the first process
-        #: stands for both.
+        #: The number of sides of each size. Of two equal halves, the one with the first process
+        #: represents both.
         self._sides = [
             comb(n, size) if 2 * size < n else comb(n - 1, size - 1)
             for size in range(1, n // 2 + 1)
@@ -45,15 +45,15 @@ class Partitions(Sequence[frozenset[Pair]]):
 
     @property
     def listable(self) -> bool:
-        """Whether there are so few that they may be listed for every state of the world."""
+        """Whether they are few enough to list for each fault state."""
         return len(self) <= MOST_LISTED
 
     def beyond(self, blocked: frozenset[Pair]) -> Sequence[frozenset[Pair]]:
-        """Those that block more than these pairs."""
+        """The partitions that block more than these pairs."""
         return Remaining(self, blocked) if blocked else self
 
     def __len__(self) -> int:
-        # Python counts no further: of 64 processes and more, a walk takes none of the rest.
+        # A sequence cannot be longer, so from 64 processes on a walk omits the rest.
         return min(sum(self._sides) + len(self._others), MOST_COUNTED)
 
     def __iter__(self) -> Iterator[frozenset[Pair]]:
@@ -75,8 +75,8 @@ class Partitions(Sequence[frozenset[Pair]]):
         """The numbers of the partitions of which every pair is among these, in order."""
         n, found = len(self._ids), []
         if self._sides:
-            # A side is cut off just if it consists of whole groups. That of the first process is always
-            # on the other one.
+            # A side is cut off if and only if it consists of whole groups. The first process's
+            # group is always on the other side.
             groups = self._groups(blocked)[1:]
             for many in range(1, len(groups) + 1):
                 for chosen in combinations(groups, many):
@@ -113,14 +113,14 @@ class Partitions(Sequence[frozenset[Pair]]):
 
 
 class LinkPartitions(Sequence[frozenset[Pair]]):
-    """What one cut of these shapes can block of the links between roles, and of nothing else.
+    """The partitions that one cut can make, restricted to the links between given roles.
 
-    A link is cut as far as a partition of its processes cuts it, so that one client may be cut off from
-    the lock, or all of them.
+    A link is cut as a partition of its processes would cut it, so one client or all of them can be
+    separated from the lock.
     """
 
     def __init__(self, ids: Sequence[Id], shapes: Sequence[Cut], links: Iterable[str]) -> None:
-        """Raises ModelError where there are too many to list."""
+        """Raises ModelError if there are too many to list."""
         found: dict[frozenset[Pair], None] = {}
         for link in links:
             pairs = {(a, b) for a, b in permutations(ids, 2) if _names(a, b, link)}
@@ -137,7 +137,7 @@ class LinkPartitions(Sequence[frozenset[Pair]]):
         self.listable = True
 
     def beyond(self, blocked: frozenset[Pair]) -> Sequence[frozenset[Pair]]:
-        """Those that block more than these pairs."""
+        """The partitions that block more than these pairs."""
         return [pairs for pairs in self._cuts if not pairs <= blocked]
 
     def __len__(self) -> int:
@@ -175,7 +175,7 @@ class Remaining(Sequence[frozenset[Pair]]):
 
 
 def _combination(n: int, size: int, at: int) -> tuple[int, ...]:
-    """The combination of so many of 0, 1 ... n - 1 that `itertools.combinations` has at this place."""
+    """The combination of 0, 1 ... n - 1 at this index of `itertools.combinations`."""
     chosen: list[int] = []
     for number in range(n):
         if len(chosen) == size:
@@ -189,7 +189,7 @@ def _combination(n: int, size: int, at: int) -> tuple[int, ...]:
 
 
 def _rank(n: int, chosen: set[int]) -> int:
-    """The place at which `itertools.combinations` has this combination."""
+    """The index of this combination in `itertools.combinations`."""
     rank, left = 0, len(chosen)
     for number in range(max(chosen)):
         if number in chosen:

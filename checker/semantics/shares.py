@@ -12,7 +12,7 @@ import attrs
 from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.spec.values import Id
 
-#: How often something may happen: to anybody, or to each of these roles or links.
+#: A budget: one number for all processes, or one for each role or link.
 Times = int | Mapping[Any, int]
 
 
@@ -32,9 +32,9 @@ UNLIMITED = Unlimited(2**62)
 
 
 class Shares(Mapping[str, int]):
-    """How often something may still happen to each role or link; those with nothing left are no keys.
+    """The remaining budget of each role or link. Exhausted ones are omitted.
 
-    A link stands under both its names: `lock-client` is `client-lock`.
+    A link is stored under both of its names: `lock-client` and `client-lock`.
     """
 
     __slots__ = ("_hash", "_left")
@@ -63,7 +63,7 @@ class Shares(Mapping[str, int]):
 
 
 def shared(times: Any) -> Any:
-    """What is given for each role, as `Shares`; anything else as it is."""
+    """Convert a mapping by role to `Shares`, and return any other value unchanged."""
     if isinstance(times, str) and "=" in times:
         parts = [[word.strip() for word in part.partition("=")] for part in times.split(",")]
         if not all(name and (n.isdecimal() or n == "unlimited") for name, _, n in parts):
@@ -90,13 +90,13 @@ def _is_count(times: Any) -> bool:
 
 
 def is_unlimited(times: Times) -> bool:
-    """Whether it may happen any number of times, to anybody or to some."""
+    """Whether the budget is unlimited, for all processes or for some."""
     return UNLIMITED in ([times] if isinstance(times, int) else times.values())
 
 
 def share(times: Times, *roles: str) -> str | None:
-    """Under which name it may still happen to a process of this role, or between these two; "" where
-    roles do not matter, None where it may not."""
+    """The name of the budget that a fault of this role or link would spend; "" for a global budget,
+    and None if it is exhausted."""
     if isinstance(times, int):
         return "" if times else None
     names = ("-".join(roles), "-".join(reversed(roles)))
@@ -109,16 +109,16 @@ def process_share(times: Times, id: Id) -> str | None:
 
 
 def less(times: Times, many: int, name: str = "") -> Times:
-    """What is left after it has happened so many times under this name."""
+    """The budget that remains after spending this amount under this name."""
     if isinstance(times, int):
         return times - many
     return Shares({**times, name: times[name] - many})
 
 
 def check_names(kind: str, times: Times, known: Mapping[str, Any]) -> None:
-    """Raise ModelError for a role or link that this cluster does not have, or that is named twice.
+    """Raise ModelError for an unknown or repeated role or link.
 
-    known: what each name stands for.
+    known: the meaning of each name.
     """
     if isinstance(times, int):
         return
@@ -137,9 +137,9 @@ def budget(
 ) -> Any:
     """Return a field of `Budget`.
 
-    about: what --help says. action: what the step is called that spends it; None where it is that of a
-    handler, which may happen without the budget too. per: what may have a number of its own: each role,
-    or each link between two.
+    about: its help text. action: the name of the step that spends it; None for a handler's step,
+    which can also occur without the budget. per: whether each role or each link may have its own
+    number.
     """
     known = {"about": about, "action": action, "per": per}
     return attrs.field(default=0, converter=shared, validator=_times, metadata=known)

@@ -15,9 +15,8 @@ from splitbrain.spec.values import Id, same_items
 class ClusterState:
     """One state of the whole cluster.
 
-    locals: the local state of each process, in the order of `System.ids`.
-    flight: the messages on their way. world: what has happened around the processes.
-    history: what an outside observer has seen, one value per fold of `System.folds`.
+    locals: the local state of each process, in the order of `System.ids`. flight: the messages in
+    flight. world: the fault state. history: one value for each fold of `System.folds`.
     """
 
     locals: tuple[Any, ...]
@@ -61,7 +60,7 @@ class Action:
 
     @property
     def event(self) -> Event:
-        """What a property sees of it."""
+        """The action as a property sees it."""
         message = self.envelope.message if self.kind == "deliver" and self.envelope else None
         return Event(self.kind, self.name, self.process, message)
 

@@ -1,6 +1,6 @@
-"""The steps that a cluster can take in a state, each with the state after it, in a fixed order.
+"""The enabled steps of a cluster state, each with its successor, in a fixed order.
 
-`System` puts them together. The rules that have cost others dearly are marked where they are kept.
+`System` combines them.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -24,12 +24,12 @@ from splitbrain.spec.components import Share
 from splitbrain.spec.protocol import Envelope, Handler
 from splitbrain.spec.values import Id
 
-#: What one process may do, whatever state the others are in.
+#: The steps of one process, which do not depend on the others' states.
 Step = tuple[Action, Effect]
 
 
 class Steps:
-    """What processes, shared components and faults of these can do in a state."""
+    """Enumerates the steps of processes and shared components, and their faults."""
 
     def __init__(
         self,
@@ -40,7 +40,7 @@ class Steps:
         harms: Callable[[World], Iterator[tuple[str, Id, World]]],
         reductions: Reductions,
     ) -> None:
-        """harms: what may befall a process or its disk in a world."""
+        """harms: the process and disk faults that a fault state allows."""
         self._environment = environment
         self._model_cache = model_cache
         self._network = network
@@ -52,7 +52,7 @@ class Steps:
         self._index = {id: i for i, id in enumerate(self._lanes)}
         # There are few worlds, and many states in each.
         ids = model_cache.ids
-        #: Who can take a step in a world, and who can ask whom.
+        #: For each fault state, the processes that can step and the peers that each reaches.
         self.reach = cache(lambda world: world.reach(ids))
         self._returns = cache(lambda world: tuple(world.restarts(ids)))
         self._harms = cache(lambda world: tuple(harms(world)))
@@ -61,22 +61,22 @@ class Steps:
         self._polls = model_cache.of("poll")
         self._meets = model_cache.of("meet")
         self._requests = model_cache.of("request")
-        # Many states have a process in the same local state, and what it can do there is the same.
+        # Many states share a local state, and so its steps.
         self._delivered = MemoisedCall("deliver", self._deliver)
         self._fired = {
             limited: MemoisedCall("timeout", partial(self._fire, limited))
             for limited in (True, False)
         }
 
-    # -- what the processes do -------------------------------------------------------------
+    # -- steps of processes ----------------------------------------------------------------
 
     def deliveries(self, state: ClusterState) -> Iterator[Move]:
-        """Messages that arrive."""
+        """Deliveries of messages."""
         world, locals_ = state.world, state.locals
         calm = not (world.blocked or world.down or world.paused)
         for envelope in self._network.deliverable(state.flight):
             dst = envelope.dst
-            # A partition is consulted at delivery (rule 5).
+            # A partition applies at delivery, not at sending.
             if not calm and ((envelope.src, dst) in world.blocked or not world.steps(dst)):
                 continue
             local = locals_[self._index[dst]]
@@ -97,7 +97,7 @@ class Steps:
         )
 
     def timeouts(self, state: ClusterState, limited: bool = True) -> Iterator[Move]:
-        """Timers that fire. limited: here and below, whether bounds of the scope are kept."""
+        """Timeouts. limited: here and below, whether each `limit` applies."""
         fired = self._fired[limited]
         for handler, id, local, shared in self._each(state, self._timeouts, all_lanes=True):
             for action, effect in fired(handler, local, *shared):
@@ -113,13 +113,13 @@ class Steps:
         )
 
     def _may_fire(self, handler: Handler, local: Any, limited: bool) -> bool:
-        # A bound is asked only of states in which the rule lets the handler fire.
+        # A limit is evaluated only if the guard enables the handler.
         return self._model_cache.guard(handler, local) and (
             not limited or self._model_cache.within_limit(handler, local)
         )
 
     def requests(self, state: ClusterState) -> Iterator[Move]:
-        """What clients ask for."""
+        """Client requests."""
         if not state.world.budget.requests:
             return
         world = self._spending(state.world, "requests")
@@ -132,7 +132,7 @@ class Steps:
     def polls(
         self, state: ClusterState, limited: bool = True, lossy: bool = True
     ) -> Iterator[Move]:
-        """Rounds of questions and answers, of which some may be lost."""
+        """Polls, of whose replies some may be lost."""
         if not self._polls:
             return
         peers = dict(self.reach(state.world).heard)
@@ -182,7 +182,7 @@ class Steps:
             yield from self._reported(state, kind, peers, state.world)
 
     def false_reports(self, state: ClusterState) -> Iterator[Move]:
-        """Reports of the failure detector about processes that are well."""
+        """False suspicions of healthy processes."""
         if state.world.budget.suspicions:
             world = self._spending(state.world, "suspicions")
             yield from self._reported(state, "suspect", self.reach(state.world).heard, world)
@@ -204,19 +204,19 @@ class Steps:
                         action = _action(kind, kind, id, effect, peer=peer, reads=reads)
                         yield action, self._after(state, id, effect, state.flight, world)
 
-    # -- what shared components do ---------------------------------------------------------
+    # -- steps of shared components --------------------------------------------------------
 
     def expiries(self, state: ClusterState) -> Iterator[Move]:
-        """Sessions that end because their process is down, stands still or is cut off."""
+        """Session expiries of crashed, paused or unreachable processes."""
         return self._expired(state, False, state.world)
 
     def early_expiries(self, state: ClusterState) -> Iterator[Move]:
-        """Sessions that end although their process is well."""
+        """Session expiries of healthy processes."""
         if state.world.budget.expiries:
             yield from self._expired(state, True, self._spending(state.world, "expiries"))
 
     def _expired(self, state: ClusterState, well: bool, world: World) -> Iterator[Move]:
-        """Let each component give up on each process that it reaches, or on those that it does not."""
+        """Expire each component's sessions, either of reachable or of unreachable processes."""
         silent = tuple(
             (
                 component,
@@ -238,10 +238,10 @@ class Steps:
                     action = _action("drift", "drift", id, effect)
                     yield action, self._after(state, id, effect, state.flight, world)
 
-    # -- what befalls processes and messages -----------------------------------------------
+    # -- faults of processes and messages --------------------------------------------------
 
     def restarts(self, state: ClusterState) -> Iterator[Move]:
-        """Processes that come back."""
+        """Restarts of crashed processes."""
         for id, after in self._returns(state.world):
             local = state.locals[self._index[id]]
             shared = self._joining(state, id, self._shares("restart", local), after)
@@ -250,9 +250,9 @@ class Steps:
                 yield action, self._after(state, id, effect, state.flight, after)
 
     def harms(self, state: ClusterState) -> Iterator[Move]:
-        """What befalls processes and their disks."""
+        """Faults of processes and their disks."""
         for kind, id, after in self._harms(state.world):
-            # Volatile fields go at once in a crash (rule 2).
+            # A crash resets the volatile fields at once.
             for effect in self._model_cache.harmed(
                 kind, state.locals[self._index[id]], self._no_ops
             ):
@@ -275,11 +275,11 @@ class Steps:
                 yield action, attrs.evolve(state, flight=flight, world=left)
 
     def held(self, state: ClusterState) -> bool:
-        """Whether a `limit` alone keeps some process from going on."""
+        """Whether only a `limit` disables some step."""
         lanes = (*self.reach(state.world).stepping, *self._model_cache.components)
         return any(self._model_cache.held(state.locals[self._index[id]]) for id in lanes)
 
-    # -- how a successor is put together ---------------------------------------------------
+    # -- building successors ---------------------------------------------------------------
 
     def _each(
         self, state: ClusterState, table: tuple[Handler, ...], all_lanes: bool = False
@@ -297,7 +297,7 @@ class Steps:
                     yield handler, id, state.locals[self._index[id]], shared
 
     def _shares(self, event: type | str, local: Any) -> tuple[Share, ...]:
-        """The components that take part when a process meets this event."""
+        """The components that take part when a process handles this event."""
         return self._model_cache.shares(event, local) if self._model_cache.components else ()
 
     def _joining(
@@ -335,7 +335,7 @@ class Steps:
                     history = self._histories.after(history, old, new)
         if effect.sends:
             flight = self._network.put(flight, effect.sends)
-        # A message to a process that can never come back is discarded (rule 3).
+        # A message to a process that can never restart is discarded.
         if world.down and self._discards:
             flight = self._network.without(flight, world.dead())
         if self.dead_messages:

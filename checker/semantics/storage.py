@@ -1,7 +1,7 @@
-"""Write-back storage: what a process has written is in memory at once, on disk only after a flush.
+"""Write-back storage: a write reaches memory at once, and the disk only after a flush.
 
-So it is with a disk that has failed, whatever the storage, but then no flush comes. Only a process
-whose disk lags is wrapped, so that equal states stay equal, and where writes go through nothing is.
+A failed disk behaves the same way, but never flushes. A local state is wrapped only while its disk
+lags, so equal states stay equal and write-through storage costs nothing.
 """
 
 from typing import Any
@@ -11,7 +11,7 @@ import attrs
 from splitbrain.spec.protocol import Handler
 from splitbrain.spec.values import same, volatile_fields, wiped
 
-#: What brings memory and disk together. It may happen whenever the two differ.
+#: The flush event, which is enabled whenever memory and disk differ.
 FLUSH = Handler("timeout", "flush")
 
 
@@ -19,7 +19,7 @@ FLUSH = Handler("timeout", "flush")
 class Unflushed:
     """A process whose durable fields differ between memory and disk.
 
-    disk: the local state that a crash would leave behind. stuck: the disk takes nothing more.
+    disk: the local state that a crash would leave. stuck: the disk has failed.
     """
 
     memory: Any
@@ -28,29 +28,29 @@ class Unflushed:
 
     @property
     def id(self) -> Any:
-        """The process's own id, as any local state has it."""
+        """The id of the process."""
         return self.memory.id
 
 
 def memory(local: Any) -> Any:
-    """The local state as the process itself knows it."""
+    """The in-memory local state."""
     return local.memory if isinstance(local, Unflushed) else local
 
 
 def crashed(local: Any, fresh: Any) -> Any:
-    """What is left after a crash: what the disk has, and otherwise what `fresh` has."""
+    """The state after a crash: durable fields from the disk, and the others from `fresh`."""
     return local.disk if isinstance(local, Unflushed) else wiped(local, fresh)
 
 
 def stuck(local: Any) -> bool:
-    """Whether the disk takes nothing from this process."""
+    """Whether the process's disk has failed."""
     return isinstance(local, Unflushed) and local.stuck
 
 
 def written(before: Any, after: Any, fresh: Any, stuck: bool = False) -> Any:
-    """The process once it has gone on to the local state `after`, the disk being as it was.
+    """The process with the in-memory state `after` and an unchanged disk.
 
-    stuck: it will not be flushed either.
+    stuck: the disk has failed.
     """
     disk = crashed(before, fresh)
     if stuck:

@@ -1,4 +1,4 @@
-"""The successors of one state, as a sequence of which a part is made only when it is asked for."""
+"""The successors of one state, as a partly lazy sequence."""
 
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, Generic, TypeVar
@@ -7,9 +7,9 @@ T = TypeVar("T")
 
 
 class Successors(Sequence[T], Generic[T]):
-    """`first`, then what `make` makes of each of `many`, then `last`.
+    """`first`, then `make` applied to each of `many`, then `last`.
 
-    Whoever wants one successor by its number, such as a random walk, pays for no other.
+    Indexing builds only the requested successor, which suits random walks.
     """
 
     def __init__(

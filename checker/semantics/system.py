@@ -1,6 +1,6 @@
 """Protocol x Environment -> a transition system over immutable cluster states.
 
-What may happen is enumerated in a fixed order, to every algorithm alike: kind, process, content.
+Steps are enumerated in the same fixed order for every model: by kind, process and content.
 """
 
 from collections import Counter
@@ -53,34 +53,33 @@ class System:
             self.reductions.erases_senders,
             environment.network == "fifo",
         )
-        #: What decides which messages are removed, while a search does so.
+        #: Selects the dead messages, while a search removes them.
         self.dead_messages: DeadMessages | None = None
         #: The lanes: those of processes, then those of shared components.
         self.ids = (*self.model_cache.ids, *self.model_cache.components)
-        #: What bounds its states: what follows from one outside is left out.
+        #: The state constraints. A state that violates one is not expanded.
         self.bounds = bounds_of(protocol)
         #: How far the epochs of a state may be apart, while a search identifies their shifts.
         self.spread: int | None = None
-        #: What they say, by the views and all else that they were asked about.
+        #: Their memoised values, by views and other arguments.
         self.bounds_said: dict[Property, dict[tuple[Any, ...], bool]] = {b: {} for b in self.bounds}
-        #: By the `id()` of each envelope, which is held on to as well.
+        #: By the `id()` of each envelope, which is retained to keep that id in use.
         self._keys: dict[int, tuple[Envelope, Any]] = {}
         ids = self.model_cache.ids
-        # There are few worlds, and many states in each.
-        #: What properties see of a world.
+        # The fault state as properties see it, memoised because many states share one.
         self.situation_of = cache(lambda world: Situation(*world.situation))
         self._changes = cache(lambda world: tuple(map(_action_of, world.changes(ids))))
         self.network = Network(environment.network, self._key)
-        #: What outside observers remember.
+        #: The history variables.
         self.histories = Histories(self.model_cache, folds)
         self._steps = Steps(
             environment, self.model_cache, self.network, self.histories, self.harms, self.reductions
         )
-        #: What may befall processes and their disks, as `World.harms` names it.
+        #: The process and disk faults, as `World.harms` names them.
         self.harmful = tuple(
             kind for kind, name in HARMS.items() if getattr(environment.budget, name)
         )
-        #: What one cut can block.
+        #: The partitions that one cut can make.
         apart = parted(type(protocol))
         environment.budget.check_roles(ids, apart)
         self.partitions: Partitions | LinkPartitions
@@ -146,7 +145,8 @@ class System:
         """
         if self.bounds and not self.is_within(state):
             return []
-        # In a set, what was delivered stays: it holds up no timeout unless it still changes something.
+        # A set network keeps delivered messages, so one blocks a timeout only if it still has an
+        # effect.
         moves = self.arrivals(state)
         local = not (moves and self.environment.timing == "synchronous")
         others = chain(
@@ -181,7 +181,7 @@ class System:
     def cuts(
         self, world: World, partitions: Sequence[frozenset[Pair]] | None = None
     ) -> Sequence[frozenset[Pair]]:
-        """What one more cut can block in this world; partitions: the only ones to choose from."""
+        """The partitions that one more cut can make; partitions: restricts the choice."""
         if partitions is None:
             cuts = self.partitions.beyond(world.blocked)
         else:
@@ -191,15 +191,18 @@ class System:
         return [pairs for pairs in cuts if world.may_cut(pairs)]
 
     def harms(self, world: World) -> Iterator[tuple[str, Id, World]]:
-        """What may befall a process or its disk in this world, and the world then."""
+        """The possible process and disk faults, each with the next fault state."""
         stopping = self.model_cache.stopping if world.budget.failed_disks else ()
         return world.harms(self.model_cache.ids, stopping)
 
     def at_rest(self, state: ClusterState) -> bool:
-        """Whether no delivery, timeout, poll, meeting or detector report could change anything, were
-        their budgets and limits not there. Faults, healing and clients do not count (rule 4). A process
-        that stands still comes back, so nothing is at rest while one does. Nor is anything where a
-        handler fails: the search comes to that, unless a limit keeps it away."""
+        """Whether the state is quiescent: no delivery, timeout, poll, meeting or detector report
+        could change it, ignoring budgets and limits.
+
+        Faults, healing and requests do not count. A state with a paused process is not quiescent,
+        because it will resume. Neither is one in which a handler fails: the search reports that
+        error, unless a limit disables the handler.
+        """
         if state.world.paused:
             return False
         busy = chain(
@@ -222,10 +225,10 @@ class System:
     def unaided(
         self, state: ClusterState, *, limited: bool = True, restarts: bool = False
     ) -> list[Move]:
-        """What happens of itself: the successors to which neither a fault nor healing nor a client
-        leads. All those spend a budget or change who can reach whom; these leave the world as it is.
+        """The successors without a fault, healing or request, which leave the fault state
+        unchanged.
 
-        limited: whether bounds of the scope are kept. restarts: add that crashed processes come back.
+        limited: whether each `limit` applies. restarts: also include restarts.
         """
         moves = self.arrivals(state)
         waits = bool(moves) and self.environment.timing == "synchronous"
@@ -236,7 +239,7 @@ class System:
         moves: list[Move] = []
         if timers:
             moves += self._steps.timeouts(state, limited)
-            # An answer that is lost is a fault.
+            # A lost reply is a fault.
             moves += self._steps.polls(state, limited, lossy=False)
             moves += self._steps.meetings(state, limited)
         return _leaving(
@@ -256,7 +259,7 @@ class System:
         try:
             steps = Counter(action.name for action, _ in self.unaided(state, limited=False))
         except CallError:
-            # Beyond the bounds the model fails, so what would happen there is not known.
+            # The model fails beyond the bounds, so its steps there are unknown.
             return ("a handler that fails beyond its limit",)
         return tuple(steps - Counter(action.name for action, _ in self.unaided(state)))
 
@@ -279,7 +282,7 @@ class System:
         return ()
 
     def is_within_bound(self, bound: Property, *seen: Any) -> bool:
-        """What a bound says of what it sees, which is asked once and remembered."""
+        """Evaluate a state constraint, with memoisation."""
         said, seen = self.bounds_said[bound], Exact(seen)
         within = said.get(seen)
         if within is None:
@@ -287,7 +290,7 @@ class System:
         return within
 
     def ask_bound(self, bound: Property, *seen: Any) -> bool:
-        """What a bound says, for who remembers it in another way."""
+        """Evaluate a state constraint, for a caller that has its own cache."""
         try:
             return is_within(bound.function, *seen)
         except CallError as error:
@@ -295,7 +298,7 @@ class System:
             raise
 
     def held(self, state: ClusterState) -> bool:
-        """Whether a `limit` alone keeps some process from going on."""
+        """Whether only a `limit` disables some step."""
         return self._steps.held(state)
 
     def undisturbed(self, state: ClusterState) -> bool:
@@ -318,7 +321,7 @@ class System:
         )
 
     def situation(self, state: ClusterState) -> Situation:
-        """What properties see of the world."""
+        """The fault state as properties see it."""
         return self.situation_of(state.world)
 
 
@@ -327,7 +330,7 @@ def _is_spread_bound(world: Situation) -> bool:
 
 
 def _leaving(state: ClusterState, moves: Iterable[Move]) -> list[Move]:
-    """Those that lead to a different state. Most change what is on its way, which shows at once."""
+    """The steps that change the state. Most change the messages in flight, which is cheap to test."""
     count = len(state.flight)
     return [
         move
@@ -337,11 +340,11 @@ def _leaving(state: ClusterState, moves: Iterable[Move]) -> list[Move]:
 
 
 def _action_of(change: Change) -> tuple[Action, World]:
-    """What a step of the world is called, and the world after it."""
+    """The action of a fault-model step, and the next fault state."""
     kind, pairs = change.kind, tuple(sorted(change.pairs))
     return Action(kind, kind, change.process, pairs=pairs, by_world=True), change.after
 
 
 def _changed(state: ClusterState, action: Action, world: World) -> Move:
-    """The successor in which nothing but the world is another one."""
+    """The successor that differs only in its fault state."""
     return action, ClusterState(state.locals, state.flight, world, state.history)

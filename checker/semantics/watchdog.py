@@ -1,8 +1,8 @@
-"""Ends a search that has passed a limit or was interrupted, wherever it is.
+"""Stops a search at a limit or an interrupt, wherever it is.
 
-A search asks `stop_reason` where it can end whole. Where it does not ask for a while (a handler loops
-for ever, a compiler runs, symmetry is checked), a timer raises `Stopped` in the main thread. The timer
-looks at the call stack to say which function of the model does not return, so calls cost nothing.
+A search polls `stop_reason` at safe points. If it stops polling (in an endless handler, the
+compiler or the symmetry check), a timer raises `Stopped` in the main thread. The timer inspects the
+call stack to name the function that does not return, so calls have no overhead.
 """
 
 import os
@@ -21,9 +21,9 @@ from splitbrain.semantics.stop_reason import StopReason
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-#: Seconds between two looks at the clock and at memory, and between two ticks of the timer.
+#: The seconds between checks of time and memory, and between ticks of the timer.
 PATIENCE, TICK = 0.1, 0.2
-#: How long a search has to end by itself, and after how long a function of the model is told of.
+#: The grace period of a search, and the time after which a slow function of the model is reported.
 GRACE, LONG = 0.5, 5.0
 
 #: The functions that call functions of a model.
@@ -37,7 +37,7 @@ def calls_model(function: F) -> F:
 
 
 class Stopped(BaseException):
-    """The search must end now. It is no Exception, so that no model catches it."""
+    """The search must stop now. This is not an Exception, so that no model catches it."""
 
     def __init__(self, reason: StopReason) -> None:
         super().__init__(str(reason))
@@ -45,14 +45,13 @@ class Stopped(BaseException):
 
 
 class Watchdog:
-    """Watches limits on time and memory, and signals. Outside of its `with` block nothing is raised,
-    and only `stop_reason` tells."""
+    """Watches signals and the limits on time and memory. Outside its `with` block it raises
+    nothing, and only `stop_reason` reports them."""
 
     def __init__(
         self, seconds: float | None = None, memory: int | None = None, begun: float | None = None
     ) -> None:
-        """seconds, memory: the limits. begun: the moment, as `monotonic` tells it, from which time
-        counts; now if not given."""
+        """seconds, memory: the limits. begun: the `monotonic` start time; by default, now."""
         self._begun = monotonic() if begun is None else begun
         self._seconds, self._memory = seconds, memory
         self._interrupted = False
@@ -67,7 +66,7 @@ class Watchdog:
         self._before: dict[int, Any] = {}
 
     def stop_reason(self) -> StopReason | None:
-        """Why the search must end here, if it must. Cheap, so that it may be asked all the time."""
+        """Why the search must stop, if it must. This is cheap enough to poll often."""
         if self._reason is None:
             self._look()
         self._told = self._reason is not None
@@ -94,10 +93,10 @@ class Watchdog:
         # Python runs handlers of signals in the main thread only, and Windows has no timer.
         if current_thread() is main_thread() and hasattr(signal, "setitimer"):
             handlers: dict[int, Any] = {signal.SIGALRM: self._tick, signal.SIGTERM: self._interrupt}
-            # A terminal that is closed ends a search as well, unless nohup has said otherwise.
+            # Closing the terminal also stops a search, except under nohup.
             if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
                 handlers[signal.SIGHUP] = self._interrupt
-            # A worker of a pool leaves Ctrl-C to the process that it works for.
+            # A pool's worker leaves Ctrl-C to its parent.
             if signal.getsignal(signal.SIGINT) is not signal.SIG_DFL:
                 handlers[signal.SIGINT] = self._interrupt
             self._before = {number: signal.signal(number, h) for number, h in handlers.items()}
@@ -112,7 +111,7 @@ class Watchdog:
         self._before, self._running = {}, None
 
     def _interrupt(self, number: int, frame: FrameType | None) -> None:
-        """The first signal ends the search where it is whole, a second one at once."""
+        """The first signal stops the search at a safe point, and the second at once."""
         if self._interrupted:
             raise KeyboardInterrupt
         self._interrupted = True
@@ -144,7 +143,7 @@ class Watchdog:
             os.write(2, f"{self._describe(now)}\n".encode())
 
     def _describe(self, now: float) -> str:
-        """Which function of the model is running, and for how long."""
+        """Describe the running function of the model, and its duration."""
         if self._running is None:
             return ""
         code = self._running.f_code

@@ -1,7 +1,7 @@
-"""The state of the world around the processes, and the steps that it takes.
+"""The fault state of a cluster, and its steps.
 
-Both engines take these steps from here: the reference explorer for each state, the tables once for each
-world. A fault that befalls the world alone is one more step in `World.changes`.
+Both engines use these steps: the reference engine for each state, and the table engine once for
+each fault state. A fault that changes no process or message is a step in `World.changes`.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -15,7 +15,7 @@ from splitbrain.semantics.shares import less, process_share, share
 from splitbrain.spec.values import Id
 
 Pair = tuple[Id, Id]
-#: What may befall a process or its disk, and the budget that it spends.
+#: The process and disk faults, and the budget that each spends.
 HARMS = {
     "crash": "crashes",
     "disk-lost": "lost_disks",
@@ -26,10 +26,10 @@ HARMS = {
 
 @attrs.frozen(cache_hash=True)
 class World:
-    """What has happened to the cluster. It is part of the visited state, the budget included.
+    """The fault state. It is part of the visited state, including the budget.
 
-    blocked: ordered pairs (source, destination) whose messages do not arrive.
-    budget: what may still happen.
+    blocked: the (source, destination) pairs whose messages do not arrive. budget: the remaining
+    faults and requests.
     """
 
     budget: Budget
@@ -42,7 +42,7 @@ class World:
         return id not in self.down and id not in self.paused
 
     def answers(self, asker: Id, peer: Id) -> bool:
-        """Whether `peer`, if asked now by `asker`, would be heard to answer."""
+        """Whether `asker` would now get a reply from `peer`."""
         return (
             self.steps(peer)
             and (asker, peer) not in self.blocked
@@ -54,7 +54,7 @@ class World:
         return self.answers(component, process)
 
     def reach(self, ids: Sequence[Id]) -> "Reach":
-        """Who can take a step, and who can ask whom."""
+        """The processes that can step, and the peers that each reaches."""
         stepping = tuple(id for id in ids if self.steps(id))
         return Reach(
             stepping,
@@ -68,7 +68,7 @@ class World:
         )
 
     def dead(self) -> frozenset[Id]:
-        """Processes that can never come back."""
+        """The processes that can never restart."""
         restarts = self.budget.restarts
         if not restarts or isinstance(restarts, int):
             return frozenset() if restarts else self.down
@@ -76,21 +76,20 @@ class World:
 
     @property
     def situation(self) -> tuple[frozenset[Any], ...]:
-        """All that names processes: everything but the budget."""
+        """The fields that name processes: all but the budget."""
         return self.down, self.paused, self.blocked
 
     # -- its steps -------------------------------------------------------------------------
 
     def spending(self, kind: str, times: int = 1, name: str = "") -> "World":
-        """Return the world with so many less of this kind in its budget.
+        """Return the fault state after spending this amount of a budget.
 
-        name: the role or link to which it happens, where these have budgets of their own.
+        name: the role or link, if these have their own budgets.
         """
         return World(_spent(self.budget, kind, times, name), self.down, self.paused, self.blocked)
 
     def befalling(self, kind: str, ids: Iterable[Id]) -> Iterator[tuple[Id, "World"]]:
-        """Yield each of these processes that this may happen to, and the world with one less in its
-        budget."""
+        """Yield each of these processes whose budget allows this fault, with the budget spent."""
         times = getattr(self.budget, kind)
         for id in ids if times else ():
             name = process_share(times, id)
@@ -98,7 +97,7 @@ class World:
                 yield id, self.spending(kind, 1, name)
 
     def restarts(self, ids: Sequence[Id]) -> Iterator[tuple[Id, "World"]]:
-        """Yield each process that may come back, and the world then."""
+        """Yield each process that can restart, with the next fault state."""
         crashed = [id for id in ids if id in self.down]
         for id, left in self.befalling("restarts", crashed):
             yield id, attrs.evolve(left, down=self.down - {id})
@@ -106,14 +105,14 @@ class World:
     def harms(
         self, ids: Sequence[Id], stopping: Collection[Id] = ()
     ) -> Iterator[tuple[str, Id, "World"]]:
-        """Yield what may befall a process or its disk, and the world then, in the order of `HARMS`.
+        """Yield each process or disk fault with the next fault state, in the order of `HARMS`.
 
-        stopping: those that stop when they cannot write. Others go on.
+        stopping: the processes that stop on a failed write.
         """
         up = [id for id in ids if id not in self.down]
         for id, left in self.befalling("crashes", up):
             yield "crash", id, left.without(id)
-        # What is on the disk of a process that never comes back makes no difference.
+        # The disk of a process that never restarts is irrelevant.
         back = [id for id in ids if id in self.down - self.dead()]
         for kind in ("disk-lost", "disk-damaged"):
             for id, left in self.befalling(HARMS[kind], back):
@@ -126,9 +125,9 @@ class World:
         return attrs.evolve(self, down=self.down | {id}, paused=self.paused - {id})
 
     def cut(self, pairs: frozenset[Pair]) -> "Change":
-        """Return the cut after which these pairs do not reach each other either.
+        """Return the cut that also blocks these pairs.
 
-        There may be millions, so each is made when it is asked for: see `Partitions`.
+        There may be millions, so each is built on demand: see `Partitions`.
         """
         left = self.spending("partitions", 1, self._link(pairs) or "")
         after = attrs.evolve(left, blocked=self.blocked | pairs)
@@ -155,16 +154,16 @@ class World:
 
 @cache
 def _spent(budget: Budget, kind: str, times: int, name: str) -> Budget:
-    # Remembered, for it is asked in every state, and a new budget has all its numbers checked.
+    # Cached, because every state needs it and a new budget is validated in full.
     left: dict[str, Any] = {kind: less(getattr(budget, kind), times, name)}
     return attrs.evolve(budget, **left)
 
 
 @attrs.frozen
 class Change:
-    """A step that leaves every process and message as it is.
+    """A step that changes no process or message.
 
-    kind: what the action is called. after: the world then. process, pairs: what the action names.
+    kind: the action's name. after: the next fault state. process, pairs: the action's arguments.
     """
 
     kind: str
@@ -175,8 +174,8 @@ class Change:
 
 @attrs.frozen
 class Reach:
-    """What a world means for each process: stepping: those that can take a step, in order; for each
-    of them, heard: the peers that would answer, and silent: those that would not."""
+    """Connectivity in a fault state. stepping: the processes that can step, in order. For each,
+    heard: the peers that would reply; silent: those that would not."""
 
     stepping: tuple[Id, ...]
     heard: tuple[tuple[Id, tuple[Id, ...]], ...]
