@@ -11,6 +11,16 @@ from pathlib import Path
 from splitbrain.search.sources import model_files
 
 _SHIPPED = "splitbrain:"
+#: The text digest of a shipped file, and that of its version in release 7604aed, whose code differs
+#: but has the same transitions. Checkpoints of that release therefore resume.
+_PREDECESSORS = {
+    # models/raft/model.py
+    "02c17f9769a00bba0a0d3a3dc04fec8da8a926c9d6970b79338b727727fefd19":
+        "451b9bbeb73594627270cfe0b24c51ab4d235315b6b6005774a377ce8c8318a4",
+    # models/raft_membership/model.py
+    "559d66bc9c600bb5bebe3985322ca1c8db8749278165b06fe83aba49cb7fcbbe":
+        "309673b50fcb59f3e4831a2ac4393f1dbe998347c453eafb13c821b5a2115ada",
+}  # fmt: skip
 
 
 class ModelCode:
@@ -43,7 +53,8 @@ class ModelCode:
         loaded = self.digests()
         for name, digests in stored.items():
             # A handler may import a module only when it is called.
-            if set(digests).isdisjoint(loaded.get(name) or self._read(name)):
+            current = loaded.get(name) or self._read(name)
+            if set(digests).isdisjoint((*current, *map(_PREDECESSORS.get, current))):
                 return name.removeprefix(_SHIPPED)
         return None
 

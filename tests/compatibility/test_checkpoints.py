@@ -2,7 +2,9 @@
 
 import pytest
 
+from splitbrain.checks.registry import find
 from splitbrain.search.checkpoint import REVISION
+from splitbrain.search.model_code import ModelCode
 
 
 @pytest.mark.sampled(1)
@@ -43,3 +45,19 @@ def test_resume_with_the_same_search_rules(name, project, command):
     for key in ("verdict", "distinct", "transitions", "depth", "properties"):
         assert resumed[key] == whole[key]
     assert {file: file.read_bytes() for file in before} == before
+
+
+@pytest.mark.parametrize(
+    ("model", "released"),
+    [
+        ("raft", "451b9bbeb73594627270cfe0b24c51ab4d235315b6b6005774a377ce8c8318a4"),
+        ("raft-membership", "309673b50fcb59f3e4831a2ac4393f1dbe998347c453eafb13c821b5a2115ada"),
+    ],
+)
+def test_naming_the_default_properties_outdated_no_checkpoint(model, released):
+    """After an edit of these models, renew or remove their entry in `_PREDECESSORS`."""
+    protocol = find(model).protocol
+    code = ModelCode(protocol)
+    (name,) = [name for name in code.digests() if name.endswith(protocol.__module__)]
+    assert code.find_change({name: [released]}) is None
+    assert code.find_change({name: [released[::-1]]}) == protocol.__module__
