@@ -298,8 +298,12 @@ def guesses(_: str) -> str:
                 argument = ast.unparse(call.args[0])
                 assigned = [value for name, value in values if ast.unparse(name) == argument]
                 texts.update(_wording(value, file) for value in assigned or call.args)
-    rows = ((name, guess) for name, texts in found.items() for guess in sorted(texts - {"…"}))
-    return table(("system", "guess"), rows)
+    titles = {"all": "All systems"} | {e.name: e.load().title for e in entry_points(group=GROUP)}
+    return "\n".join(
+        f"### {titles.get(name, name.title())}\n\n"
+        + "".join(f"- {guess}\n" for guess in sorted(texts - {"…"}))
+        for name, texts in found.items()
+    )
 
 
 def _wording(node: ast.expr, file: Path) -> str:
@@ -359,6 +363,21 @@ def api(name: str) -> str:
     return "\n".join(entries)
 
 
+def plugins(paths: str) -> str:
+    """Write the docstrings of these classes, each with its attributes and methods."""
+    entries = []
+    for path in paths.split():
+        module, _, name = path.rpartition(".")
+        cls = getattr(import_module(module), name)
+        methods = (key for key, value in vars(cls).items() if isfunction(value))
+        members = dict.fromkeys(key for key in (*cls.__annotations__, *methods) if key[0] != "_")
+        entries.append(
+            f"### {name}\n\n{code(path)}\n\n```text\n{getdoc(cls)}\n```\n\n"
+            f"Members: {', '.join(map(code, members))}.\n"
+        )
+    return "\n".join(entries)
+
+
 def _api_entry(heading: str, name: str, value: Any) -> str:
     call = ""
     if isfunction(value) or attrs.has(value) or hasattr(value, "_fields"):
@@ -385,7 +404,7 @@ PARTS = {
     part.__name__: part
     for part in (
         settings, rules, totals, claim, commands, api, output,
-        counterexample, mutations, scopes, ordinary, guesses,
+        counterexample, mutations, scopes, ordinary, guesses, plugins,
     )
 }  # fmt: skip
 

@@ -166,7 +166,7 @@ class Environment(_Fixed):
         return super()._missing(name, known)
 
     def __attrs_post_init__(self) -> None:
-        """Raise ModelError where two rules contradict each other."""
+        """Raise ModelError if two settings contradict each other."""
         budget = self.budget
         if not isinstance(budget, Budget):
             raise ModelError(f"budget: {budget!r} is not a Budget: write budget=Budget(crashes=1)")

@@ -104,7 +104,7 @@ def raised(
 
 
 def is_true(condition: Callable[..., Any], *args: Any) -> bool:
-    """Evaluate a guard or limit. Raises CallError if its result is not a truth value."""
+    """Evaluate a guard or limit. Raises CallError if it returns a function or a generator."""
     return _truth(condition, call(condition, *args))
 
 
