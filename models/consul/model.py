@@ -107,6 +107,14 @@ class Consul(HashicorpRaft):
         values = expectations(self.bootstrap_expect, self.nodes)
         return values[id.number - 1] if id.number <= self.nodes else 0
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        """Servers with equal settings are interchangeable, except the first leader and the leaver."""
+        groups: dict[tuple[bool, int], list[Id]] = {}
+        for id in self.processes():
+            if id.number not in (self.established, self.leaver):
+                groups.setdefault((id.number <= self.nodes, self.expects(id)), []).append(id)
+        return tuple(tuple(group) for group in groups.values() if len(group) > 1)
+
     def found(self, s: Agent, servers: Iterable[Id]) -> Agent:
         """Store the first configuration as entry 1 of term 1."""
         members = frozenset({s.id, *servers})

@@ -72,6 +72,9 @@ class ConsulSessions(Protocol[Client]):
     environment = Environment(budget=Budget(pauses=1, expiries=1))
     properties = (fencing,)
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        return (self.processes(),)
+
     def initial(self, id: Id) -> Client:
         return Client(id)
 

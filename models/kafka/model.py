@@ -94,6 +94,10 @@ class Kafka(Rules[State]):
     def processes(self) -> tuple[Id, ...]:
         return (CONTROLLER, *self.replicas())
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        """All replicas but the first, which is the preferred leader, are interchangeable."""
+        return (self.replicas()[1:],) if self.nodes > 2 else ()
+
     def boot(self, id: Id) -> State:
         first = LeaderAndIsr(self.replicas()[0], frozenset(self.replicas()))
         return Controller(id, (first,)) if id == CONTROLLER else Broker(id)

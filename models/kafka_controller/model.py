@@ -68,6 +68,9 @@ class KafkaController(Coordinated):
     environment = Environment(budget=Budget(expiries=1, requests=2))
     properties = (fencing, election_safety, a_write_is_accepted)
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        return (self.processes(),)
+
     def initial(self, id: Id) -> Broker:
         return Broker(id)
 

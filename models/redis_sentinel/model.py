@@ -137,7 +137,15 @@ class RedisSentinel(Instances):
         return (*self.sentinels(), *self.instances())
 
     def symmetric(self) -> tuple[tuple[Id, ...], ...]:
-        return () if self.quorums or self.isolated else (self.sentinels(),)
+        """Sentinels are interchangeable if their settings and their part in the scope are equal."""
+        groups: dict[tuple[object, ...], list[Id]] = {}
+        for id in self.sentinels():
+            s = self.initial(id)
+            assert isinstance(s, Sentinel)
+            connected = id.number <= self.nodes - self.isolated
+            kind = self.may_start(s), self.own_quorum(s), s.master, connected
+            groups.setdefault(kind, []).append(id)
+        return tuple(map(tuple, groups.values()))
 
     def initial(self, id: Id) -> Process:
         if id not in self.sentinels():
