@@ -1,5 +1,6 @@
 """`python -m benchmarks.deployments`: the cost of reading a tree, and of each failure table."""
 
+import json
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -11,6 +12,8 @@ from benchmarks.tools import ROOT
 
 _SPLITBRAIN = (sys.executable, "-c", "from splitbrain.cli.main import main; main()")
 _MEGABYTE = 2**20
+#: The CPU time of this search is the unit of the five-voter tables.
+_UNIT = ("check", "raft", "--nodes", "5", "--max-states", "20000000", "--workers", "1")
 #: The files of one application. Every tenth application also has a cluster.
 _APPLICATION = {
     "compose.yml": "services:\n  web:\n    image: nginx\n    environment: {REDIS_URL: cache}\n",
@@ -56,6 +59,26 @@ def tables(deep: bool) -> None:
         ran = _audit(folder, "--no-cache", *(["--deep"] if deep else []))
         name = folder.parts[-3] + folder.name.removeprefix("recommended-3")
         click.echo(f"| {name} | {ran.seconds:.1f} | {ran.cpu:.1f} | {ran.peak // _MEGABYTE} |")
+
+
+@main.command("five-voters")
+@click.argument("systems", nargs=-1)
+def five_voters(systems: tuple[str, ...]) -> None:
+    """Fill the `--deep` tables of five voters in one process, without cached tables or results."""
+    unit = run([*_SPLITBRAIN, *_UNIT, "--no-cache"], ROOT).cpu
+    click.echo(f"One unit is {unit:.1f} CPU seconds.\n")
+    click.echo("| system | CPU s | units | peak MB | cells at five voters |")
+    click.echo("| --- | ---: | ---: | ---: | ---: |")
+    for name in systems or ("etcd", "mongodb", "consul", "kafka", "redis"):
+        folder = ROOT / "tests/systems" / name / "contract/recommended-5"
+        ran = _audit(folder, "--deep", "--no-cache", "--jobs", "1", "--format", "json")
+        cells = [
+            cell for cluster in json.loads(ran.out)["clusters"] for cell in cluster["scenarios"]
+        ]
+        commands = [cell["command"] for cell in cells if cell["command"]]
+        real = f"{sum('--nodes 5' in command for command in commands)} of {len(commands)}"
+        figures = f"{ran.cpu:.0f} | {ran.cpu / unit:.1f} | {ran.peak // _MEGABYTE}"
+        click.echo(f"| {name} | {figures} | {real} |")
 
 
 def _read_tree(count: int) -> Ran:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.configuration.diagnostics import Place
-from splitbrain.configuration.scenarios import DEEP_SCENARIOS, SCENARIOS
+from splitbrain.configuration.scenarios import DEEP_SCENARIOS, OPTIONAL_SCENARIOS, SCENARIOS
 from splitbrain.configuration.secrets import MASK, is_secret_name
 from splitbrain.failures.cells import HEADINGS, Cell, rows
 from splitbrain.failures.jobs import option_text
@@ -65,7 +65,8 @@ def _settings_at(judgement: Judgement, place: Place) -> str:
 def _scenarios(audit: Audit) -> dict[str, str]:
     """Return the description of each scenario that some table has."""
     used = {cell.scenario for j in audit.judgements for table in j.tables for cell in table.cells}
-    return {name: faults for name, faults in (SCENARIOS | DEEP_SCENARIOS).items() if name in used}
+    known = SCENARIOS | DEEP_SCENARIOS | OPTIONAL_SCENARIOS
+    return {name: faults for name, faults in known.items() if name in used}
 
 
 def _finding_of(judgement: Judgement, cell: Cell) -> int | None:

@@ -1,9 +1,9 @@
 """The vocabulary of the failure table, in which a system says what to search."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any, Literal, get_args
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 Question = Literal["split-brain", "data-loss", "availability"]
 QUESTIONS: tuple[Question, ...] = get_args(Question)
@@ -16,7 +16,7 @@ SCENARIOS = {
     "partition": "one partition, which may heal",
     "host-down": "all nodes of one host or zone fail",
 }
-#: The rows that `--deep` adds.
+#: The rows that `--deep` adds, and that every system must answer.
 DEEP_SCENARIOS = {
     "partition-restart": "one partition, and one node crashes and restarts",
     "pause": "one node, such as the leader, is paused",
@@ -24,6 +24,11 @@ DEEP_SCENARIOS = {
     "power-loss": "a restart that loses whatever was not fsynced",
     "restart-all": "all nodes restart",
 }
+TWO_DOWN = "two-down"
+#: Further rows of `--deep`. They do not apply to a system that leaves them out.
+OPTIONAL_SCENARIOS = {TWO_DOWN: "any two of five or more voters stay down"}
+#: The fewest voters of which a majority survives two failures, and the most that `--deep` searches.
+FIVE_VOTERS = 5
 #: The fault budgets of the rows that need no knowledge of a system's roles or storage.
 COMMON_FAULTS: Mapping[str, Mapping[str, Any]] = {
     "startup": {},
@@ -58,6 +63,8 @@ class Search:
     symmetry: use symmetry reduction, which must be sound for these properties and faults.
     model: another model to search. It then gets only `parameters`.
     reduce: apply every sound reduction, as `--reduce` does. It pays from about five nodes.
+    real_size: it runs only with `--deep`, after the scenario's searches of a reduced instance. It
+        replaces them in each cell that it decides within the limits.
     """
 
     scenario: str
@@ -68,6 +75,7 @@ class Search:
     symmetry: bool = False
     model: str = ""
     reduce: bool = False
+    real_size: bool = False
 
 
 @frozen
@@ -78,6 +86,22 @@ class NotSearched:
     reason: str
     questions: tuple[Question, ...] = QUESTIONS
     verdict: Literal["not applicable", "undetermined"] = "not applicable"
+
+
+def at_real_size(
+    entries: Iterable[Search | NotSearched], too_large: Collection[str] = ()
+) -> Iterator[Search]:
+    """Mark the searches of an unreduced cluster as those that `--deep` prefers.
+
+    too_large: the scenarios that are known not to finish, and so are not tried.
+    """
+    searches = (e for e in entries if isinstance(e, Search) and e.scenario not in too_large)
+    return (evolve(search, symmetry=False, reduce=True, real_size=True) for search in searches)
+
+
+def too_few_for_two_down(voters: int, noun: str = "voters") -> NotSearched:
+    """Return the row `two-down` of a cluster with fewer than five voters."""
+    return NotSearched(TWO_DOWN, f"it needs {FIVE_VOTERS} {noun}, and the cluster has {voters}")
 
 
 @frozen

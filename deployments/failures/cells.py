@@ -1,6 +1,6 @@
 """The cells of a failure table, and what follows from them."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from attrs import field, frozen
 
@@ -81,6 +81,12 @@ def name_cells(cells: Iterable[Cell]) -> str:
         noun = _VIOLATION_NOUNS[cell.question] if cell.severity else cell.question.replace("-", " ")
         columns.setdefault(noun, {})[cell.scenario] = None
     return ", ".join(f"{noun} ({', '.join(scenarios)})" for noun, scenarios in columns.items())
+
+
+def name_positions(cells: Collection[Cell]) -> str:
+    """Name distinct cells by row if they fill their rows, and otherwise by column."""
+    whole_rows = len(cells) == len(QUESTIONS) * len(rows(cells))
+    return ", ".join(rows(cells)) if whole_rows else name_cells(cells)
 
 
 def headline(verdict: str, cells: Sequence[Cell]) -> str:

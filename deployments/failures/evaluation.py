@@ -9,14 +9,16 @@ from attrs import evolve, frozen
 from splitbrain.configuration.diagnostics import Diagnostic, Severity
 from splitbrain.configuration.scenarios import (
     DEEP_SCENARIOS,
+    OPTIONAL_SCENARIOS,
     QUESTIONS,
     SCENARIOS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
     Violation,
 )
-from splitbrain.failures.cells import NO_PLACEMENT, Cell, worst_cell
+from splitbrain.failures.cells import NO_PLACEMENT, Cell, name_positions, worst_cell
 from splitbrain.failures.jobs import Job, JobResult, scenario_plan
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.searcher import Searcher
@@ -35,7 +37,7 @@ class Policy:
     @property
     def scenarios(self) -> tuple[str, ...]:
         """The rows of the table."""
-        return (*SCENARIOS, *(DEEP_SCENARIOS if self.deep else ()))
+        return (*SCENARIOS, *(DEEP_SCENARIOS | OPTIONAL_SCENARIOS if self.deep else ()))
 
 
 @frozen
@@ -50,6 +52,20 @@ class Evaluation:
 
 
 @frozen
+class _Answer:
+    """The verdict on one property, with the search that gave it."""
+
+    part: Cell
+    note: str
+    job: Job
+    results: JobResult
+
+    @property
+    def position(self) -> tuple[str, Question]:
+        return self.part.scenario, self.part.question
+
+
+@frozen
 class Evaluator:
     """Evaluates the scenarios of one check."""
 
@@ -61,20 +77,33 @@ class Evaluator:
         """Fill all rows, or `only` these."""
         rows = only or self.policy.scenarios
         entries = [entry for entry in self.check.rules.scenarios(values) if entry.scenario in rows]
-        searches = [(e, self._job(values, e)) for e in entries if isinstance(e, Search)]
-        results = self.searcher.run(job for _, job in searches)
-        parts = [part for search, job in searches for part in _parts(search, job, results[job])]
-        parts = self._graded(parts, values)
+        searches = [entry for entry in entries if isinstance(entry, Search)]
+        answers = self._answers(values, [search for search in searches if not search.real_size])
+        real = [search for search in searches if search.real_size and self.policy.deep]
+        answers, remarks = _prefer_real_size(answers, self._answers(values, real, optional=True))
+        parts = self._graded([answer.part for answer in answers], values)
         for entry in entries:
             if isinstance(entry, NotSearched):
                 parts += [
                     Cell(entry.scenario, question, entry.verdict, reason=entry.reason)
                     for question in entry.questions
                 ]
-        notes = dict.fromkeys(search.note for search, _ in searches if search.note)
+        notes = dict.fromkeys(filter(None, (*remarks, *(answer.note for answer in answers))))
+        results = {answer.job: answer.results for answer in answers}
         return Evaluation(
             values, (*_cells(parts, rows),), tuple(parts), tuple(notes), (*results.values(),)
         )
+
+    def _answers(
+        self, values: Mapping[str, Any], searches: Sequence[Search], optional: bool = False
+    ) -> list[_Answer]:
+        jobs = [self._job(values, search) for search in searches]
+        results = self.searcher.run(jobs, optional)
+        return [
+            _Answer(part, search.note, job, results[job])
+            for search, job in zip(searches, jobs, strict=True)
+            for part in _parts(search, job, results[job])
+        ]
 
     def _job(self, values: Mapping[str, Any], search: Search) -> Job:
         check = self.check
@@ -110,6 +139,7 @@ class Evaluator:
             (search.scenario, self._job(values, search))
             for search in rules.scenarios(values)
             if isinstance(search, Search)
+            and not search.real_size
             and any((search.scenario, n) in wanted for ns in search.properties.values() for n in ns)
         ]
         results = self.searcher.run(job for _, job in jobs)
@@ -128,12 +158,37 @@ class Evaluator:
         stops_safely = cell.question == "availability" and cell.scenario != "startup"
         required = self.check.rules.failover_required
         required = required(values) if callable(required) else required
+        # No reference survives the loss of two voters, so that is not required of any cluster.
+        required = required and cell.scenario != TWO_DOWN
         return "warning" if stops_safely and not required else "error"
 
 
 def _reference_key(cell: Cell) -> tuple[str, str | None]:
-    """The reference has a host for each node, so losing a host is losing a node."""
-    return "node-down" if cell.scenario == "host-down" else cell.scenario, cell.property_name
+    """The reference has three nodes on three hosts, so its counterpart is the loss of one node."""
+    several = cell.scenario in ("host-down", TWO_DOWN)
+    return "node-down" if several else cell.scenario, cell.property_name
+
+
+def _prefer_real_size(
+    reduced: list[_Answer], real: list[_Answer]
+) -> tuple[list[_Answer], list[str]]:
+    """Return the answers that count, and notes on the cells that each size has decided."""
+    violated = {answer.position for answer in real if answer.part.verdict == "violated"}
+    searched = {answer.position for answer in reduced}
+    undecided = {
+        answer.position: answer.part
+        for answer in real
+        if answer.part.verdict == "undetermined" and answer.position in searched - violated
+    }
+    real = [answer for answer in real if answer.position not in undecided]
+    replaced = {answer.position: answer.part for answer in real}
+    notes = [f"searched at the real size: {name_positions(replaced.values())}"] if real else []
+    if undecided:
+        notes.append(
+            f"a reduced instance answers {name_positions(undecided.values())}, because the real size"
+            f" is undetermined ({next(iter(undecided.values())).reason})"
+        )
+    return [*real, *(answer for answer in reduced if answer.position not in replaced)], notes
 
 
 def _parts(search: Search, job: Job, results: JobResult) -> Iterator[Cell]:
@@ -163,7 +218,8 @@ def _cell(parts: Sequence[Cell], scenario: str, question: Question) -> Cell:
     if not parts and scenario == "host-down":
         return Cell(scenario, question, "not applicable", reason=NO_PLACEMENT)
     if not parts:
-        return Cell(scenario, question, "undetermined", reason="the system defines no search")
+        verdict = "not applicable" if scenario in OPTIONAL_SCENARIOS else "undetermined"
+        return Cell(scenario, question, verdict, reason="the system defines no search")
     cell = worst_cell(parts)
     if cell.verdict != "holds" or cell.job is None:
         return cell

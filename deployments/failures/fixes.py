@@ -89,10 +89,11 @@ def _verify(
         if check.spec.single:
             return None
         changed = evolve(evaluator, check=check)
+        quick = evolve(changed, policy=evolve(changed.policy, deep=False))
         for values in check.cases():
-            # The rows that failed reject most candidates sooner than the whole table.
+            # The rows that failed, on a reduced instance, reject most candidates sooner.
             for scenario in dict.fromkeys(failed):
-                if verdict_of(changed.evaluate(values, [scenario]).cells) is Verdict.VIOLATED:
+                if verdict_of(quick.evaluate(values, [scenario]).cells) is Verdict.VIOLATED:
                     return None
             cells += changed.evaluate(values).cells
     return cells if verdict_of(cells) is Verdict.HOLDS else None

@@ -18,6 +18,8 @@ from splitbrain.search.request import SearchRequest
 
 #: The default time limit of one cluster in seconds, without and with `--deep`.
 SECONDS, DEEP_SECONDS = 180.0, 900.0
+#: Optional searches end after this share of the limit, which leaves time for all others.
+_OPTIONAL_SHARE = 0.8
 _TICK = 0.2
 
 
@@ -33,6 +35,7 @@ class Searcher:
     tick: Callable[[], None] = lambda: None
     _results: dict[Job, JobResult] = field(factory=dict, init=False)
     _deadline: float = field(default=math.inf, init=False)
+    _optional_deadline: float = field(default=math.inf, init=False)
     _pool: ProcessPoolExecutor | None = field(default=None, init=False)
     _stack: ExitStack = field(factory=ExitStack, init=False)
 
@@ -46,11 +49,12 @@ class Searcher:
         """Restart the time limit, and forget the searches that a limit cut short."""
         seconds = self.request.limits.seconds
         default = DEEP_SECONDS if deep else SECONDS
-        self._deadline = time.time() + (default if seconds is None else seconds)
+        now, seconds = time.time(), default if seconds is None else seconds
+        self._deadline, self._optional_deadline = now + seconds, now + _OPTIONAL_SHARE * seconds
         self._results = {job: result for job, result in self._results.items() if result.final}
 
-    def run(self, jobs: Iterable[Job]) -> dict[Job, JobResult]:
-        """Return the result of each job."""
+    def run(self, jobs: Iterable[Job], optional: bool = False) -> dict[Job, JobResult]:
+        """Return the result of each job. optional: the table has an answer without them."""
         jobs = list(dict.fromkeys(jobs))
         # With an explicit engine or state limit, the user asks for this very search.
         cached = (
@@ -60,7 +64,8 @@ class Searcher:
             if cached and job not in self._results and (result := result_cache.load(job)):
                 self._results[job] = result
         pending = [job for job in jobs if job not in self._results]
-        for job, result in zip(pending, self._search(pending), strict=True):
+        deadline = self._optional_deadline if optional else self._deadline
+        for job, result in zip(pending, self._search(pending, deadline), strict=True):
             self._results[job] = result
             if cached and result.final:
                 result_cache.save(job, result)
@@ -78,7 +83,7 @@ class Searcher:
             while time.time() < self._deadline and not compilation.is_done(_TICK):
                 self.tick()
 
-    def _search(self, jobs: list[Job]) -> Iterable[JobResult]:
+    def _search(self, jobs: list[Job], deadline: float) -> Iterable[JobResult]:
         if jobs and self.request.engine != "reference":
             self._compile()
         memory = self.request.limits.memory
@@ -86,7 +91,7 @@ class Searcher:
         request = evolve(self.request, workers=1, limits=limits)
         # No search may use up the time of those that wait behind it.
         calls = [
-            (job, request, self._deadline, 0.5 if len(jobs) - number > self.processes else 1.0)
+            (job, request, deadline, 0.5 if len(jobs) - number > self.processes else 1.0)
             for number, job in enumerate(jobs)
         ]
         if self.processes == 1 or not jobs:

@@ -12,8 +12,7 @@ from splitbrain.configuration.scenarios import QUESTIONS
 from splitbrain.failures.cells import (
     STATUSES,
     Cell,
-    name_cells,
-    rows,
+    name_positions,
     verdict_of,
     worst_cell,
 )
@@ -68,8 +67,7 @@ class FailureTable:
             if cell.reason and cell.reason not in self.answer:
                 unanswered.setdefault((cell.label, cell.reason), []).append(cell)
         for (label, reason), cells in unanswered.items():
-            whole_rows = len(cells) == len(QUESTIONS) * len(rows(cells))
-            yield label, f"{', '.join(rows(cells)) if whole_rows else name_cells(cells)}: {reason}"
+            yield label, f"{name_positions(cells)}: {reason}"
         yield from (("assumed", assumption) for assumption in self.assumptions)
         yield from (("scope", note) for note in self.notes)
 

@@ -86,6 +86,23 @@ class Etcd(Members):
         state = Member(s.id, s.term, log=s.log, role=role, leader=s.leader, cluster=s.cluster)
         return evolve(state, removed=s.removed, learners=s.learners) if s.runs else None
 
+    # Each distinct set of replies costs a call, so a poll of this class gets only what it reads. A
+    # subclass, whose rules may read more, gets the whole `status`.
+
+    def _presence(self, s: Member) -> Member | None:
+        reply = self.status(s)
+        if reply is None or type(self) is not Etcd:
+            return reply
+        return Member(s.id, role=reply.role, cluster=s.cluster, removed=s.removed)
+
+    def _ballot(self, s: Member) -> Member | None:
+        reply = self.status(s)
+        if reply is None or type(self) is not Etcd:
+            return reply
+        if not self.pre_vote or self.raft.ignores_candidates(reply):
+            return None
+        return evolve(reply, log=(Entry(s.last_term, NOOP),) * len(s.log))
+
     def connected(self, s: Member, replies: Replies) -> list[Member]:
         """Return the reachable voters that accept this member's messages."""
         peers = (replies[id] for id in sorted(s.voters) if replies.get(id))
@@ -95,14 +112,14 @@ class Etcd(Members):
         """Whether the member and these peers are a majority of its voters."""
         return majority(frozenset({s.id, *peers}), s.voters)
 
-    @poll(reply=status, when=lambda s: s.leader is not None and not s.leads)
+    @poll(reply=_presence, when=lambda s: s.leader is not None and not s.leads)
     def miss_heartbeats(self, s: Member, replies: Replies) -> Outcomes:
         """An election timeout passes without a heartbeat, so the follower accepts candidates."""
         heard = any(peer and peer.id == s.leader and peer.leads for peer in replies.values())
         return () if heard else Outcome(self.raft.follow(s))
 
     @poll(
-        reply=status,
+        reply=_ballot,
         when=lambda s: s.runs and not s.leads and s.leader is None and s.id in s.voters,
         limit=lambda self, s: s.term < self.terms,
     )
@@ -165,7 +182,7 @@ class Etcd(Members):
         note = f"votes {1 + len(s.votes)} of {len(s.voters)}"
         return Outcome(self.counted(s), peer=self.saved(evolve(peer, voted=s.id)), note=note)
 
-    @poll(reply=status, when=lambda s: s.leads and len(s.voters) > 1)
+    @poll(reply=_presence, when=lambda s: s.leads and len(s.voters) > 1)
     def check_quorum(self, s: Member, replies: Replies) -> Outcomes:
         """Step down after an election timeout without responses from a majority."""
         active = self.quorum(s, (peer.id for peer in self.connected(s, replies)))

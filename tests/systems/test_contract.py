@@ -11,9 +11,17 @@ from attrs import evolve
 
 from splitbrain.audit.rules import RULES
 from splitbrain.configuration.diagnostics import unknown
-from splitbrain.configuration.scenarios import DEEP_SCENARIOS, QUESTIONS, SCENARIOS, Search
+from splitbrain.configuration.scenarios import (
+    DEEP_SCENARIOS,
+    QUESTIONS,
+    SCENARIOS,
+    TWO_DOWN,
+    Search,
+)
+from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import prepare
+from splitbrain.failures.searcher import Searcher
 from tests.support.systems import audited, judged
 
 HERE = Path(__file__).parent
@@ -60,9 +68,10 @@ def test_checks_are_plain_data_and_cover_every_cell(folder):
             covered = {
                 (entry.scenario, question)
                 for entry in check.rules.scenarios(values)
+                if not (isinstance(entry, Search) and entry.real_size)
                 for question in (entry.properties if isinstance(entry, Search) else entry.questions)
             }
-            rows = {*SCENARIOS, *DEEP_SCENARIOS}
+            rows = {*SCENARIOS, *DEEP_SCENARIOS, TWO_DOWN}
             assert {scenario for scenario, _ in covered} <= rows
             assert covered >= {(row, q) for row in rows - {"host-down"} for q in QUESTIONS}
 
@@ -92,6 +101,42 @@ def test_recommended_deployment_passes(folder):
 def test_deep_table_of_recommended_deployment_is_decided(folder):
     judgement = judged(cluster_in(folder), deep=True)
     assert judgement.exit_code == 0, judgement.headline
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("folder", cases("recommended"))
+def test_recommended_deployment_survives_two_voters_down_from_five(folder):
+    for check in cluster_in(folder).checks:
+        values = next(check.cases())
+        cells = Evaluator(check, Searcher(), Policy()).evaluate(values, [TWO_DOWN]).cells
+        assert len(cells) == len(QUESTIONS)
+        for cell in cells:
+            if "do not vote" in cell.reason or folder.name.startswith("recommended-3"):
+                assert cell.status == "not applicable" and "no search" not in cell.reason
+            else:
+                assert cell.status in ("holds", "known limit"), cell
+
+
+@pytest.mark.parametrize(
+    ("name", "row"),
+    [
+        pytest.param("mongodb", "startup", marks=pytest.mark.extended),
+        *(
+            pytest.param(name, row, marks=pytest.mark.slow)
+            for name in ("etcd", "mongodb", "consul", "redis")
+            for row in ("node-down", TWO_DOWN)
+        ),
+    ],
+)
+def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
+    (check,) = cluster_in(HERE / name / "contract/recommended-5").checks
+    reduced, real = (
+        Evaluator(check, Searcher(), Policy(deep)).evaluate(next(check.cases()), [row])
+        for deep in (False, True)
+    )
+    assert [cell.status for cell in real.cells] == [cell.status for cell in reduced.cells]
+    assert all("--nodes 5" in cell.job.command for cell in real.cells)
+    assert real.notes[0] == f"searched at the real size: {row}"
 
 
 @pytest.mark.slow

@@ -2,7 +2,8 @@
 
 Startup begins with empty servers; every other row with a cluster that has formed. More than three
 voters are reduced to an instance that preserves whether one or two clusters can bootstrap, whether a
-partition can tie, and whether two quorums can overlap in a single server.
+partition can tie, and whether two quorums can overlap in a single server. `--deep` then
+searches four or five servers as configured, at startup and while servers stay down.
 """
 
 from collections.abc import Iterator, Mapping
@@ -10,7 +11,16 @@ from itertools import combinations
 from typing import Any
 
 from splitbrain.configuration.quorum import reduction_note
-from splitbrain.configuration.scenarios import NotSearched, Question, Search, one_each
+from splitbrain.configuration.scenarios import (
+    FIVE_VOTERS,
+    TWO_DOWN,
+    NotSearched,
+    Question,
+    Search,
+    at_real_size,
+    one_each,
+    too_few_for_two_down,
+)
 from splitbrain.configuration.system import Values
 from splitbrain.errors import UsageError
 from splitbrain.models.consul.bootstrap import expectations, format_expectations
@@ -31,7 +41,10 @@ FAULTS: Mapping[str, Mapping[str, Any]] = {
     "two-failovers": {"crashes": 2, "restarts": 2},
     "power-loss": {"crashes": 1, "restarts": 1, "requests": 1},  # every change is fsynced
     "restart-all": {"crashes": 3, "restarts": 3},
+    TWO_DOWN: {"crashes": 2, "requests": 1},
 }
+#: The rows that `--deep` does not search at the real size.
+TOO_LARGE = FAULTS.keys() - {"node-down", "host-down", TWO_DOWN}
 
 
 def founders(expects: Expects, joined: bool = True) -> list[int]:
@@ -67,9 +80,15 @@ def reduced(expects: Expects) -> Expects:
 
 def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     """Yield the searches of every row."""
+    yield from _rows(values, reduce=values["nodes"] > 3)
+    if 3 < values["nodes"] <= FIVE_VOTERS:
+        yield from at_real_size(_rows(values, reduce=False), too_large=TOO_LARGE)
+
+
+def _rows(values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
     expects, joined = expectations(values[EXPECT], values["nodes"]), values["joined"]
     rows = [row for row in FAULTS if row != "host-down" or values["voters_per_host"]]
-    small = reduced(expects)
+    small = reduced(expects) if reduce else expects
     start = _parameters(values, small, 0) | {"min_quorum": 0, "cleanup_dead_servers": True}
     note, write, reason = _note(values, start), {"requests": 1}, ""
     asked: Properties = {**SAFETY, "availability": ("writes_can_resume",)}
@@ -88,20 +107,26 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     for row in rows:
         if reason:
             yield NotSearched(row, reason)
+        elif row == TWO_DOWN and len(expects) < FIVE_VOTERS:
+            yield too_few_for_two_down(len(expects))
         elif not joined:
             yield NotSearched(row, "only the bootstrap server is a member", verdict="undetermined")
         else:
-            yield from _row(row, values, expects)
+            yield from _row(row, values, expects, reduce)
 
 
-def _row(row: str, values: Values, expects: Expects) -> Iterator[Search]:
+def _row(row: str, values: Values, expects: Expects, reduce: bool) -> Iterator[Search]:
     size, faults = len(expects), dict(FAULTS[row])
     wiped = ephemeral(values) if "restarts" in faults else set()
     # Only a server that loses its data bootstraps again; None marks one that keeps it.
     servers = [k if number in wiped else None for number, k in enumerate(expects, 1)]
-    if row == "host-down" and 2 * values["voters_per_host"] >= size > 2:
+    if row == "host-down" and size > 3 and not reduce:
+        faults["crashes"] = values["voters_per_host"]
+    elif row == "host-down" and 2 * values["voters_per_host"] >= size > 2:
         faults["crashes"] = 2
-    if size > 3:
+    elif row == TWO_DOWN and reduce:
+        faults["crashes"] = 1
+    if reduce:
         servers.sort(key=lambda k: (k is None, k != 1))
         if size % 2 == 0 and (row == "partition" or (wiped and row in ("restart", "power-loss"))):
             yield from _searches(row, values, faults, [k and min(k, 2) for k in servers[:2]])
@@ -142,12 +167,14 @@ def ephemeral(values: Values) -> set[int]:
 
 def _parameters(values: Values, expects: Expects, leader: int) -> dict[str, Any]:
     cleans = values["cleanup_dead_servers"] and values["min_quorum"] < values["nodes"]
+    # A minimum of 2 always applies, and in a reduced instance only `cleans` is preserved.
+    minimum = values["min_quorum"] if cleans and len(expects) == values["nodes"] > 3 else 0
     return {
         "nodes": len(expects),
         EXPECT: format_expectations(expects),
         "established": leader,
         "cleanup_dead_servers": cleans,
-        "min_quorum": 0,
+        "min_quorum": minimum,
         "leave_on_terminate": False,
     }
 

@@ -12,7 +12,14 @@ from typing import Any
 from attrs import frozen
 
 from splitbrain.configuration.quorum import reduction_note
-from splitbrain.configuration.scenarios import NotSearched, Search, one_each
+from splitbrain.configuration.scenarios import (
+    FIVE_VOTERS,
+    TWO_DOWN,
+    NotSearched,
+    Search,
+    one_each,
+    too_few_for_two_down,
+)
 from splitbrain.configuration.system import Values
 from splitbrain.models.elasticsearch_zen2.topology import (
     Numbers,
@@ -116,9 +123,12 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
         reason = "a single node" if real.size == 1 else ""
         start = small.parameters() | {"established": 0 if founded else small.masters(())[0]}
         yield Search("startup", {**SPLIT, **LOSS, **AVAILABLE}, WRITE, start, note)
-    for row in rows:
+    for row in (*rows, TWO_DOWN):
         if reason:
             yield NotSearched(row, reason)
+            continue
+        if row == TWO_DOWN and real.size < FIVE_VOTERS:
+            yield too_few_for_two_down(real.size, "master-eligible nodes")
             continue
         yield from _formed(row, real, values)
         yield _documents(row, values)
@@ -141,12 +151,12 @@ def _formed(row: str, real: Layout, values: Values) -> Iterator[Search]:
     for host in values["hosts"].split("/") if row == "host-down" else ("",):
         down = numbers(host, real.size)
         lost = real.size // 2 if "partition" in row else max(len({*down} - {*real.voting_only}), 1)
-        small = real.reduced(lost)
+        small = real.reduced(2 if row == TWO_DOWN else lost)
         if down and small is not real:
             down = (1,) if 2 * len(down) < real.size else (1, 2)
         faults = (
             {"crashes": one_each(down) if down[1:] else 1}
-            if down
+            if down or row == TWO_DOWN
             else _faults(row, small.size, small.ephemeral)
         )
         parameters = small.parameters()
@@ -163,7 +173,7 @@ def _formed(row: str, real: Layout, values: Values) -> Iterator[Search]:
 def _documents(row: str, values: Values) -> Search:
     copies = values["shard_copies"]
     ephemeral = tuple(range(1, min(copies, values["ephemeral_copies"]) + 1))
-    faults = _faults("node-down" if row == "host-down" else row, copies, ephemeral) | WRITE
+    faults = _faults("node-down" if row.endswith("-down") else row, copies, ephemeral) | WRITE
     faults |= {"storage": "write-back"} if row == "power-loss" else {}
     return Search(
         row, {"data-loss": (DOCUMENTS,)}, faults, {"nodes": copies}, model="elasticsearch-shards"

@@ -12,10 +12,13 @@ from typing import Any
 from splitbrain.configuration.quorum import reduction_note
 from splitbrain.configuration.scenarios import (
     COMMON_FAULTS,
+    FIVE_VOTERS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
     one_each,
+    too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
 
@@ -52,8 +55,10 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     """Yield the searches of every row."""
     listed = [int(text) for text in values["minimums"].split(",") if text]
     quorums = sorted(listed or [values["minimum_master_nodes"]] * values["nodes"])
-    for scenario in (*FAULTS, *["host-down"] * bool(values["voters_per_host"])):
-        if quorums[0] <= len(quorums) > 1:
+    for scenario in (*FAULTS, *["host-down"] * bool(values["voters_per_host"]), TWO_DOWN):
+        if scenario == TWO_DOWN and len(quorums) < FIVE_VOTERS:
+            yield too_few_for_two_down(len(quorums), "master-eligible nodes")
+        elif quorums[0] <= len(quorums) > 1:
             yield from _row(scenario, values, quorums)
         elif scenario != "startup":
             yield NotSearched(
@@ -70,8 +75,8 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
 def _row(scenario: str, values: Values, quorums: list[int]) -> Iterator[Search]:
     size, small = len(quorums), _reduced(quorums)
     faults = dict(FAULTS.get(scenario, {}))
-    lost = {"node-down": 1, "host-down": values["voters_per_host"]}.get(scenario, 0)
-    if scenario == "host-down":
+    lost = {"node-down": 1, "host-down": values["voters_per_host"], TWO_DOWN: 2}.get(scenario, 0)
+    if scenario in ("host-down", TWO_DOWN):
         faults = {"crashes": min(lost, 1 if size - lost >= quorums[0] > 1 else 2)}
     elif scenario == "restart-all":
         faults = {"crashes": one_each(range(1, len(small) + 1)), "restarts": len(small)}
@@ -105,7 +110,7 @@ def _starts(scenario: str) -> Iterator[tuple[Properties, dict[str, Any], dict[st
             **availability(scenario),
         }
         yield asked, write, {"established": int(scenario != "startup")}
-    if scenario not in ("startup", "node-down", "host-down"):
+    if scenario not in ("startup", "node-down", "host-down", TWO_DOWN):
         start = {"established": 2, "updated": True}
         yield {**SPLIT, "data-loss": (OLD_WRITE,), **availability(scenario)}, {}, start
 

@@ -8,6 +8,8 @@ three members with the same outcomes are searched:
 - Can a member restart as a cluster of its own, and do the others then keep a quorum?
 - Can two quorums overlap only in members that lose data?
 - Can the failure leave no quorum?
+
+`--deep` then searches four or five members as configured.
 """
 
 from collections.abc import Iterator, Mapping
@@ -18,11 +20,15 @@ from attrs import evolve, frozen
 from splitbrain.configuration.scenarios import (
     COMMON_FAULTS,
     DEEP_SCENARIOS,
+    FIVE_VOTERS,
     SCENARIOS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
+    at_real_size,
     one_each,
+    too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
 from splitbrain.models.etcd.layout import Layout, Numbers, layout_of, selected
@@ -49,6 +55,7 @@ _FAULTS: Mapping[str, Mapping[str, Any]] = {
     "two-failovers": {"crashes": 2, "restarts": 1},
     "power-loss": _RESTART,
     "restart-all": _RESTART,
+    TWO_DOWN: {"crashes": 2},
 }
 
 
@@ -94,7 +101,7 @@ class Row:
         return evolve(self, values=values)
 
     def reduced(self, nodes: int, **changes: Any) -> "Row":
-        """Return this scenario on a small, regular cluster in which a host is one member."""
+        """Return this scenario on a small, regular cluster in which one member stays down."""
         regular = {"initial_cluster": "", "tokens": "", **dict.fromkeys(SWITCHES, "false")}
         regular["existing"] = "true" if self.layout.grown else "false"
         values = {**self.values, **regular, "nodes": nodes, **changes}
@@ -105,8 +112,13 @@ class Row:
         faults: dict[str, Any] = {**_FAULTS[self.scenario], "requests": 1}
         if self.host:
             faults["crashes"] = one_each(self.host)
+        if self.scenario == TWO_DOWN and self.values["nodes"] < FIVE_VOTERS:
+            faults["crashes"] = 1
         if self.scenario == "restart-all":
-            faults["crashes"] = faults["restarts"] = one_each(self.layout.running)
+            running = self.layout.running
+            # A shared budget allows the same runs and more, and keeps the members interchangeable.
+            shared = len(running) > LARGEST_SEARCHED and not self.having("ephemeral")
+            faults["crashes"] = faults["restarts"] = len(running) if shared else one_each(running)
         if self.scenario == "power-loss" or self.having("unsafe_no_fsync"):
             faults["storage"] = "write-back"
         if lost := self.having("ephemeral"):
@@ -139,10 +151,18 @@ class Row:
 
 def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches of all scenarios. Clusters above `largest` members are reduced."""
-    for scenario in (*SCENARIOS, *DEEP_SCENARIOS):
+    yield from _rows(values, largest)
+    if largest < values["nodes"] <= FIVE_VOTERS:
+        yield from at_real_size(_rows(values, FIVE_VOTERS))
+
+
+def _rows(values: Values, largest: int) -> Iterator[Search | NotSearched]:
+    for scenario in (*SCENARIOS, *DEEP_SCENARIOS, TWO_DOWN):
         row = Row(scenario, values)
         if not row.forms:
             yield from _never_forms(row, largest)
+        elif scenario == TWO_DOWN and values["nodes"] < FIVE_VOTERS:
+            yield too_few_for_two_down(values["nodes"])
         elif values["replaced"] and scenario in ("restart", "power-loss"):
             yield NotSearched(scenario, "the operator never restarts a member; see node-down")
         elif values["replaced"] and "restarts" in _FAULTS[scenario]:
@@ -256,7 +276,8 @@ def _overlap_instance(row: Row) -> tuple[Row, str]:
 
 def _keeps_quorum(row: Row) -> bool:
     members, voters = row.layout.viable()[0]
-    left = len(members - row.host) - _forgetful(row, members) - (row.scenario == "node-down")
+    down = {"node-down": 1, TWO_DOWN: 2}.get(row.scenario, 0)
+    left = len(members - row.host) - _forgetful(row, members) - down
     if row.scenario.startswith("partition"):
         left -= left // 2
     return 2 * left > len(voters)

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import permutations
 from typing import Any
 
-from splitbrain.configuration.scenarios import NotSearched, Question, Search, one_each
+from splitbrain.configuration.scenarios import TWO_DOWN, NotSearched, Question, Search, one_each
 from splitbrain.configuration.system import Values
 from splitbrain.models.eureka.peers import peer_lists, server_numbers
 
@@ -72,6 +72,7 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
         note = f"searched with {min(nodes, largest)} of {nodes} servers, and data changes with 2"
         note += "; all peer lists were compared"
     host = server_numbers(values["shared_hosts"].partition("/")[0], nodes, "shared_hosts")
+    yield NotSearched(TWO_DOWN, "the servers do not vote")
     if len(host) == nodes:
         yield NotSearched("host-down", "all servers run on one host")
     for parameters in instances:

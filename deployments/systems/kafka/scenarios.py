@@ -7,11 +7,15 @@ from attrs import evolve
 
 from splitbrain.configuration.quorum import reduction_note
 from splitbrain.configuration.scenarios import (
+    FIVE_VOTERS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
     all_scenarios,
+    at_real_size,
     one_each,
+    too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
 
@@ -27,14 +31,15 @@ _Properties = dict[Question, tuple[str, ...]]
 
 
 def _faults(scenario: str, nodes: int, down: int, ephemeral: bool) -> dict[str, Any]:
-    """Return a scenario's budgets. `down` nodes fail together with their host."""
+    """Return a scenario's budgets. `down` nodes fail in `host-down` and `two-down`."""
     restarts = {
         **dict.fromkeys(("restart", "partition-restart", "power-loss"), "n=1"),
         "two-failovers": "n=2",
         "restart-all": one_each(range(1, nodes + 1)),
     }.get(scenario)
+    together = dict.fromkeys(("host-down", TWO_DOWN), f"n={down}")
     faults = {
-        "crashes": {"node-down": "n=1", "host-down": f"n={down}"}.get(scenario, restarts),
+        "crashes": {"node-down": "n=1", **together}.get(scenario, restarts),
         "restarts": restarts,
         "lost_disks": ephemeral and restarts,
         "partitions": int(scenario.startswith("partition")),
@@ -56,6 +61,7 @@ def never_writable(values: Values) -> bool:
 
 def topic_scenarios(values: Values, largest: int = SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches for a topic, reduced if it has more than `largest` replicas."""
+    yield NotSearched(TWO_DOWN, "the replicas of a topic do not vote")
     if never_writable(values):
         yield from _unwritable(values)
         return
@@ -142,16 +148,26 @@ def _topic_search(values: Values, scenario: str, largest: int, safety: bool) -> 
     return Search(scenario, properties, faults, parameters, note, model="kafka-failover")
 
 
-def quorum_scenarios(values: Values, largest: int = SEARCHED) -> Iterator[Search]:
+def quorum_scenarios(values: Values, largest: int = SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches for the controllers, reduced if there are more than `largest`."""
-    for scenario in all_scenarios(bool(values["per_host"])):
+    rows = all_scenarios(bool(values["per_host"]))
+    if values["nodes"] < FIVE_VOTERS:
+        yield too_few_for_two_down(values["nodes"], "controllers")
+    else:
+        rows.append(TWO_DOWN)
+    for scenario in rows:
         yield _quorum_search(values, scenario, largest, safety=True)
         yield _quorum_search(values, scenario, largest, safety=False)
+    if largest < values["nodes"] <= FIVE_VOTERS:
+        # Safety takes a further epoch, which is too large with five controllers.
+        real = (_quorum_search(values, row, FIVE_VOTERS, safety=False) for row in rows)
+        yield from at_real_size(real, too_large=["restart-all"])
 
 
 def _quorum_search(values: Values, scenario: str, largest: int, safety: bool) -> Search:
     voters, quorum = values["nodes"], values["nodes"] // 2 + 1
-    nodes, down, note = voters, min(values["per_host"], voters), ""
+    nodes, note = voters, ""
+    down = 2 if scenario == TWO_DOWN else min(values["per_host"], voters)
     if voters > largest:
         nodes, down = SEARCHED, 1 if voters - down >= quorum else 2
         note = reduction_note(voters, quorum, nodes, "controllers")

@@ -11,6 +11,7 @@ from itertools import combinations, combinations_with_replacement, product
 
 from attrs import frozen
 
+from splitbrain.configuration.scenarios import TWO_DOWN
 from splitbrain.models.mongodb.topology import (
     ARBITER,
     DELAYED,
@@ -35,6 +36,7 @@ _EXTENT = {
     "two-failovers": (2, 2),
     "power-loss": (_ALL, _ALL),
     "restart-all": (_ALL, _ALL),
+    TWO_DOWN: (2, 0),
 }
 
 
@@ -118,8 +120,12 @@ def _outvoted(instance: Instance, members: Members, size: int, wiped: Members = 
 
 @lru_cache(maxsize=256)
 def reduced(real: Instance, row: str, catch_up: bool = True, terms: bool = True) -> Instance:
-    """Return the most similar smaller instance with the same signature, or else the real one."""
+    """Return the most similar smaller instance with the same signature, or else the real one.
+
+    In a smaller instance of `two-down`, one member fails.
+    """
     wanted = signature(real, row, catch_up, terms)
+    row = "node-down" if row == TWO_DOWN else row
     for size in range(3, min(len(real.layout.roles), 5)):
         for small in sorted(_instances(size, bool(real.marked)), key=lambda i: _distance(i, real)):
             if signature(small, row, catch_up, terms) == wanted:

@@ -6,10 +6,14 @@ from typing import Any
 
 from splitbrain.configuration.scenarios import (
     COMMON_FAULTS,
+    FIVE_VOTERS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
+    at_real_size,
     one_each,
+    too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
 from splitbrain.errors import UsageError
@@ -24,8 +28,11 @@ SPLIT, LOSS = "no_lasting_split_brain", "acknowledged_writes_survive"
 _FAULTS: Mapping[str, Mapping[str, Any]] = {
     **COMMON_FAULTS,
     "two-failovers": {"crashes": 2, "restarts": 2},
+    TWO_DOWN: {"crashes": 2},
 }
 _ALL_RESTART = ("power-loss", "restart-all")
+#: The rows that `--deep` does not search at the real size.
+_TOO_LARGE = ("partition-restart", "two-failovers", *_ALL_RESTART)
 
 
 def layout_of(values: Values) -> Topology:
@@ -45,10 +52,15 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
         if separate and row != "startup":
             yield NotSearched(row, "the members never form one replica set")
             continue
+        if row == TWO_DOWN and len(layout.voters) < FIVE_VOTERS:
+            yield too_few_for_two_down(len(layout.voters))
+            continue
         small = reduced(real, row, values.get("catch_up", True), values["protocol_version"] == 1)
         yield from searches(
             row, small, values, "" if small == real else _note(small.layout, layout)
         )
+        if small != real and len(layout.roles) <= FIVE_VOTERS:
+            yield from at_real_size(searches(row, real, values), too_large=_TOO_LARGE)
         if not feasible:
             yield NotSearched(row, "no write can satisfy the write concern", ("data-loss",))
 
@@ -93,6 +105,8 @@ def _faults(row: str, instance: Instance, values: Values) -> dict[str, Any]:
     if row == "host-down":
         return {"crashes": one_each(instance.marked)}
     everyone = instance.layout.everyone
+    if row == TWO_DOWN and len(everyone) < FIVE_VOTERS:
+        return dict(_FAULTS["node-down"])
     faults = dict(_FAULTS.get(row, {"crashes": one_each(everyone), "restarts": len(everyone)}))
     if _unjournaled(row, values):
         faults["storage"] = "write-back"

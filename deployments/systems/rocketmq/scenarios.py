@@ -5,12 +5,15 @@ from typing import Any
 
 from splitbrain.configuration.quorum import reduction_note
 from splitbrain.configuration.scenarios import (
+    FIVE_VOTERS,
     QUESTIONS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
     all_scenarios,
     one_each,
+    too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
 from splitbrain.models.rocketmq import releases
@@ -23,6 +26,7 @@ _SURVIVE = "acknowledged_records_survive"
 #: The scenarios in which a master that still runs is replaced.
 _DEPOSING = ("partition", "partition-restart", "pause")
 _STEADY = "availability assumes that healthy slaves keep up"
+_NO_VOTERS = NotSearched(TWO_DOWN, "the brokers do not vote")
 _Properties = dict[Question, tuple[str, ...]]
 _Entries = Iterator[Search | NotSearched]
 
@@ -32,6 +36,8 @@ def _faults(scenario: str, nodes: int, down: int, ephemeral: bool) -> dict[str, 
     each = one_each(range(1, nodes + 1))
     crashes = {"host-down": down, "two-failovers": 2, "restart-all": each}.get(scenario, 1)
     faults: dict[str, Any] = {"partitions": 1} if scenario.startswith("partition") else {}
+    if scenario == TWO_DOWN and nodes >= FIVE_VOTERS:
+        crashes = 2
     if scenario == "pause":
         return {"pauses": 1}
     if scenario in ("startup", "partition"):
@@ -94,6 +100,7 @@ def _unwritable(values: Values, parameters: Values, note: str, masters: int = 1)
 
 def master_slave(values: Values, largest: int = SEARCHED) -> _Entries:
     """Yield the searches for fixed roles, reduced if there are more than `largest` brokers."""
+    yield _NO_VOTERS
     real, masters, needed = values["nodes"], values["masters"], copies(values)
     nodes = real if real <= largest else SEARCHED
     base, note = _reduced(values, nodes)
@@ -120,6 +127,7 @@ def master_slave(values: Values, largest: int = SEARCHED) -> _Entries:
 
 def controlled(values: Values, largest: int = SEARCHED) -> _Entries:
     """Yield the searches for controller mode, reduced if there are more than `largest` brokers."""
+    yield _NO_VOTERS
     if values["all_ack"]:
         values = {**values, "in_sync_replicas": 1}
         if not values["unclean_election"]:  # Learners are neither awaited nor elected.
@@ -163,7 +171,12 @@ def dledger(values: Values, largest: int = SEARCHED) -> _Entries:
         note = reduction_note(real, quorum, nodes, "members")
     base = {"nodes": nodes, "version": _version(values, releases.DLEDGER_0_2, "4.7.1")}
     safety: _Properties = {"split-brain": ("election_safety",), "data-loss": (_SURVIVE,)}
-    for scenario in all_scenarios(bool(values["per_host"])):
+    rows = all_scenarios(bool(values["per_host"]))
+    if real < FIVE_VOTERS:
+        yield too_few_for_two_down(real)
+    else:
+        rows.append(TWO_DOWN)
+    for scenario in rows:
         faults = _faults(scenario, nodes, down, ephemeral=False)
         fresh = scenario == "startup" or values["peer_lists"]
         parameters = {**base, "start": "fresh" if fresh else "settled"}

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.quorum import Member, is_local, voter_warnings
-from splitbrain.configuration.scenarios import Violation
+from splitbrain.configuration.scenarios import TWO_DOWN, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.zookeeper import versions
 from splitbrain.models.systems.zookeeper.ensemble import Ensemble, difference
@@ -159,7 +159,8 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
 
     if violation.property in AVAILABILITY:
         forms = violation.scenario != "startup"
-        outcome = "a single failure can leave no quorum" if forms else "no quorum ever forms"
+        failures = "two failures" if violation.scenario == TWO_DOWN else "a single failure"
+        outcome = f"{failures} can leave no quorum" if forms else "no quorum ever forms"
         cause = caused_by("myids", outcome) or caused_by("server_lists", outcome)
         return cause or _no_quorum(spec)
     if values["server_lists"] and real_layout(values).disjoint_quorums():

@@ -9,6 +9,7 @@ exactly on the real membership, and a small ensemble with the same outcomes is s
 """
 
 from collections.abc import Iterable, Iterator, Mapping
+from itertools import combinations
 from typing import Any
 
 from attrs import evolve, frozen
@@ -16,11 +17,14 @@ from attrs import evolve, frozen
 from splitbrain.configuration.scenarios import (
     COMMON_FAULTS,
     DEEP_SCENARIOS,
+    FIVE_VOTERS,
     SCENARIOS,
+    TWO_DOWN,
     NotSearched,
     Question,
     Search,
     one_each,
+    too_few_for_two_down,
 )
 from splitbrain.configuration.system import Values
 from splitbrain.models.zab.layout import Layout, Servers, layout_of, numbers
@@ -43,6 +47,7 @@ _FAULTS: Mapping[str, Mapping[str, Any]] = {
     **COMMON_FAULTS,
     "two-failovers": {"crashes": 2, "restarts": 1},
     "power-loss": {"crashes": 1, "restarts": 1},
+    TWO_DOWN: {"crashes": 2},
 }
 _TOPOLOGY = ("nodes", "groups", "weights", "server_lists", "myids")
 _MAJORITY = {"groups": "", "weights": "", "server_lists": "", "myids": "", "synced": ""}
@@ -91,12 +96,14 @@ class Row:
         outcomes: Iterable[tuple[Servers, ...]] = [(layout.running - self.host,)]
         if self.scenario in ("node-down", "two-failovers"):
             outcomes = [(layout.running - {server},) for server in layout.running]
+        elif self.scenario == TWO_DOWN:
+            outcomes = [(layout.running - {*pair},) for pair in combinations(layout.running, 2)]
         elif self.scenario.startswith("partition"):
             outcomes = layout.divisions()
         return any(not any(any(layout.leaders(side)) for side in sides) for sides in outcomes)
 
     def reduced(self, nodes: int, **changes: Any) -> "Row":
-        """Return this scenario on a small majority ensemble, in which a host is one server."""
+        """Return this scenario on a small majority ensemble, in which one server stays down."""
         storage = {"ephemeral": "all" if self.ephemeral else ""}
         values = {**self.values, **_MAJORITY, **storage, "nodes": nodes, **changes}
         return Row(self.scenario, values, frozenset({nodes} if self.host else ()))
@@ -106,6 +113,8 @@ class Row:
         faults: dict[str, Any] = {**_FAULTS.get(self.scenario, {}), "requests": 1}
         if self.host:
             faults["crashes"] = one_each(self.host)
+        if self.scenario == TWO_DOWN and self.values["nodes"] < FIVE_VOTERS:
+            faults["crashes"] = 1
         if self.scenario == "restart-all":
             faults["crashes"] = faults["restarts"] = one_each(self.layout.running)
         if self.ephemeral:
@@ -139,7 +148,7 @@ class Row:
 
 def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches of all scenarios. Ensembles above `largest` voters are reduced."""
-    for scenario in (*SCENARIOS, *DEEP_SCENARIOS):
+    for scenario in (*SCENARIOS, *DEEP_SCENARIOS, TWO_DOWN):
         row = Row(scenario, values if scenario in RESTARTS else {**values, **_INTACT})
         if scenario != "host-down":
             yield from _cells(row, largest)
@@ -154,7 +163,9 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
 
 def _cells(row: Row, largest: int) -> Iterator[Search | NotSearched]:
     layout, nodes = row.layout, row.values["nodes"]
-    if nodes > LARGEST_ENUMERATED and not layout.is_plain:
+    if row.scenario == TWO_DOWN and nodes < FIVE_VOTERS:
+        yield too_few_for_two_down(nodes)
+    elif nodes > LARGEST_ENUMERATED and not layout.is_plain:
         reason = f"irregular quorums are compared for at most {LARGEST_ENUMERATED} voters"
         yield NotSearched(row.scenario, reason, verdict="undetermined")
     elif nodes == 1 and row.scenario not in ("startup", "restart", "power-loss", "restart-all"):

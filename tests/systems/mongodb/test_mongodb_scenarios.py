@@ -68,11 +68,15 @@ def violated(found, values):
         ("power-loss", {"members": "1,0", "j": False}, {LOSS}),
         ("host-down", {"members": "1,1,1,1,1", "shared_hosts": "1,2"}, set()),
         ("host-down", {"members": "1,1,1,1,1", "shared_hosts": "1,2,3"}, {STALL}),
+        ("two-down", {"members": "1,1,1,1,1"}, set()),
+        ("two-down", {"members": "1,1,1,1,1", "w": "2"}, {LOSS}),
+        ("two-down", {"members": "1,1,1,1,1", "w": "4"}, {STALL}),
+        ("two-down", {"members": "1,1,0,0,0"}, {STALL}),
     ],
 )
 def test_row(row, changes, expected):
     values = cluster(**changes)
-    found = [search for search in scenarios(values) if search.scenario == row]
+    found = [s for s in scenarios(values) if s.scenario == row and not s.real_size]
     assert found and violated(found, values) == expected
 
 

@@ -4,7 +4,14 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from splitbrain.configuration.quorum import reduction_note
-from splitbrain.configuration.scenarios import COMMON_FAULTS, NotSearched, Search
+from splitbrain.configuration.scenarios import (
+    COMMON_FAULTS,
+    FIVE_VOTERS,
+    TWO_DOWN,
+    NotSearched,
+    Search,
+    too_few_for_two_down,
+)
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.redis.searches import (
     hosts,
@@ -34,6 +41,10 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
             yield NotSearched(scenario, "there is only one node")
         else:
             yield from _searches(values, scenario)
+    if values["nodes"] < FIVE_VOTERS:
+        yield too_few_for_two_down(values["nodes"], "masters")
+    else:
+        yield from _searches(values, TWO_DOWN, lost_masters=2)
     shard = ["m1", *(f"r{n + 1}" for n in range(values["replicas"]))]
     for host in hosts(values, "m|r"):
         masters = sum(f"m{n + 1}" in host for n in range(values["nodes"]))
@@ -68,6 +79,8 @@ def _searches(
     if scenario == "host-down":
         crashes = [shard[at] for at in shard if at in lost] + others[: lost_masters - (0 in lost)]
         faults = {"crashes": ",".join(crashes)}
+    elif scenario == TWO_DOWN:
+        faults = {"crashes": f"m={lost_masters}"}
     elif scenario == "restart-all":
         faults = dict.fromkeys(("crashes", "restarts"), ",".join([*shard.values(), *others]))
     parameters = replica_parameters(kept.values(), "restarts" in faults) | {"nodes": masters}

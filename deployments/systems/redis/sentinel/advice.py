@@ -7,7 +7,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.quorum import Member, is_local, voter_warnings
 from splitbrain.configuration.reachability import unreachable
-from splitbrain.configuration.scenarios import Violation
+from splitbrain.configuration.scenarios import TWO_DOWN, Violation
 from splitbrain.configuration.system import CheckSpec, Fix, Values
 from splitbrain.models.systems.redis.access import replication_denied, without_channel
 from splitbrain.models.systems.redis.advice import (
@@ -83,6 +83,12 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         return finding(spec, "replica-priority", "replica_priority", message)
     if votes_needed(values) >= values["nodes"]:
         return _explain_quorum(spec, values)
+    if violation.scenario == TWO_DOWN and votes_needed(values) > values["nodes"] - 2:
+        message = (
+            f"a failover needs {votes_needed(values)} of {values['nodes']} sentinels, so none"
+            " happens if two fail with the master"
+        )
+        return finding(spec, "sentinel-quorum", "quorum", message)
     return explain_replicas(spec, violation)
 
 

@@ -4,7 +4,17 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from splitbrain.configuration.quorum import reduction_note
-from splitbrain.configuration.scenarios import COMMON_FAULTS, NotSearched, Search, one_each
+from splitbrain.configuration.scenarios import (
+    COMMON_FAULTS,
+    DEEP_SCENARIOS,
+    FIVE_VOTERS,
+    TWO_DOWN,
+    NotSearched,
+    Search,
+    at_real_size,
+    one_each,
+    too_few_for_two_down,
+)
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.redis.searches import (
     hosts,
@@ -32,6 +42,7 @@ _PARAMETERS: dict[str, dict[str, Any]] = {
 _NOTES = {
     "node-down": "node-down: an instance and a sentinel may fail together, as on one machine",
     "restart-all": "restart-all: instances and sentinels restart, and one sentinel starts failovers",
+    TWO_DOWN: "two-down: two sentinels and an instance fail",
 }
 
 
@@ -42,16 +53,26 @@ def votes_needed(values: Values) -> int:
 
 def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     """Yield the searches of every scenario."""
+    yield from _rows(values, reduce=True)
+    if values["nodes"] <= FIVE_VOTERS and reduce_sentinels(values)[0]:
+        yield from at_real_size(_rows(values, reduce=False), too_large=DEEP_SCENARIOS)
+
+
+def _rows(values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
     for scenario in _FAULTS:
         if scenario == "two-failovers" and values["replicas"] < 2:
             yield NotSearched(scenario, "a second failover needs a second replica")
         else:
-            yield from _searches(values, scenario)
+            yield from _searches(values, scenario, reduce)
+    if values["nodes"] < FIVE_VOTERS:
+        yield too_few_for_two_down(values["nodes"], "sentinels")
+    else:
+        yield from _searches(values, TWO_DOWN, reduce, sentinels=2)
     for host in hosts(values, "sentinel|redis"):
         sentinels = sum(f"sentinel{n + 1}" in host for n in range(values["nodes"]))
         lost = [at for at in range(values["replicas"] + 1) if f"redis{at + 1}" in host]
         if sentinels or lost:
-            yield from _searches(values, "host-down", sentinels, lost)
+            yield from _searches(values, "host-down", reduce, sentinels, lost)
 
 
 def reduce_sentinels(values: Values, lost: int = 0) -> tuple[dict[str, Any], int]:
@@ -67,18 +88,20 @@ def reduce_sentinels(values: Values, lost: int = 0) -> tuple[dict[str, Any], int
 
 
 def _searches(
-    values: Values, scenario: str, sentinels: int = 0, lost: Collection[int] = ()
+    values: Values, scenario: str, reduce: bool, sentinels: int = 0, lost: Collection[int] = ()
 ) -> Iterator[Search]:
     nodes = profiles(values, ("replica_priority", "accepts_commands"))
     for at in lost if 0 in lost else ():
         # The crashes are simultaneous, so a replica on the master's host is never promoted.
         nodes[at]["replica_priority"] = "0"
     kept = reduce_replicas(nodes, scenario, lost)
-    voters, sentinels = reduce_sentinels(values, sentinels)
+    voters, sentinels = reduce_sentinels(values, sentinels) if reduce else ({}, sentinels)
     faults = _FAULTS.get(scenario, {})
     if scenario == "host-down":
         crashes = [f"redis{number}=1" for number, at in enumerate(kept, 1) if at in lost]
         faults = {"crashes": ",".join([f"sentinel={sentinels}"] * bool(sentinels) + crashes)}
+    elif scenario == TWO_DOWN:
+        faults = {"crashes": f"sentinel={sentinels},redis=1"}
     elif scenario == "restart-all":
         roles = {"sentinel": (voters or values)["nodes"], "redis": len(kept)}
         each = ",".join(one_each(range(1, count + 1), role) for role, count in roles.items())
@@ -102,6 +125,8 @@ def _searches(
         parameters["candidates"] = 2
         notes.append("during a partition, two sentinels start failovers")
     searched = {**values, **parameters}
+    if searched["nodes"] > 3 and not searched["candidates"]:
+        notes.append("of more than three sentinels, two start failovers")
     distinct = any(searched[name] for name in ("quorums", "isolated", "candidates"))
     symmetric = searched["nodes"] == 3 and values["same_master"] and not distinct
     # Verifying the symmetry costs more than it saves in the other searches.

@@ -1,0 +1,89 @@
+"""`--deep` prefers a search at the real size, and falls back to the reduced instance."""
+
+import pytest
+from attrs import evolve
+
+from splitbrain.configuration.scenarios import TWO_DOWN, Search, at_real_size
+from splitbrain.failures import searcher
+from splitbrain.failures.evaluation import Evaluator, Policy
+from splitbrain.failures.jobs import JobResult, run_job
+from splitbrain.failures.searcher import Searcher
+from splitbrain.search.request import SearchRequest
+from tests.support.systems import configured, write
+
+ASKED = {"split-brain": ("one_writer",), "availability": ("majority_is_up",)}
+
+
+@pytest.fixture
+def evaluate(project):
+    """Evaluates `node-down` of five servers, whose reduced instance has `small`."""
+    write(project, {"ledger.yml": "members: [a, b, c, d, e]\n"})
+    (check,) = configured("ledger", "ledger.yml").checks
+
+    def run(deep=True, small=3, crashes=1):
+        def scenarios(values):
+            faults = {"requests": 2, "crashes": 1}
+            nodes = small if values["nodes"] == 5 else values["nodes"]
+            yield Search("node-down", ASKED, faults, {"nodes": nodes}, "small")
+            if values["nodes"] == 5:
+                yield from at_real_size([Search("node-down", ASKED, faults | {"crashes": crashes})])
+
+        changed = evolve(check, rules=evolve(check.rules, scenarios=scenarios))
+        searching = Searcher(SearchRequest(cache=False))
+        searching.start_cluster(deep)
+        evaluator = Evaluator(changed, searching, Policy(deep))
+        return evaluator.evaluate(next(check.cases()), ["node-down"])
+
+    return run
+
+
+def answers(evaluation):
+    """The status of each searched cell, and whether its command has five nodes."""
+    return [(cell.status, "--nodes 5" in cell.job.command) for cell in evaluation.cells if cell.job]
+
+
+def test_the_default_table_searches_only_the_reduced_instance(evaluate):
+    evaluation = evaluate(deep=False)
+    assert answers(evaluation) == [("holds", False)] * 2 and evaluation.notes == ("small",)
+
+
+@pytest.mark.parametrize(("small", "crashes", "status"), [(2, 1, "holds"), (3, 3, "warning")])
+def test_the_real_size_decides(evaluate, small, crashes, status):
+    evaluation = evaluate(small=small, crashes=crashes)
+    assert answers(evaluation) == [("holds", True), (status, True)]
+    (note,) = evaluation.notes
+    assert note.startswith("searched at the real size: split brain (node-down)")
+
+
+def test_a_limit_leaves_the_reduced_instance_and_says_so(evaluate, monkeypatch):
+    def limited(job, request):
+        if job.reduce:
+            return JobResult.undetermined(job, "time limit 1 s")
+        return run_job(job, request)
+
+    monkeypatch.setattr(searcher, "run_job", limited)
+    evaluation = evaluate(small=2)
+    assert answers(evaluation) == [("holds", False), ("warning", False)]
+    assert "a reduced instance answers" in evaluation.notes[0]
+    assert "time limit 1 s" in evaluation.notes[0] and evaluation.notes[1:] == ("small",)
+
+
+def test_the_real_size_leaves_time_for_the_reference(evaluate, monkeypatch):
+    now, limits = [0.0], []
+
+    def exhausting(job, request):
+        limits.append(request.limits.seconds)
+        now[0] += request.limits.seconds * job.reduce
+        return run_job(job, request)
+
+    monkeypatch.setattr(searcher, "time", type("Time", (), {"time": lambda: now[0]}))
+    monkeypatch.setattr(searcher, "run_job", exhausting)
+    evaluate(small=4, crashes=3)
+    assert limits == [900, 720, 180]
+
+
+def test_two_down_does_not_apply_to_a_system_that_leaves_it_out(audit):
+    cells = audit("members: [a, b, c, d, e]\n", "--deep")["scenarios"]
+    assert [cell["verdict"] for cell in cells if cell["scenario"] == TWO_DOWN] == [
+        "not applicable"
+    ] * 3
