@@ -111,7 +111,7 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
         cells = Evaluator(check, Searcher(), Policy()).evaluate(values, [TWO_DOWN]).cells
         assert len(cells) == len(QUESTIONS)
         for cell in cells:
-            if "do not vote" in cell.reason or folder.name.startswith("recommended-3"):
+            if "do not vote" in cell.reason or values["nodes"] < 5:
                 assert cell.status == "not applicable" and "no search" not in cell.reason
             else:
                 assert cell.status in ("holds", "known limit"), cell

@@ -9,7 +9,8 @@ three members with the same outcomes are searched:
 - Can two quorums overlap only in members that lose data?
 - Can the failure leave no quorum?
 
-`--deep` then searches four or five members as configured.
+`--deep` then searches four or five members as configured, except with the three terms of
+`two-failovers`.
 """
 
 from collections.abc import Iterator, Mapping
@@ -153,7 +154,7 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
     """Yield the searches of all scenarios. Clusters above `largest` members are reduced."""
     yield from _rows(values, largest)
     if largest < values["nodes"] <= FIVE_VOTERS:
-        yield from at_real_size(_rows(values, FIVE_VOTERS))
+        yield from at_real_size(_rows(values, FIVE_VOTERS), too_large=["two-failovers"])
 
 
 def _rows(values: Values, largest: int) -> Iterator[Search | NotSearched]:

@@ -27,7 +27,7 @@ def substitutes(size, values):
         names = ("ephemeral", "existing", "shared_hosts", "initial_cluster")
         for search in scenarios({**values, **dict(zip(names, shape, strict=True))}):
             if isinstance(search, Search) and search.parameters.get("pre_vote"):
-                yield search
+                yield from () if search.real_size else (search,)
 
 
 @pytest.mark.slow
