@@ -173,16 +173,16 @@ def _prefer_real_size(
     reduced: list[_Answer], real: list[_Answer]
 ) -> tuple[list[_Answer], list[str]]:
     """Return the answers that count, and notes on the cells that each size has decided."""
-    violated = {answer.position for answer in real if answer.part.verdict == "violated"}
     searched = {answer.position for answer in reduced}
     undecided = {
         answer.position: answer.part
         for answer in real
-        if answer.part.verdict == "undetermined" and answer.position in searched - violated
+        if answer.part.verdict == "undetermined" and answer.position in searched
     }
-    real = [answer for answer in real if answer.position not in undecided]
-    replaced = {answer.position: answer.part for answer in real}
-    notes = [f"searched at the real size: {name_positions(replaced.values())}"] if real else []
+    replaced = {answer.position: answer.part for answer in real if answer.position not in undecided}
+    # A counterexample stands, even if another property of its cell is undetermined.
+    real = [a for a in real if a.position in replaced or a.part.verdict == "violated"]
+    notes = [f"searched at the real size: {name_positions(replaced.values())}"] if replaced else []
     if undecided:
         notes.append(
             f"a reduced instance answers {name_positions(undecided.values())}, because the real size"

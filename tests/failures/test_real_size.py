@@ -6,8 +6,9 @@ from attrs import evolve
 from splitbrain.configuration.scenarios import TWO_DOWN, Search, at_real_size
 from splitbrain.failures import searcher
 from splitbrain.failures.evaluation import Evaluator, Policy
-from splitbrain.failures.jobs import JobResult, run_job
+from splitbrain.failures.jobs import JobResult, PropertyResult, run_job
 from splitbrain.failures.searcher import Searcher
+from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from tests.support.systems import configured, write
 
@@ -20,13 +21,13 @@ def evaluate(project):
     write(project, {"ledger.yml": "members: [a, b, c, d, e]\n"})
     (check,) = configured("ledger", "ledger.yml").checks
 
-    def run(deep=True, small=3, crashes=1):
+    def run(deep=True, small=3, crashes=1, asked=ASKED):
         def scenarios(values):
             faults = {"requests": 2, "crashes": 1}
             nodes = small if values["nodes"] == 5 else values["nodes"]
-            yield Search("node-down", ASKED, faults, {"nodes": nodes}, "small")
+            yield Search("node-down", asked, faults, {"nodes": nodes}, "small")
             if values["nodes"] == 5:
-                yield from at_real_size([Search("node-down", ASKED, faults | {"crashes": crashes})])
+                yield from at_real_size([Search("node-down", asked, faults | {"crashes": crashes})])
 
         changed = evolve(check, rules=evolve(check.rules, scenarios=scenarios))
         searching = Searcher(SearchRequest(cache=False))
@@ -66,6 +67,17 @@ def test_a_limit_leaves_the_reduced_instance_and_says_so(evaluate, monkeypatch):
     assert answers(evaluation) == [("holds", False), ("warning", False)]
     assert "a reduced instance answers" in evaluation.notes[0]
     assert "time limit 1 s" in evaluation.notes[0] and evaluation.notes[1:] == ("small",)
+
+
+def test_a_counterexample_of_an_unfinished_search_counts(evaluate, monkeypatch):
+    def limited(job, request):
+        result = run_job(job, request)
+        unfinished = {"one_writer": PropertyResult(Verdict.UNDETERMINED)} if job.reduce else {}
+        return evolve(result, properties={**result.properties, **unfinished})
+
+    monkeypatch.setattr(searcher, "run_job", limited)
+    evaluation = evaluate(crashes=3, asked={"availability": ("one_writer", "majority_is_up")})
+    assert answers(evaluation) == [("warning", True)]
 
 
 def test_the_real_size_leaves_time_for_the_reference(evaluate, monkeypatch):
