@@ -20,64 +20,64 @@ theme:
 nav:
   - Start: index.md
   - Algorithms:
-      - Bully: bully.md
-      - Paxos: paxos.md
-      - Raft: raft.md
-      - ZAB: zab.md
-      - Atomic commit: atomic-commit.md
-      - Comparison: comparison.md
+      - Bully: algorithms/bully.md
+      - Paxos: algorithms/paxos.md
+      - Raft: algorithms/raft.md
+      - ZAB: algorithms/zab.md
+      - Atomic commit: algorithms/atomic-commit.md
+      - Comparison: algorithms/comparison.md
   - For operators:
-      - Audit a repository: audit.md
-      - The failure table: failure-table.md
-      - Guesses and "no verdict": guesses.md
-      - Findings without a search: pitfalls.md
-      - Rule ids: rules.md
-      - Compose and Kubernetes: deployment-formats.md
-      - Scripts and units: scripts.md
-      - Ansible: ansible.md
-      - Vagrant and Terraform: vagrant-terraform.md
-      - Reproducing on real servers: reproduce.md
+      - Audit a repository: operators/audit.md
+      - The failure table: operators/failure-table.md
+      - Guesses and "no verdict": operators/guesses.md
+      - Findings without a search: operators/pitfalls.md
+      - Rule ids: operators/rules.md
+      - Compose and Kubernetes: operators/deployment-formats.md
+      - Scripts and units: operators/scripts.md
+      - Ansible: operators/ansible.md
+      - Vagrant and Terraform: operators/vagrant-terraform.md
+      - Reproducing on real servers: operators/reproduce.md
   - Systems:
-      - Consul: consul.md
-      - Elasticsearch before 7: elasticsearch.md
-      - Elasticsearch 7+, OpenSearch: elasticsearch-zen2.md
-      - etcd: etcd.md
-      - Eureka: eureka.md
-      - Kafka: kafka.md
-      - KRaft: kraft.md
-      - MongoDB: mongodb.md
-      - Redis Cluster: redis-cluster.md
-      - Redis Sentinel: redis-sentinel.md
-      - RocketMQ: rocketmq.md
-      - ZooKeeper: zookeeper.md
+      - Consul: systems/consul.md
+      - Elasticsearch before 7: systems/elasticsearch.md
+      - Elasticsearch 7+, OpenSearch: systems/elasticsearch-zen2.md
+      - etcd: systems/etcd.md
+      - Eureka: systems/eureka.md
+      - Kafka: systems/kafka.md
+      - KRaft: systems/kraft.md
+      - MongoDB: systems/mongodb.md
+      - Redis Cluster: systems/redis-cluster.md
+      - Redis Sentinel: systems/redis-sentinel.md
+      - RocketMQ: systems/rocketmq.md
+      - ZooKeeper: systems/zookeeper.md
   - For model authors:
-      - Tutorial: your-own-model.md
-      - Change one rule: subclass.md
-      - Model reference: model-reference.md
-      - Properties: properties.md
-      - Liveness: liveness.md
-      - Five nodes and more: reductions.md
-      - Searching: searching.md
-      - Coming from TLA+: tla.md
-      - Step through a model: stepping.md
-      - Check real code: implementations.md
-      - Drivers for other languages: drivers.md
-      - Two libraries, checked: libraries.md
-      - Validate a log: validate.md
-      - From Python: python.md
-      - Searches larger than memory: large-searches.md
-      - API reference: api-reference.md
+      - Tutorial: authors/your-own-model.md
+      - Change one rule: authors/subclass.md
+      - Model reference: authors/model-reference.md
+      - Properties: authors/properties.md
+      - Liveness: authors/liveness.md
+      - Five nodes and more: authors/reductions.md
+      - Searching: authors/searching.md
+      - Coming from TLA+: authors/tla.md
+      - Step through a model: authors/stepping.md
+      - Check real code: authors/implementations.md
+      - Drivers for other languages: authors/drivers.md
+      - Two libraries, checked: authors/libraries.md
+      - Validate a log: authors/validate.md
+      - From Python: authors/python.md
+      - Searches larger than memory: authors/large-searches.md
+      - API reference: authors/api-reference.md
   - Reference:
-      - Counterexamples: counterexample.md
-      - Common claims, checked: claims.md
-      - Catalogue: catalogue.md
-      - The command line: command-line.md
-      - Command reference: cli-reference.md
-      - Compatibility: compatibility.md
+      - Counterexamples: reference/counterexample.md
+      - Common claims, checked: reference/claims.md
+      - Catalogue: reference/catalogue.md
+      - The command line: reference/command-line.md
+      - Command reference: reference/cli-reference.md
+      - Compatibility: reference/compatibility.md
   - Development:
-      - Architecture: how-it-works.md
-      - Benchmarks: benchmarks.md
-      - Contributing: contributing.md
+      - Architecture: development/how-it-works.md
+      - Benchmarks: development/benchmarks.md
+      - Contributing: development/contributing.md
 extra_css: [site.css]
 plugins: [search]
 markdown_extensions:

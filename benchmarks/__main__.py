@@ -20,11 +20,13 @@ from benchmarks.tools import BRIEF_TOOLS, ROOT, TABLE, TABLE_SYMMETRY, tools
 
 #: Columns where there is no terminal.
 WIDTH = 150
-PAGE = ROOT / "docs" / "benchmarks.md"
+PAGE = ROOT / "docs/development/benchmarks.md"
 
 
 @click.command()
-@click.option("--brief", is_flag=True, help="Only the runs that docs/benchmarks.md shows.")
+@click.option(
+    "--brief", is_flag=True, help="Only the runs that docs/development/benchmarks.md shows."
+)
 @click.option("--quick", is_flag=True, help="Smaller sizes.")
 @click.option(
     "--only",
@@ -47,7 +49,7 @@ PAGE = ROOT / "docs" / "benchmarks.md"
 )
 @click.option("--probe", is_flag=True, help="Random reads of memory, the physical limit.")
 @click.option("--growth", is_flag=True, help="How cost grows with the number of states.")
-@click.option("--write", is_flag=True, help="Write the results to docs/benchmarks.md.")
+@click.option("--write", is_flag=True, help="Write the results to docs/development/benchmarks.md.")
 def main(
     brief: bool,
     quick: bool,

@@ -1,4 +1,4 @@
-"""Tables of what was measured: on the terminal, and in docs/benchmarks.md."""
+"""Tables of what was measured: on the terminal, and in docs/development/benchmarks.md."""
 
 from collections.abc import Sequence
 
@@ -206,7 +206,7 @@ def markdown(grid: Grid) -> str:
 
 
 def page(facts: Sequence[tuple[str, str]], command: str, first: Grid, grids: Sequence[Grid]) -> str:
-    """docs/benchmarks.md."""
+    """docs/development/benchmarks.md."""
     machine = "\n".join(f"| {name} | {value} |" for name, value in facts)
     tables = "\n\n".join(markdown(grid) for grid in grids if grid.rows)
     return f"""# Benchmarks

@@ -1,4 +1,4 @@
-"""What can go wrong, and the exit code that says so (the table is in docs/command-line.md).
+"""What can go wrong, and the exit code that says so (the table is in docs/reference/command-line.md).
 
 Every message names the file, setting or handler and says what would be right. The command line
 prints the message alone; `--debug` shows the traceback.

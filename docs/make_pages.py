@@ -206,7 +206,7 @@ def _bug(name: str) -> dict[str, Any]:
 
 
 def _diagram(name: str) -> str:
-    return f"claims/{name.partition('/')[2]}.svg"
+    return f"../images/{name.partition('/')[2]}.svg"
 
 
 def claim(name: str) -> str:
@@ -425,7 +425,7 @@ def made(page: str, search: bool = False) -> str:
 
 
 if __name__ == "__main__":
-    for page in (ROOT / "README.md", *sorted(PAGES.glob("*.md"))):
+    for page in (ROOT / "README.md", *sorted(PAGES.rglob("*.md"))):
         if page.stem in sys.argv[1:] or not sys.argv[1:]:
             old = page.read_text(encoding="utf-8")
             new = made(old, search=page.stem in sys.argv[1:])

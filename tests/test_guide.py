@@ -11,7 +11,7 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 GUIDE = "".join(
-    (ROOT / f"docs/{page}.md").read_text(encoding="utf-8")
+    (ROOT / f"docs/authors/{page}.md").read_text(encoding="utf-8")
     for page in ("your-own-model", "model-reference")
 )
 

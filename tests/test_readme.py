@@ -17,7 +17,7 @@ from tests.support.places import ROOT
 from tests.support.systems import SYSTEMS
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
 #: A comment that begins with a verdict, and the command under it.
 EXAMPLE = re.compile(r"(?m)^# (holds|violated|undetermined): .*\n(splitbrain check (?:.*\\\n)*.*)")
 EXAMPLES = EXAMPLE.findall(README)
@@ -77,7 +77,7 @@ def test_the_readme_names_every_system():
 def test_four_lines_find_a_bug(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    page = (ROOT / "docs" / "subclass.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/authors/subclass.md").read_text(encoding="utf-8")
     (model,) = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
     (line,) = re.findall(r"^splitbrain (check .*)", page, re.MULTILINE)
     (tmp_path / "any_log.py").write_text(model)
@@ -88,26 +88,26 @@ def test_four_lines_find_a_bug(
 
 
 def test_a_check_from_python(capsys: pytest.CaptureFixture[str]) -> None:
-    page = (ROOT / "docs" / "python.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/authors/python.md").read_text(encoding="utf-8")
     (example,) = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
     exec(example, {})
     assert capsys.readouterr().out.startswith("holds ")
 
 
 def test_the_page_shows_a_stored_counterexample_as_it_is() -> None:
-    page = (ROOT / "docs" / "counterexample.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/counterexample.md").read_text(encoding="utf-8")
     (file,) = re.findall(r"models/\S+\.trace", page)
     assert f"```text\n{(ROOT / file).read_text(encoding='utf-8')}```" in page
 
 
 def test_every_exit_code_is_in_the_table() -> None:
-    page = (ROOT / "docs" / "command-line.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/reference/command-line.md").read_text(encoding="utf-8")
     told = {int(code) for code in re.findall(r"^\| ([0-9]+) \|", page, re.MULTILINE)}
     assert told == {*EXIT.values(), STUCK, FOUND, *KINDS, READER_GONE}
 
 
 def test_links_lead_to_files() -> None:
-    for page in (*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md")):
+    for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")):
         for link in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8")):
             assert "://" in link or (page.parent / link).exists(), f"{page.name}: {link}"
 

@@ -61,7 +61,7 @@ cli.add_later(
 
 
 def main() -> None:
-    """Run the command and exit with the code of the table in docs/command-line.md."""
+    """Run the command and exit with the code of the table in docs/reference/command-line.md."""
     # A search keeps almost every object: to look for cycles all the time takes a seventh of it.
     gc.set_threshold(100_000, 20, 100)
     guard_streams()

@@ -218,7 +218,9 @@ def test_every_counterexample_opens_at_its_end():
 
 
 def test_the_example_in_the_manual():
-    (example,) = re.findall(r"(?s)```python\n(.*?)```", (ROOT / "docs/stepping.md").read_text())
+    (example,) = re.findall(
+        r"(?s)```python\n(.*?)```", (ROOT / "docs/authors/stepping.md").read_text()
+    )
     names = {}
     exec(example, names)
     assert names["sim"].length > 5

@@ -50,7 +50,7 @@ def test_the_queue_delivers_at_least_once(
     picture = tmp_path / "twice.svg"
     assert command("check", queue, "--property", "done_once", "--out", picture) == 12
     assert "8 steps" in command.out
-    assert picture.read_text() == (ROOT / "docs/job-queue.svg").read_text()
+    assert picture.read_text() == (ROOT / "docs/images/job-queue.svg").read_text()
 
 
 @pytest.mark.parametrize(
@@ -76,4 +76,4 @@ def test_examples_with_shared_components(
     assert command("check", example) == 0 and "holds" in command.out
     assert command("check", example, *breaks, "--out", tmp_path / picture) == 12
     assert f"{steps} steps" in command.out
-    assert (tmp_path / picture).read_text() == (ROOT / "docs" / picture).read_text()
+    assert (tmp_path / picture).read_text() == (ROOT / "docs/images" / picture).read_text()

@@ -38,7 +38,7 @@ def commands(page):
         yield [word.lstrip("/") for word in words], codes
 
 
-PAGES = [p for p in sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md")]) if any(commands(p))]
+PAGES = [p for p in sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")]) if any(commands(p))]
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 
 

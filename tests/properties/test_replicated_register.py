@@ -19,4 +19,4 @@ def test_a_register_is_linearizable_only_if_reads_are_written_back(
     picture = tmp_path / "register.svg"
     assert command("check", register, "--set", "write_back=false", "--out", picture) == 12
     assert "n3 receives 0 from Read()" in " ".join(command.out.split())
-    assert picture.read_text() == (ROOT / "docs/replicated-register.svg").read_text()
+    assert picture.read_text() == (ROOT / "docs/images/replicated-register.svg").read_text()
