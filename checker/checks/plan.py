@@ -156,6 +156,10 @@ def select_properties(
     if not names:
         return tuple(protocol.promises() if which == "promised" else known.values())
     for name in names:
+        if isinstance(name, Property):
+            raise UsageError(
+                f"properties takes names: write {name.name!r}, and list it in the model"
+            )
         if name not in known:
             raise UsageError(
                 f"{type(protocol).__name__} has no property {name!r}{did_you_mean(name, known)};"

@@ -83,7 +83,7 @@ class Fairness:
             for name in (name for name in condition.handlers if name not in known):
                 raise ModelError(
                     f"{where}: {name!r} is not a handler that can be fair{did_you_mean(name, known)}:"
-                    " faults, restarts and client requests never are"
+                    " name the methods of deliveries, timers, polls, joint steps or detector reports"
                 )
             for id in sorted(map(str, (condition.processes or frozenset()) - ids)):
                 raise ModelError(f"{where}: {id} is not a process of this cluster")

@@ -5,6 +5,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.errors import ModelError
 from splitbrain.spec.values import Id
 
 
@@ -33,5 +34,11 @@ def strong(*handlers: str | Callable[..., Any], processes: Iterable[Id] | None =
 
 def _condition(is_strong: bool, handlers: Iterable[Any], processes: Any) -> Condition:
     names = tuple(str(getattr(handler, "__name__", handler)) for handler in handlers)
-    chosen = [processes] if isinstance(processes, Id) else processes
-    return Condition(is_strong, names, None if chosen is None else frozenset(chosen))
+    if processes is None:
+        return Condition(is_strong, names, None)
+    chosen = frozenset([processes] if isinstance(processes, Id | str) else processes)
+    if not all(isinstance(id, Id) for id in chosen):
+        raise ModelError(
+            f"processes={processes!r}: give ids from self.processes(), not their names"
+        )
+    return Condition(is_strong, names, chosen)
