@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 
 from splitbrain.properties.views.transactions import TransactionView
-from splitbrain.spec.liveness import infinitely_often
 from splitbrain.spec.properties import at_rest, history, invariant, reachable, recoverable
 from splitbrain.spec.values import Id
 
@@ -93,13 +92,6 @@ def everybody_can_decide(views: Views) -> bool | str:
 def nobody_stays_blocked(views: Views) -> bool | str:
     """Every running participant can reach a decision, even if no crashed process restarts.
     Two-phase commit does not guarantee this. [Skeen, Nonblocking commit protocols, 1981]"""
-    return _nobody_waits(views)
-
-
-@infinitely_often()
-def every_wait_ends(views: Views) -> bool | str:
-    """In every fair execution, each running participant eventually decides. Two-phase commit does not
-    guarantee this. [Skeen, Nonblocking commit protocols, 1981]"""
     return _nobody_waits(views)
 
 

@@ -1,10 +1,12 @@
-"""Liveness of elections under fairness."""
+"""Liveness of elections and transactions under fairness."""
 
 from collections.abc import Sequence
 
+from splitbrain.properties.atomic_commit import nobody_stays_blocked
 from splitbrain.properties.views.consensus import ConsensusView
 from splitbrain.properties.views.leaders import LeaderView
-from splitbrain.spec.liveness import eventually, eventually_always
+from splitbrain.properties.views.transactions import TransactionView
+from splitbrain.spec.liveness import eventually, eventually_always, infinitely_often
 
 
 @eventually(fields=["up", "leads", "member"])
@@ -29,6 +31,13 @@ def leadership_stabilises(views: Sequence[LeaderView]) -> bool | str:
 def a_value_is_eventually_learned(views: Sequence[ConsensusView]) -> bool | str:
     """Some process eventually learns a value. [Lamport 2001, section 2.4]"""
     return any(view.committed for view in views) or "no value is learned"
+
+
+@infinitely_often()
+def every_wait_ends(views: Sequence[TransactionView]) -> bool | str:
+    """In every fair execution, each running participant eventually decides. Two-phase commit does not
+    guarantee this. [Skeen, Nonblocking commit protocols, 1981]"""
+    return nobody_stays_blocked.function(views)
 
 
 def _has_majority(views: Sequence[LeaderView]) -> bool:

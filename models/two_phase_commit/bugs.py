@@ -11,7 +11,7 @@ from splitbrain.models.two_phase_commit.model import (
     Phase,
     TwoPhaseCommit,
 )
-from splitbrain.properties.atomic_commit import every_wait_ends
+from splitbrain.properties.liveness import every_wait_ends
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id
 
