@@ -76,7 +76,8 @@ def sizes() -> Lines:
             ran = run([*limited, "--reduce", *OPTIONS], ROOT)
             if ran.code < 0:
                 break
-            if ran.code == 0:
+            # Some models leave further nodes idle.
+            if ran.code == 0 and _states(ran) != largest[1]:
                 largest = str(nodes), _states(ran), f"{ran.cpu:.1f}"
         yield f"`{model.name}`", *largest
 

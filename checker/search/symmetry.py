@@ -212,7 +212,7 @@ class InternedPermutation:
         self._keep(value, image)
         if self._swap:
             # Renaming twice restores the original.
-            self._keep(image, value)
+            self._keep(image, self._value(value))
         return image
 
     def _keep(self, value: Any, image: Any) -> None:

@@ -36,7 +36,9 @@ def _condition(is_strong: bool, handlers: Iterable[Any], processes: Any) -> Cond
     names = tuple(str(getattr(handler, "__name__", handler)) for handler in handlers)
     if processes is None:
         return Condition(is_strong, names, None)
-    chosen = frozenset([processes] if isinstance(processes, Id | str) else processes)
+    chosen: frozenset[Any] = frozenset(
+        [processes] if isinstance(processes, Id | str) else processes
+    )
     if not all(isinstance(id, Id) for id in chosen):
         raise ModelError(
             f"processes={processes!r}: give ids from self.processes(), not their names"

@@ -15,7 +15,7 @@ from splitbrain.search.api import Exploration, Search
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest
-from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.symmetry import InternedPermutation, Symmetry
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property, folds_of, history, invariant, step
@@ -426,3 +426,12 @@ def test_every_renaming_of_every_call_is_verified() -> None:
         assert symmetry.verify(monitor, exhaustive=False) < 1
         assert symmetry.verify(monitor) == 1 and len(monitor.values[fair]) == 6**4
     assert "property idle, on " in refused(model, idle)
+
+
+def test_renaming_twice_gives_the_interned_value():
+    """The parts of an unflushed state are renamed without being interned."""
+    model = RaftElection()
+    system, (first, second, _) = System(model, model.world()), model.processes()
+    swap = InternedPermutation(system, {first: second, second: first})
+    interned = system.model_cache.value(model.initial(first))
+    assert swap(swap(model.initial(first))) is interned
