@@ -68,7 +68,7 @@ def test_handlers_send_only_what_the_table_names(model: Model) -> None:
     """Compare the table with what handlers sent in the first states of a search with many faults."""
     protocol = model.build({})
     budget = Budget(crashes=1, restarts=1, partitions=1, requests=2)
-    system = System(protocol, evolve(protocol.environment, budget=budget))
+    system = System(protocol, evolve(protocol.environment or protocol.world(), budget=budget))
     told: dict[str, set[str]] = {}
     for event in describe_events(model.protocol):
         own = event.name if event.kind in ("timeout", "poll", "request") else event.kind

@@ -9,6 +9,8 @@ import splitbrain as sb
 from splitbrain import Epoch, Outcome
 from splitbrain.cli.main import run
 from splitbrain.errors import UnsoundError
+from splitbrain.models.bully_election.model import BullyElection
+from splitbrain.models.paxos_election.model import PaxosElection
 from splitbrain.models.raft_election.model import RaftElection, Role
 from splitbrain.properties.election import election_safety
 from tests.support.one_property import checked, stated
@@ -114,3 +116,12 @@ def test_a_stored_cycle_that_is_unfair_does_not_replay(tmp_path, capsys):
     file.write_text(file.read_text().replace("loop = 0\n", "").replace(" 2  n3 restart\n", ""))
     assert run(["replay", str(file)]) == 30
     assert "unfair" in "".join(capsys.readouterr())
+
+
+@pytest.mark.parametrize(
+    "model", [BullyElection(), PaxosElection(), RaftElection(timeouts="any")], ids=repr
+)
+def test_both_engines_count_the_same_shifted_states(model):
+    reports = [sb.check(model, engine=engine, go_on=True) for engine in ("reference", "table")]
+    first, second = ((report.verdicts, report.distinct) for report in reports)
+    assert first == second

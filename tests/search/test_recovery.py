@@ -31,7 +31,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.table.encoding.capacities import NORMAL, TINY
 from splitbrain.table.encoding.packing import RowLayout
-from splitbrain.table.search import expansion, recovery
+from splitbrain.table.search import expansion, indexed, recovery
 from tests.support.strategies import FEW, NUMBERS, drawn, drawn_from, environments
 from tests.support.table_samples import Question, assert_agreement, few_values
 
@@ -184,7 +184,7 @@ def agree(
         patch.setattr(recovery, "PASSES", 0 if tiny else 2)
         patch.setattr(recovery, "SHARE", 1)
         # Few bits are left for tags, so that they collide.
-        patch.setattr(recovery, "ENTRY_BITS", states.bit_length() + 1)
+        patch.setattr(indexed, "ENTRY_BITS", states.bit_length() + 1)
         assert_agreement(question)
 
 

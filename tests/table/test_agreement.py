@@ -14,6 +14,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.registry import find, installed
 from splitbrain.errors import SplitbrainError
 from splitbrain.search.api import Limits
+from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import at_rest, history, invariant
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.search import expansion
@@ -27,7 +28,8 @@ OF_ALL = 3_000
 
 def rows() -> list[Any]:
     found = []
-    for model in installed():
+    # The counts of these are those of reduced searches; tests/search/test_epochs.py compares them.
+    for model in (model for model in installed() if not spread_of(model.build({}))):
         for row in read(model).rows:
             # Where a goal is only suspected to be out of reach, walks beyond the bounds take long.
             slow = row.slow or (isinstance(row, Scope) and row.verdict == "undetermined")

@@ -142,7 +142,10 @@ def test_rows_of_the_catalogues(place: Path, model: str, row: Any) -> None:
         plan.protocol, plan.environment, plan.properties, plan.request.search, limits,
         until=plan.request.until,
     )  # fmt: skip
-    assert_alike(question, place)
+    if any(prop.is_liveness for prop in plan.properties):
+        assert table_file(plan.system(), plan.properties, plan.request) is None
+    else:
+        assert_alike(question, place)
 
 
 @frozen
