@@ -46,7 +46,7 @@ def summary(groups: Sequence[Sequence[Row]]) -> Grid:
         "splitbrain, MB",
         "SPIN, MB",
     )
-    return Grid("First checks on one core", columns, tuple(cells), ("",) * len(cells))
+    return Grid("First checks with one worker", columns, tuple(cells), ("",) * len(cells))
 
 
 def comparison(rows: Sequence[Row]) -> Grid:
@@ -224,6 +224,8 @@ means that splitbrain is faster. `python -m benchmarks` generates this page; do 
   turn, for several rounds; a run of over a minute is not repeated. Times cover the whole process in
   its fastest round.
 - Compilation is excluded: SPIN's, once per model, and splitbrain's, once per installation.
+- Times include the check of set order, which starts six short processes for a model that is not
+  shipped. They also use a second core.
 - Python is a distribution's build. One compiled without `--enable-optimizations`, as pyenv does by
   default, takes about 10 % longer on the SPIN comparisons.
 - CPU s is the processor time of all threads. If a single-threaded tool took clearly more seconds than

@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 SMALL = 200
 #: How many seconds a search lives before the code that it lacks is compiled beside it.
 PATIENCE = 1.0
+#: Beyond so many states, a search without a time limit waits for that code, and leaves it all cores.
+LARGE = 10_000
 
 
 class SearchResult(NamedTuple):
@@ -185,6 +187,9 @@ def _meanwhile(task: Task) -> SearchResult | None:
                 return
             try:
                 if compilation is not None:
+                    waits = counts.distinct > LARGE and task.request.limits.seconds is None
+                    while waits and not (compilation.is_done(0.1) or task.watchdog.stop_reason()):
+                        pass
                     if compilation.is_done():
                         raise _CompiledError
                 elif monotonic() - begun > PATIENCE:
