@@ -63,16 +63,24 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
             "an implementation cannot be checked with --reduce, which would give its code messages in"
             " states in which they never arrive: omit the option"
         )
+    with HashSeeds() as seeds:
+        return _check_all(plan, progress, begun, seeds)
+
+
+def _check_all(
+    plan: Plan, progress: Progress | None, begun: float | None, seeds: HashSeeds
+) -> Report:
+    """Run the searches of a plan. One whose reduction proves unusable is repeated without it."""
     waiting = searches(plan)
     if not (waiting[1:] or waiting[0].request.reduce or plan.request.reduce):
-        return _check(waiting[0], progress, begun)
+        return _check(waiting[0], progress, begun, seeds)
     begun = monotonic() if begun is None else begun
     reports: list[Report] = []
     dropped: dict[str, str] = {}
     while waiting and not (reports and _ends_check(reports[-1])):
         part = waiting.pop(0)
         try:
-            reports.append(_check(part, progress, begun))
+            reports.append(_check(part, progress, begun, seeds))
         except NotApplicableError as error:
             dropped[error.reduction] = str(error)
         except UnsoundError as error:
@@ -92,7 +100,7 @@ def _ends_check(report: Report) -> bool:
     return violated or report.exploration.halted or report.exploration.failure is not None
 
 
-def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report:
+def _check(plan: Plan, progress: Progress | None, begun: float | None, seeds: HashSeeds) -> Report:
     """One search, with exactly the reductions of its request."""
     system, request = plan.system(), plan.request
     spread = spread_of(plan.protocol) if EPOCH_SHIFT in request.reduce else None
@@ -112,7 +120,8 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None) -> Report
         coverage=(*map(action_name, system.model_cache.table), *allowed_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
     )
-    with task.watchdog, HashSeeds(system, plan.properties, task.watchdog) as seeds:
+    with task.watchdog:
+        seeds.prepare(system, plan.properties)
         found = _search(task)
         searched, limits = monotonic(), system.model_cache.limits_reached()
         confirmed = _confirm(plan, task, found, seeds)
@@ -235,7 +244,7 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
         # What a limit has ended rests on the runs it has found, not on all that it was told.
         if not exploration.halted:
             ask_again(task.system, found.monitor)
-            seeds.verify(found.monitor)
+            seeds.verify(task.system, found.monitor, task.watchdog)
         if exploration.complete:
             check_fields(plan.properties, task.system.model_cache.views_seen())
         for prop in plan.properties:

@@ -44,128 +44,130 @@ class NotRepeatedError(Exception):
 
 
 class HashSeeds:
-    """Processes with other hash seeds. They start before the search, so that they load beside it."""
+    """Processes with other hash seeds, for the searches of one check. Each serves one verification."""
 
-    def __init__(self, system: System, properties: Sequence[Property], watchdog: Watchdog) -> None:
-        self._system, self._watchdog = system, watchdog
-        # The slow tests check the shipped code.
-        exempt = MARK in os.environ or is_shipped_check(system.protocol, properties)
-        self._seeds = () if exempt or isinstance(system.protocol, Stateful) else SEEDS
+    def __init__(self) -> None:
         self._stack = ExitStack()
-        self._processes: list[Popen[bytes]] = []
+        self._idle: list[Popen[bytes]] = []
 
     def __enter__(self) -> "HashSeeds":
-        # `verify` tries again, and reports the failure.
-        with suppress(OSError):
-            self._processes = self._start(self._seeds)
         return self
 
     def __exit__(self, *error: object) -> None:
         self._stack.close()
 
-    def verify(self, monitor: Monitor) -> None:
+    def prepare(self, system: System, properties: Sequence[Property]) -> None:
+        """Start the processes before a search, so that they load beside it."""
+        if not (self._idle or _is_exempt(system, properties)):
+            # `verify` tries again, and reports the failure.
+            with suppress(OSError):
+                self._idle = self._start(SEEDS)
+
+    def verify(self, system: System, monitor: Monitor, watchdog: Watchdog) -> None:
         """Raise ModelError if a call of the search has another result under another seed."""
-        if not self._seeds:
+        if _is_exempt(system, monitor.properties):
             return
         try:
-            self._verify(monitor)
+            self._verify(system, monitor, watchdog)
         except (NotRepeatedError, OSError) as error:
-            name = type(self._system.protocol).__name__
+            name = type(system.protocol).__name__
             print(
                 f"warning: {name} was not checked for a dependence on the order of sets: {error}",
                 file=sys.stderr,
             )
 
-    def _verify(self, monitor: Monitor) -> None:
+    def _verify(self, system: System, monitor: Monitor, watchdog: Watchdog) -> None:
         shared: list[Call] = []
         dealt: list[Call] = []
-        for calls in self._calls(monitor):
+        for calls in _calls(system, monitor):
             stride = len(calls) // UNDER_ALL_SEEDS + 1
             shared += calls[::stride]
             dealt += (call for at, call in enumerate(calls) if at % stride)
-        processes = self._processes or self._start(self._seeds)
-        differing = {at for found in self._run(processes, monitor, shared, dealt) for at in found}
+        job = Job(
+            system.protocol, system.environment, monitor.properties, system.folds, system.observed,
+            shared, dealt,
+        )  # fmt: skip
+        processes, self._idle = self._idle or self._start(SEEDS), []
+        differing = {at for found in _run(processes, job, watchdog) for at in found}
         calls = [*shared, *dealt]
         suspects = [calls[at] for at in sorted(differing)[:SUSPECTS]]
         if not suspects:
             return
-        results = self._run(self._start((*self._seeds, *MORE_SEEDS)), monitor, suspects, [])
+        processes = self._start((*SEEDS, *MORE_SEEDS))
+        results = _run(processes, job._replace(shared=suspects, dealt=[]), watchdog)
         for at, call in enumerate(suspects):
             distinct = {found.get(at) for found in results}
             if None in distinct or len(distinct) > 1:
-                location, _, name = self._place(monitor, call).rpartition(": ")
+                location, _, name = _place(system, monitor, call).rpartition(": ")
                 raise ModelError(
                     f"{location or name}: the result depends on the order in which Python iterates"
                     f" over a set, which differs from run to run. In {name.rstrip(',')}, or in what it"
                     " uses, write sorted(...), break ties in the key of min() and max(), or return"
-                    f" one outcome for each choice\n  called with {', '.join(map(str, call.args))}"
+                    f" one outcome for each choice\n  called with {', '.join(map(str, call[1]))}"
                 )
         raise NotRepeatedError(
-            f"{self._place(monitor, suspects[0])} has another result in a new process, as if its"
+            f"{_place(system, monitor, suspects[0])} has another result in a new process, as if its"
             " module had been changed after the import"
         )
-
-    def _calls(self, monitor: Monitor) -> Iterator[list[Call]]:
-        """The calls of each function, with their results."""
-        system = self._system
-        for name, memoised in named_calls(system).items():
-            made = _sample([*memoised.results.values(), *memoised.sampled])
-            yield [Call(name, call[:-1], behaviour(system, call[-1])) for call in made]
-        known = conditions(system, monitor.properties)
-        evaluated: dict[Property, Any] = {**system.bounds_said, **monitor.values}
-        for prop, values in evaluated.items():
-            # The bound on the spread of epochs is none of the model's functions.
-            if prop.function.__module__ == System.__module__:
-                continue
-            at = known.index(prop)
-            yield [Call(at, tuple(args), v is True) for args, v in _sample([*values.items()])]
-
-    def _place(self, monitor: Monitor, call: Call) -> str:
-        if isinstance(call.function, int):
-            return place(conditions(self._system, monitor.properties)[call.function].function)
-        return place_of(self._system, named_calls(self._system)[call.function], call.args)
 
     def _start(self, seeds: Sequence[int]) -> "list[Popen[bytes]]":
         return [self._stack.enter_context(_repeater(seed)) for seed in seeds]
 
-    def _run(
-        self,
-        processes: "list[Popen[bytes]]",
-        monitor: Monitor,
-        shared: list[Call],
-        dealt: list[Call],
-    ) -> list[Differences]:
-        import json
-        import pickle
-        from subprocess import TimeoutExpired
 
-        system = self._system
-        job = Job(
-            system.protocol, system.environment, monitor.properties, system.folds, system.observed,
-            [*enumerate(shared)],
-        )  # fmt: skip
-        payload, files = _pickled(job), model_files(type(system.protocol))
-        numbered = [*enumerate(dealt, len(shared))]
-        for at, process in enumerate(processes):
-            assert process.stdin is not None
-            share = _pickled(numbered[at :: len(processes)])
-            # A process that has ended gives no answer, which is reported below.
-            with suppress(BrokenPipeError):
-                pickle.dump((files, payload, share), process.stdin)
-                process.stdin.flush()
-        results = []
-        for process in processes:
-            output = None
-            while output is None:
-                if reason := self._watchdog.stop_reason():
-                    raise Stopped(reason)
-                with suppress(TimeoutExpired):
-                    output = process.communicate(timeout=0.1)[0]
-            answer = json.loads(output) if output else f"exit code {process.returncode}"
-            if isinstance(answer, str):
-                raise NotRepeatedError(f"a new process cannot load it ({answer})")
-            results.append(dict(answer))
-        return results
+def _is_exempt(system: System, properties: Sequence[Property]) -> bool:
+    # The slow tests check the shipped code.
+    model = system.protocol
+    return MARK in os.environ or isinstance(model, Stateful) or is_shipped_check(model, properties)
+
+
+def _calls(system: System, monitor: Monitor) -> Iterator[list[Call]]:
+    """The calls of each function, with their results."""
+    for name, memoised in named_calls(system).items():
+        made = _sample([*memoised.results.values(), *memoised.sampled])
+        yield [(name, call[:-1], behaviour(system, call[-1])) for call in made]
+    known = conditions(system, monitor.properties)
+    evaluated: dict[Property, Any] = {**system.bounds_said, **monitor.values}
+    for prop, values in evaluated.items():
+        # The bound on the spread of epochs is none of the model's functions.
+        if prop.function.__module__ == System.__module__:
+            continue
+        at = known.index(prop)
+        yield [(at, tuple(args), v is True) for args, v in _sample([*values.items()])]
+
+
+def _place(system: System, monitor: Monitor, call: Call) -> str:
+    function, args, _ = call
+    if isinstance(function, int):
+        return place(conditions(system, monitor.properties)[function].function)
+    return place_of(system, named_calls(system)[function], args)
+
+
+def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[Differences]:
+    import json
+    import pickle
+    from subprocess import TimeoutExpired
+
+    # The calls share most of their values, so one copy of all costs less than one for each process.
+    payload, files = _pickled(job), model_files(type(job.protocol))
+    for at, process in enumerate(processes):
+        assert process.stdin is not None
+        # A process that has ended gives no answer, which is reported below.
+        with suppress(BrokenPipeError):
+            pickle.dump((files, payload, slice(at, None, len(processes))), process.stdin)
+            process.stdin.flush()
+    results = []
+    for process in processes:
+        output = None
+        while output is None:
+            if reason := watchdog.stop_reason():
+                raise Stopped(reason)
+            with suppress(TimeoutExpired):
+                output = process.communicate(timeout=0.1)[0]
+        answer = json.loads(output) if output else f"exit code {process.returncode}"
+        if isinstance(answer, str):
+            raise NotRepeatedError(f"a new process cannot load it ({answer})")
+        results.append(dict(answer))
+    return results
 
 
 @contextmanager
@@ -175,7 +177,8 @@ def _repeater(seed: int) -> "Iterator[Popen[bytes]]":
 
     path = os.pathsep.join(map(os.path.abspath, sys.path))
     environment = os.environ | {"PYTHONHASHSEED": str(seed), "PYTHONPATH": path, MARK: "1"}
-    command = [sys.executable, "-P", "-c", f"import {Job.__module__} as r; r.main()"]
+    code = f"import gc; gc.disable(); import {Job.__module__} as r; r.main()"
+    command = [sys.executable, "-P", "-c", code]
     process = Popen(command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment)
     with suppress(BrokenPipeError), process:
         try:
@@ -192,9 +195,11 @@ def _pickled(job: object) -> bytes:
     """Modules are named, so that they run again. Code that no module exports travels by value."""
     from cloudpickle import Pickler
 
+    cached = type(cache(len))
+
     class WithCaches(Pickler):  # type: ignore[misc]
         def reducer_override(self, value: Any) -> Any:
-            if isinstance(value, type(cache(len))):
+            if isinstance(value, cached):
                 return cache, (value.__wrapped__,)
             return super().reducer_override(value)
 

@@ -1,6 +1,5 @@
 """The process that loads a model again and repeats calls to it: see `hash_seeds`."""
 
-import gc
 import json
 import os
 import pickle
@@ -25,25 +24,21 @@ from splitbrain.spec.values import order_key
 
 #: For each call whose result differs, by its index, a form of the result that no seed changes.
 Differences = dict[int, str]
-
-
-class Call(NamedTuple):
-    """A call and its result. function: a key of `named_calls`, or an index of `conditions`."""
-
-    function: str | int
-    args: tuple[Any, ...]
-    result: Any
+#: A function, its arguments and its result. The function is a key of `named_calls`, or an index of
+#: `conditions`. Plain tuples are pickled several times faster than named ones.
+Call = tuple[str | int, tuple[Any, ...], Any]
 
 
 class Job(NamedTuple):
-    """A system, and the numbered calls that every process repeats."""
+    """A system, the calls that every process repeats, and those that one process repeats."""
 
     protocol: Protocol
     environment: Environment
     properties: tuple[Property, ...]
     folds: tuple[Fold, ...]
     observed: Observes
-    shared: list[tuple[int, Call]]
+    shared: list[Call]
+    dealt: list[Call]
 
 
 def conditions(system: System, properties: Sequence[Property]) -> list[Property]:
@@ -89,13 +84,14 @@ class _Parents:
         return ModuleSpec(name, None, is_package=True) if is_parent else None
 
 
-def repeat(job: Job, share: list[tuple[int, Call]]) -> Differences:
+def repeat(job: Job, share: slice) -> Differences:
     """Repeat the shared calls, and this process's share of the others."""
     system = System(job.protocol, job.environment, job.folds, False, job.observed)
     monitor = Monitor(system, job.properties, job.folds)
     functions, known = named_calls(system), conditions(system, job.properties)
     differences = {}
-    for at, (function, args, expected) in (*job.shared, *share):
+    own = [*enumerate(job.dealt, len(job.shared))][share]
+    for at, (function, args, expected) in (*enumerate(job.shared), *own):
         try:
             if isinstance(function, int):
                 result = holds(system, monitor, known[function], *args)
@@ -110,14 +106,13 @@ def repeat(job: Job, share: list[tuple[int, Call]]) -> Differences:
 
 def main() -> None:
     """Read a job from stdin, and write its differences, or why it cannot be loaded, as JSON."""
-    gc.disable()
     output = os.fdopen(os.dup(1), "w")
     os.dup2(2, 1)  # The model may print.
     files, payload, share = pickle.load(sys.stdin.buffer)
     install_finder()
     sys.meta_path[:] = [_Files(files), *sys.meta_path, _Parents(files)]
     try:
-        answer: Any = [*repeat(pickle.loads(payload), pickle.loads(share)).items()]
+        answer: Any = [*repeat(pickle.loads(payload), share).items()]
     except (Exception, SystemExit) as error:
         answer = f"{type(error).__name__}: {error}"
     json.dump(answer, output)
