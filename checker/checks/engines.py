@@ -24,13 +24,14 @@ from splitbrain.search.request import Engine
 
 if TYPE_CHECKING:
     from splitbrain.table.explorer import TableExplorer
+    from splitbrain.table.native.cache import Compilation
     from splitbrain.table.search.table_files import TableFile
 
 #: How many states the reference explorer may meet, or steps walk at random, before the table engine
 #: takes over: about as many as in the time that loading the compiled code takes.
 SMALL = 200
 #: How many seconds a search lives before the code that it lacks is compiled beside it.
-PATIENCE = 1.0
+PATIENCE = 0.3
 #: Beyond so many states, a search without a time limit waits for that code, and leaves it all cores.
 LARGE = 10_000
 
@@ -112,9 +113,14 @@ def _compile(task: Task) -> bool:
     if task.progress is not None:
         task.progress(Counts(phase="compiling"))
     with Compilation(task.code) as compilation:
-        while not compilation.is_done(0.1):
-            if task.watchdog.stop_reason():
-                return False
+        return _wait_for(compilation, task)
+
+
+def _wait_for(compilation: "Compilation", task: Task) -> bool:
+    """Return whether the compilation has ended before a limit of the task."""
+    while not compilation.is_done(0.1):
+        if task.watchdog.stop_reason():
+            return False
     return True
 
 
@@ -188,9 +194,7 @@ def _meanwhile(task: Task) -> SearchResult | None:
             try:
                 if compilation is not None:
                     waits = counts.distinct > LARGE and task.request.limits.seconds is None
-                    while waits and not (compilation.is_done(0.1) or task.watchdog.stop_reason()):
-                        pass
-                    if compilation.is_done():
+                    if _wait_for(compilation, task) if waits else compilation.is_done():
                         raise _CompiledError
                 elif monotonic() - begun > PATIENCE:
                     compilation = stack.enter_context(Compilation(task.code))

@@ -37,7 +37,9 @@ _PASSES = {
     "loop_vectorization": False,
     "slp_vectorization": False,
 }
-
+#: By default, two thirds of the optimiser's time go into searching distant blocks for redundant loads,
+#: which finds next to none. LLVM ignores an option that it does not know.
+_OPTION = "-memdep-block-number-limit=20"
 
 #: More do not help, because four kernels take half of the time.
 MOST_PROCESSES = 6
@@ -59,7 +61,7 @@ def kernels() -> dict[str, Kernel]:
 
 def file_name(kernel: str, text: str) -> str:
     """The name of the file of a kernel, of which this is the translation."""
-    made_from = f"{text}\0{_TARGET}\0{_PASSES}\0{platform()}"
+    made_from = f"{text}\0{_TARGET}\0{_PASSES}\0{_OPTION}\0{platform()}"
     return f"{kernel}-{source_hash(made_from.encode()).hex()}{kernel_cache.CODE}"
 
 
@@ -81,6 +83,7 @@ def object_code(text: str) -> bytes:
 
 @cache
 def _machine() -> Any:
+    llvm.set_option("splitbrain", _OPTION)
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
     return llvm.Target.from_default_triple().create_target_machine(
