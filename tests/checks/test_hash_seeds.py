@@ -9,7 +9,7 @@ import pytest
 from attrs import evolve
 
 from splitbrain import Id, Outcome, check, invariant
-from splitbrain.checks import hash_seeds
+from splitbrain.checks import hash_seeds, registry
 from splitbrain.errors import ModelError
 from tests.support.counting import engines, variant
 
@@ -118,6 +118,16 @@ def test_a_dependence_on_set_order_is_an_error(choosing, expression, source):
 def test_iterating_over_a_set_is_fine_otherwise(choosing, expression, source, capsys):
     check(choosing(expression, source=source)).assert_holds()
     assert capsys.readouterr().err == ""
+
+
+@pytest.mark.extended
+def test_a_repeated_search_is_verified_by_the_processes_of_the_first(monkeypatch):
+    started, start = [], hash_seeds._repeater
+    monkeypatch.setattr(hash_seeds, "_repeater", lambda seed: started.append(seed) or start(seed))
+    monkeypatch.setattr(hash_seeds, "is_shipped_check", lambda *_: False)
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL", 0)
+    report = check(registry.find("raft").build({"nodes": 2}), reduce=True).report
+    assert list(report.dropped) == ["deferred-replies"] and tuple(started) == hash_seeds.SEEDS
 
 
 @pytest.mark.slow

@@ -87,6 +87,17 @@ def test_a_pass_that_is_never_confirmed_does_not_hold(engine, monkeypatch):
     assert report.reductions == [] and report.distinct == check(model).distinct
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("model", "nodes", "why"),
+    [("multi-paxos", 3, "few processes"), ("kraft", 4, "few deferred steps"), ("raft", 5, None)],
+)
+def test_replies_are_deferred_only_if_that_pays(command, model, nodes, why):
+    command("check", model, "--nodes", nodes, "--reduce", "--max-states", 1_100, "--json")
+    dropped = json.loads(command.out)["reductions_dropped"]
+    assert dropped["deferred-replies"].endswith(why) if why else not dropped
+
+
 def test_a_limit_leaves_a_reduced_search_undetermined():
     assert check(Paxos(), reduce=True, max_states=20).verdicts["agreement"] == "undetermined"
 

@@ -145,8 +145,9 @@ class Closures:
 
     def _turn(
         self, cell: int, up: bool, world: int, history: int, offers: Offers, answers: Answers
-    ) -> tuple[list[End], dict[Property, int]]:
-        """The transitions of a process, and the properties that it decides with the offers needed."""
+    ) -> tuple[list[End], dict[Property, int], int]:
+        """The transitions of a process, the properties that it decides with the offers needed, and the
+        number of local states that its deferred steps reach."""
         start, inbox = self._cells.cells[cell]
         reach = self._reach(cell, history, offers) if up else Reach({start: [(0, 0)]}, [], {})
         exits, decided = list(reach.exits), dict(reach.broken)
@@ -173,7 +174,7 @@ class Closures:
                 reaches[early] = self._reach_after(early, inbox, offers)
             return _is_among(reaches[early], early, late)
 
-        return _earliest(new, covers), decided
+        return _earliest(new, covers), decided, len(reach.nodes)
 
     def _reach_after(self, end: End, inbox: int, offers: Offers) -> Reach:
         cells = self._cells

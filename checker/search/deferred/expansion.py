@@ -30,8 +30,11 @@ class Expansion:
         self.findings: dict[Property, Finding] = {}
         #: The changes of the histories that transitions have made.
         self.history_changes: set[tuple[int, int]] = set()
+        #: The sum, over the expanded states, of an upper bound on the states that each stands for.
+        self.represented = 0
         self._up = cache(lambda w: [cells.worlds[w].steps(id) for id in cells.system.ids])
         self._options = cache(self._make_options)
+        self._projections = cache(self._project)
         self._needs = cache(self._by_sender)
         self._views: dict[int, Any] = {}
         self._examined: set[tuple[Any, ...]] = set()
@@ -43,14 +46,16 @@ class Expansion:
         self._examine(state)
         running = [at for at, up in enumerate(self._up(world)) if up]
         replies = [(at, self.steps.replies[cells.cells[numbers[at]][0]]) for at in running]
+        represented = 1
         for actor, cell in enumerate(numbers):
             up = actor in running
             peers = [at for at in running if at != actor] if up else []
             offers = [closures.offers(at, numbers[at], history, actor, cell) for at in peers]
             answers = tuple([reply for reply in replies if reply[0] != actor])
-            ends, decided = closures.turn(
+            ends, decided, reached = closures.turn(
                 cell, up, world, history, (*filter(None, offers),), answers
             )
+            represented *= reached
             for prop, needed in decided.items():
                 if prop not in self.findings:
                     self.findings[prop] = Finding(next(self._supplies(state, needed)), actor)
@@ -67,6 +72,7 @@ class Expansion:
                         following[leg.process] = leg.cell
                         sent |= leg.sent
                     yield cells.state(following, sent, end.world, end.history), legs
+        self.represented += represented
 
     def _supplies(self, state: State, needed: int) -> Iterator[list[Leg]]:
         """The earliest ways in which the senders can make these offers."""
@@ -116,15 +122,20 @@ class Expansion:
     ) -> list[tuple[frozenset[int], dict[int, int]]]:
         """For each property, the projected views in a closure by `id()`, and a local state of each."""
         locals_ = self._closures.closure(cell, history) if up else self._cells.cells[cell][:1]
-        options = []
-        for prop in self.steps.joint_states:
-            found: dict[int, int] = {}
-            for local in locals_:
-                view = self._monitor.representatives(prop.fields)(self.steps.view(local, up))
-                self._views[id(view)] = view
-                found.setdefault(id(view), local)
-            options.append((frozenset(found), found))
-        return options
+        options: list[dict[int, int]] = [{} for _ in self.steps.joint_states]
+        for local in locals_:
+            for found, key in zip(options, self._projections(local, up), strict=True):
+                found.setdefault(key, local)
+        return [(frozenset(found), found) for found in options]
+
+    def _project(self, local: int, up: bool) -> list[int]:
+        """For each property, the `id()` of the projected view of a local state."""
+        views = [
+            self._monitor.representatives(prop.fields)(self.steps.view(local, up))
+            for prop in self.steps.joint_states
+        ]
+        self._views.update((id(view), view) for view in views)
+        return list(map(id, views))
 
     def _examine_step(self, state: State, actor: int, end: End) -> None:
         """Quiet steps change nothing that these properties read, so the stored views stand for all."""

@@ -23,9 +23,13 @@ from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import same_items
 
-#: The gain grows exponentially with the number of peers that reply. With few, it does not make up for
-#: running in Python, except in a small search.
-FEW_PEERS, MOST_WITH_FEW_PEERS = 2, 10_000
+#: A state costs about a hundred times as much here as in the compiled search. Beyond this many states,
+#: a pass continues only if the reduction can make up for that.
+TRIAL = 1_000
+#: The gain grows exponentially with the number of peers that reply.
+LEAST_PROCESSES = 4
+#: The states for which a stored state must stand, on average.
+LEAST_REPRESENTED = 10
 
 
 class DeferringExplorer:
@@ -80,10 +84,8 @@ class DeferringExplorer:
                 stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
-                if len(parents) > MOST_WITH_FEW_PEERS and len(self._system.ids) <= FEW_PEERS + 1:
-                    raise NotApplicableError(
-                        DEFERRED_REPLIES, "the compiled search is faster with so few processes"
-                    )
+                if len(parents) > TRIAL:
+                    self._require_gain()
                 if progress and not at % 64:
                     progress(counts)
                 for after in dict.fromkeys(each for each, _ in self._expansion.successors(state)):
@@ -97,6 +99,18 @@ class DeferringExplorer:
                 counts.frontier = 0
                 return None
             level, counts.depth = following, counts.depth + 1
+
+    def _require_gain(self) -> None:
+        expanded = self.counts.distinct - self.counts.frontier
+        if len(self._system.ids) < LEAST_PROCESSES:
+            few = "processes"
+        elif self._expansion.represented < LEAST_REPRESENTED * expanded:
+            few = "deferred steps"
+        else:
+            return
+        raise NotApplicableError(
+            DEFERRED_REPLIES, f"the compiled search is faster with so few {few}"
+        )
 
     def _decide(self, state: State) -> None:
         for found in self._expansion.findings:
