@@ -188,7 +188,8 @@ def _box(title: str, node: Attributes, facts: Facts) -> str:
         name = printable(about)
         text, width = f"{name} {', '.join(words)}", max(_WIDEST, 2 * len(name))
         first, *rest = broken(text, width)
-        texts += [f"<B>{_html(name)}</B>{_html(first[len(name) :])}"]
+        # SVG viewers drop an ordinary space at the start of a text.
+        texts += [f"<B>{_html(name)}</B>&#160;{_html(first[len(name) :].lstrip())}"]
         texts += [f"    {_html(line)}" for line in rest]
     return f"<{''.join(f'{text}{_BREAK}' for text in texts)}>"
 

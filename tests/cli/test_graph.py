@@ -140,6 +140,8 @@ def test_a_picture_is_drawn(command: Command, tmp_path: Path) -> None:
         assert file.read_bytes().startswith(start)
     texts = (tmp_path / "ring.svg").read_text()
     assert "n2 Token ← n1" in texts and "violates one_leader" in texts.replace("&#160;", " ")
+    # A browser drops an ordinary space at the start of a text.
+    assert ">\xa0violates" in texts.replace("&#160;", "\xa0")
 
 
 def test_dot_has_a_box_per_state(command: Command, tmp_path: Path) -> None:
