@@ -17,8 +17,7 @@ from benchmarks.tools import ROOT
 def facts(jar: Path | None) -> list[tuple[str, str]]:
     """Name and value of each fact."""
     load = ", ".join(f"{part:.1f}" for part in os.getloadavg())
-    java = ["java", "-cp", str(jar), "tlc2.TLC", "-h"] if jar else ["java", "-version"]
-    return [
+    found = [
         ("date", f"{datetime.now(UTC):%Y-%m-%d %H:%M} UTC"),
         ("processor", f"{_processor()}, {os.cpu_count()} cores"),
         ("memory", f"{psutil.virtual_memory().total / 2**30:.0f} GiB"),
@@ -29,9 +28,12 @@ def facts(jar: Path | None) -> list[tuple[str, str]]:
         ("llvmlite", version("llvmlite")),
         ("SPIN", _said(["spin", "-V"], r"Version ([\w. ]+\w)")),
         ("gcc", _said(["gcc", "--version"], r"(\d+\.\d+\.\d+)")),
-        ("Java", _said(["java", "-version"], r'version "(.+?)"')),
-        ("TLC", _said(java, r"TLC2? Version ([\d.]+)") if jar else "not installed"),
     ]
+    if jar:
+        tlc = ["java", "-cp", str(jar), "tlc2.TLC", "-h"]
+        found.append(("Java", _said(["java", "-version"], r'version "(.+?)"')))
+        found.append(("TLC", _said(tlc, r"TLC2? Version ([\d.]+)")))
+    return found
 
 
 def _processor() -> str:

@@ -238,7 +238,6 @@ means that splitbrain is faster. `python -m benchmarks` generates this page; do 
 - *Twice at once* runs the same search in two processes: an upper bound on the gain from two workers.
 - *Time ratio* and *memory ratio* are relative to {TABLE.name}; above 1 is slower or larger.
   A ratio of times is the median over the rounds, followed by its range.
-- *Speed-up* and *before* compare CPU time and memory with one run of the version given by `--before`.
 - State counts of the comparisons are checked against known values. A wrong count is shown in bold.
 
 ## Machine
@@ -254,6 +253,6 @@ means that splitbrain is faster. `python -m benchmarks` generates this page; do 
     {command}
 
 Without `--brief` there are more workloads and configurations.
-`--quick` uses smaller sizes, `--tlc JAR` adds TLC, `--before PYTHON` adds another installed version,
-`--growth` measures scaling and `--probe` the speed of memory (it needs numba).
+`--quick` uses smaller sizes, `--tlc JAR` adds TLC, `--before PYTHON` compares CPU time and memory with
+one run of another installed version, `--growth` measures scaling and `--probe` the speed of memory (it needs numba).
 """

@@ -83,8 +83,8 @@ class TwoPhase(Protocol):
     properties = (consistent, a_transaction_commits, everybody_can_decide)
 
     def promises(self) -> tuple[Property, ...]:
-        """The first two: other checkers are timed on safety alone."""
-        return self.properties[:2]
+        """Other checkers are timed on safety alone."""
+        return consistent, a_transaction_commits
 
     def processes(self) -> tuple[Id, ...]:
         return (TM, *self.participants())
