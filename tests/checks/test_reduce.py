@@ -150,8 +150,11 @@ SAMPLE = {"raft/vote-without-log", "bully/leader-on-each-side"}
 
 
 def reduced(plan):
-    limits = Limits(states=300_000)
-    return check_plan(plan.searched(reduce=named_reductions(True), limits=limits))
+    """The reports with all reductions, and without symmetry if it was one of several."""
+    plan = plan.searched(reduce=named_reductions(True), limits=Limits(states=300_000))
+    yield (report := check_plan(plan))
+    if any({*search.reductions} > {"symmetry"} for search in report.searches):
+        yield check_plan(plan.searched(reduce=named_reductions(EVERYTHING[1:]), symmetry=False))
 
 
 @pytest.mark.parametrize(
@@ -168,12 +171,12 @@ def test_a_catalogue_row_keeps_its_verdicts(found, row):
         plan, verdict = catalogue.plan_of_scope(found.model, row), row.verdict
     else:
         plan, verdict = catalogue.plan_of_bug(found.model, row, control=True), "holds"
-        broken = reduced(catalogue.plan_of_bug(found.model, row))
-        if broken.verdict != "undetermined" or broken.exploration.complete:
-            assert broken.verdict == "violated"
-            schedule = load(dump(record(broken, broken.results[0])))
-            assert rerun(schedule, broken.plan.model).outcome.ok
-    report = reduced(plan)
-    if report.exploration.stopped and report.exploration.stopped.kind == "states":
-        pytest.skip("too large")
-    assert report.verdict == verdict
+        for broken in reduced(catalogue.plan_of_bug(found.model, row)):
+            if broken.verdict != "undetermined" or broken.exploration.complete:
+                assert broken.verdict == "violated"
+                schedule = load(dump(record(broken, broken.results[0])))
+                assert rerun(schedule, broken.plan.model).outcome.ok
+    for report in reduced(plan):
+        if report.exploration.stopped and report.exploration.stopped.kind == "states":
+            pytest.skip("too large")
+        assert report.verdict == verdict
