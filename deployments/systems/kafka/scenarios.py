@@ -193,9 +193,11 @@ def quorum_scenarios(values: Values, largest: int = SEARCHED) -> Iterator[Search
         settled = {**_SETTLED, "nodes": min(values["nodes"], SEARCHED), "epochs": 2}
         yield stable_leader("partition", {"partitions": 1, "cuts": "intersecting"}, settled)
     if largest < values["nodes"] <= FIVE_VOTERS:
-        # Safety takes a further epoch, which is too large with five controllers.
-        real = (_quorum_search(values, row, FIVE_VOTERS, safety=False) for row in rows)
-        yield from at_real_size(real, too_large=["restart-all", ROLLING_RESTART])
+        live = (_quorum_search(values, row, FIVE_VOTERS, safety=False) for row in rows)
+        yield from at_real_size(live, too_large=["restart-all", ROLLING_RESTART])
+        # Safety takes a further epoch.
+        safe = (_quorum_search(values, row, FIVE_VOTERS, safety=True) for row in rows)
+        yield from at_real_size(safe, ["restart-all", "partition-restart", "two-failovers"])
 
 
 def _quorum_in_partial_partition(values: Values) -> Search:
