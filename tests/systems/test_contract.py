@@ -122,13 +122,14 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
         pytest.param("mongodb", "startup", marks=pytest.mark.extended),
         *(
             pytest.param(name, row, marks=pytest.mark.slow)
-            for name in ("etcd", "mongodb", "consul", "redis")
+            for name in ("etcd", "mongodb", "consul", "kafka", "redis")
             for row in ("node-down", TWO_DOWN)
         ),
     ],
 )
 def test_deep_searches_five_voters_as_five_with_the_reduced_verdicts(name, row):
-    (check,) = cluster_in(HERE / name / "contract/recommended-5").checks
+    checks = cluster_in(HERE / name / "contract/recommended-5").checks
+    (check,) = (check for check in checks if check.spec.model != "kafka")  # Topics have no voters.
     reduced, real = (
         Evaluator(check, Searcher(), Policy(deep)).evaluate(next(check.cases()), [row])
         for deep in (False, True)

@@ -193,11 +193,8 @@ def quorum_scenarios(values: Values, largest: int = SEARCHED) -> Iterator[Search
         settled = {**_SETTLED, "nodes": min(values["nodes"], SEARCHED), "epochs": 2}
         yield stable_leader("partition", {"partitions": 1, "cuts": "intersecting"}, settled)
     if largest < values["nodes"] <= FIVE_VOTERS:
-        live = (_quorum_search(values, row, FIVE_VOTERS, safety=False) for row in rows)
-        yield from at_real_size(live, too_large=["restart-all", ROLLING_RESTART])
-        # Safety takes a further epoch.
-        safe = (_quorum_search(values, row, FIVE_VOTERS, safety=True) for row in rows)
-        yield from at_real_size(safe, ["restart-all", "partition-restart", "two-failovers"])
+        real = (_quorum_search(values, row, FIVE_VOTERS, s) for row in rows for s in (True, False))
+        yield from at_real_size(real, ["partition-restart", "two-failovers", "restart-all"])
 
 
 def _quorum_in_partial_partition(values: Values) -> Search:
