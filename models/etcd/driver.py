@@ -32,7 +32,7 @@ class EtcdDriver(Driver[Etcd]):
     )
     parameters = frozenset(
         {"start", "first_leader", "terms", "timers", "initial_cluster", "tokens", "existing"}
-        | {"force_new_cluster", "unsafe_no_fsync", "pre_vote", "atomic_apply"}
+        | {"force_new_cluster", "unsafe_no_fsync", "pre_vote", "atomic_apply", "late_appends"}
     )
     symptoms: ClassVar = {
         "one_leader_can_commit": two_writers,
@@ -68,6 +68,10 @@ class EtcdDriver(Driver[Etcd]):
             if action.label == "peers answer too late":
                 return (
                     f"step {number} needs a premature timeout; use --set timers=detector in check"
+                )
+            if action.name == "late_append":
+                return (
+                    f"step {number} needs a delayed message; use --set late_appends=false in check"
                 )
             if action.name == "apply" and not self.model.atomic_apply:
                 return f"step {number} needs a crash between two writes of etcd 3.5.0 to 3.5.2"

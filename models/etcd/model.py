@@ -11,16 +11,16 @@ send; a leader may send first, and fsyncs before it counts itself. A member with
 a write error is fatal, and a write that hangs blocks the loop that sends heartbeats and votes.
 
 Abstractions: a request and its response are one step, as is a PreVote round. An append carries the
-whole log. A member that exits with a fatal error stays down. Snapshots, leadership transfer
-(also on SIGTERM), watches, quotas and authentication are omitted. See `etcd-membership`, `etcd-reads`
-and `etcd-locks` for the other rules.
+whole log, and outlives its leader's office only with `late_appends`. A member that exits with a fatal
+error stays down. Snapshots, leadership transfer (also on SIGTERM), watches, quotas and authentication
+are omitted. See `etcd-membership`, `etcd-reads` and `etcd-locks` for the other rules.
 """
 
 from collections.abc import Iterable
 from functools import cache
 from typing import Any, ClassVar, Literal
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain import (
     Budget,
@@ -59,6 +59,8 @@ class Etcd(Members):
     pre_vote: bool = setting("pre-vote", True)
     #: The backend stores an entry and its consistent index together. False in 3.5.0 to 3.5.2.
     atomic_apply: bool = True
+    #: An append may arrive after its sender has stepped down, as when TCP retransmits it after a heal.
+    late_appends: bool = field(default=False, kw_only=True)
 
     environment = Environment(budget=Budget(requests=1, crashes=1, restarts=1))
     properties: ClassVar[tuple[Any, ...]] = (
@@ -241,6 +243,19 @@ class Etcd(Members):
         done = self.advance(evolve(s, match=frozenset({**match, peer.id: len(s.log)}.items())))
         follower = self.saved(self.appended(peer, s))
         return Outcome(done.state, note=done.note, sync=done.sync, peer=follower)
+
+    @meet(when=lambda self, s: self.late_appends and s.runs and s.voted == s.id and not s.leads)
+    def late_append(self, s: Member, peer: Member) -> Outcomes:
+        """A former leader's entries reach a member without a leader. The response is ignored."""
+        if (
+            s.last_term != s.term
+            or peer.leads
+            or peer.leader
+            or self.rejection(s, peer) is not None
+        ):
+            return ()
+        follower = self.appended(peer, s)
+        return Outcome(s, peer=self.saved(follower)) if follower.log != peer.log else ()
 
     def appended(self, s: Member, leader: Member) -> Member:
         """Return a follower that has the leader's log, which includes the membership."""

@@ -13,7 +13,7 @@ PARTITIONS = NO_FAULT | {"partitions": 2}
 MIXED = RESTART | {"partitions": 1}
 PAUSE = RESTART | {"pauses": 1}
 ZAB, MONGODB, CONSUL = {"epochs": 8}, {"primary": 1}, {"terms": 6, "pre_vote": False}
-ETCD = {"timers": "detector", "first_leader": 1, "terms": 5}
+ETCD = {"timers": "detector", "first_leader": 1, "terms": 5, "late_appends": True}
 KAFKA = {"slow_followers": False, "epochs": 12}
 ELR, MIN_ISR_1 = {"eligible_leader_replicas_version": 1}, {"min_insync_replicas": 1}
 BROKER, BROKERS = ({"crashes": f"n={n}", "restarts": f"n={n}"} for n in (1, 2))

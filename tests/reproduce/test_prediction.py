@@ -6,6 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain.checks.plan import requested_environment
+from splitbrain.models.etcd.driver import EtcdDriver
+from splitbrain.models.etcd.model import Etcd
 from splitbrain.models.redis_cluster.driver import ClusterDriver
 from splitbrain.models.redis_cluster.model import RedisCluster
 from splitbrain.models.redis_sentinel.driver import SentinelDriver
@@ -27,6 +29,20 @@ def test_a_write_that_reuses_the_id_of_a_lost_one_is_not_tracked():
     prediction.apply(Input("crash", "redis1"))
     prediction.apply(Input("restart", "redis1"))
     assert prediction.allowed(["key"]) == [{"redis1": []}] and not prediction.can_track(write)
+
+
+@pytest.mark.parametrize(("late", "leaders"), [(False, ["n1"]), (True, ["n1", "n2"])])
+def test_a_late_append_lets_the_member_that_was_cut_off_win(late, leaders):
+    """etcd 3.6.17 elects either."""
+    model = Etcd(timers="detector", first_leader=1, terms=3, late_appends=late)
+    world = requested_environment(model, {"partitions": 1})
+    prediction = Prediction(System(model, world), EtcdDriver(model))
+    prediction.narrow({"n1": []}, [])
+    prediction.apply(Input("cut", links=(("n1", "n2"), ("n2", "n1"), ("n2", "n3"), ("n3", "n2"))))
+    prediction.apply(Input("write", "n1"), "key")
+    prediction.apply(Input("crash", "n3"))
+    prediction.apply(Input("heal"))
+    assert prediction.allowed(["key"]) == [{leader: ["key"]} for leader in leaders]
 
 
 @pytest.mark.parametrize(("role", "voter"), [("slave", "m2"), ("master", "x2")])
