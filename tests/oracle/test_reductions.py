@@ -24,6 +24,12 @@ def deterministic(monkeypatch):
     monkeypatch.setattr("splitbrain.checks.check.ask_again", lambda system, monitor: None)
 
 
+@pytest.fixture(autouse=True)
+def always_deferring(monkeypatch):
+    """Test the reduction also if another search would be faster."""
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL", 10**9)
+
+
 class Outcome(NamedTuple):
     verdicts: dict
     livelock: bool
