@@ -53,9 +53,11 @@ class Remedy:
         # A pattern without an inner slash would match at any depth.
         paths = ("/" * ("/" not in path[:-1]) + path for path in self.exclude)
         patterns = ", ".join(toml_string(re.sub(r"[][*?!#\\]", r"\\\g<0>", path)) for path in paths)
-        return (
-            f"{self.text}; if not deployed, add: exclude = [{patterns}]" if patterns else self.text
-        )
+        if not patterns:
+            return self.text
+        # A dot after a space or a slash is a path.
+        text = re.sub(r"(?<=\w)\.$", "", self.text)
+        return f"{text}; if not deployed, add: exclude = [{patterns}]"
 
 
 @frozen

@@ -197,7 +197,7 @@ class _Reader:
         return path
 
     def glob(self, entry: Located, exclude: Sequence[str]) -> Iterator[Path]:
-        if "*" not in (pattern := entry.text(required=True)):
+        if "*" not in (pattern := entry.text(required=True)) or os.path.isabs(pattern):
             yield self.path(entry)
             return
         try:

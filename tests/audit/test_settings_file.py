@@ -329,6 +329,28 @@ def test_values_and_set_go_to_helm_unless_a_cluster_takes_the_name(command):
     assert command("audit", "db", "--values", "a,b.yaml") == 2
 
 
+@needs_helm
+@pytest.mark.parametrize(
+    ("settings", "options", "nearest"),
+    [
+        ('charts = [{path = "db", set.cuont = 3}]', [], "count"),
+        ("", ["--set", "image.tga=6.7.0"], "tag"),
+    ],
+)
+def test_a_misspelt_helm_value_gets_no_verdict(command, settings, options, nearest):
+    project(settings, CHART)
+    assert command("audit", "--render", *options) == 10
+    assert f'"{nearest}"?' in command.out and ".;" not in command.out
+
+
+@needs_helm
+def test_a_chart_may_pass_any_name_through():
+    template = CHART["db/templates/a.yaml"] + "      nodeSelector: {{ toJson .Values.on }}\n"
+    files = CHART | {"db/templates/a.yaml": template}
+    project('charts = [{path = "db", set.on.disk = "ssd"}]', files)
+    assert rows(rendering=True)
+
+
 @pytest.mark.parametrize("options", [(), pytest.param(["--render"], marks=needs_helm)])
 def test_a_missing_dependency_names_the_command(command, options):
     needs = "dependencies:\n- name: zookeeper\n  version: 1.0.0\n  repository: oci://a.invalid/b\n"

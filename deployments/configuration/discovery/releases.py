@@ -17,6 +17,7 @@ from splitbrain.configuration.platforms import render
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.errors import did_you_mean
 from splitbrain.traces.characters import printable
 
 #: A value of any key that has the form of an image with a version. HOST:PORT has not.
@@ -26,6 +27,8 @@ _TAGGED = re.compile(
 _IMAGE = re.compile(r"(?i)(?:image(?:_?name)?(?::\s+name)?|repository): *([\"']?\w.*)")
 #: The lines of a template that choose what runs, and how often.
 _CHOICE = re.compile(r"(?m)^[ -]*(?:image|replicas):.*\{\{.*")
+#: A key of a values file, or a name that a template looks up.
+_NAME = re.compile(r"""(?<![\w-])[\w-]+(?=["']?:)|(?<=[."])[\w-]+""")
 
 
 @define
@@ -76,6 +79,8 @@ class Releases:
             release = evolve(release, values=release.values + self._given(texts))
             try:
                 source = render.template(release, workspace)
+                given = {file: workspace.read(file).text for file in release.values.files}
+                _require_known_names(release, texts | given, source)
             except InputError as error:
                 return Found(problems=[error.diagnostic])
             return _apart(self._search(source, folder), release.note)
@@ -127,6 +132,25 @@ def _apart(found: Found, note: str) -> Found:
         workload = evolve(node.workload, scope=f"{note} {node.workload.scope}")
         found.nodes[index] = system, evolve(node, workload=workload).assuming(note)
     return found
+
+
+def _require_known_names(release: ChartRelease, texts: dict[Path, str], output: Source) -> None:
+    """Raise InputError for a name that neither the chart nor its output has. Helm ignores it."""
+    known = {*_NAME.findall("\n".join(texts.values()))}
+    chart, rendered = release.folder / "Chart.yaml", output.text.lower()
+    # The names of a packed dependency are not known.
+    packed = set[str]()
+    if any(path.suffix == ".tgz" for path in texts):
+        listed = texts.get(chart, "") + texts.get(chart.with_name("requirements.yaml"), "")
+        packed = {"global", "tags", *re.findall(r"[\w-]+", listed)}
+    for name in (option.split("=")[1] for option in release.values.options):
+        parts = re.findall(r"[\w-]+", re.sub(r"\[\d+\]", "", name))
+        for part in parts if packed.isdisjoint(parts[:1]) else ():
+            if part not in known and not re.search(rf"(?<![a-z]){part.lower()}(?![a-z])", rendered):
+                message = f"the chart has no value {name}{did_you_mean(part, sorted(known))}"
+                message = f"{release.note}, but {message}" if release.note else message
+                fix = "Correct the name, or set it in a values file."
+                raise InputError(Place(printable(str(chart)), 1), printable(message), fix)
 
 
 def _unrendered(release: ChartRelease, texts: dict[Path, str]) -> Diagnostic:
