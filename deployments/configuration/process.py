@@ -68,6 +68,7 @@ class Process:
     unknown: constructs that may change anything about the process, and were not applied.
     unknown_environment: sources that may set any variable, such as an absent `envFrom`.
     before_stop: the command that runs before its container is stopped.
+    assigned: the variables that a script has set, which it does after the image's entry point.
     """
 
     workload: Workload
@@ -79,6 +80,7 @@ class Process:
     unknown: tuple[Diagnostic, ...] = ()
     unknown_environment: tuple[Diagnostic, ...] = ()
     before_stop: tuple[Setting, ...] = ()
+    assigned: frozenset[str] = field(default=frozenset(), eq=False)
 
     @property
     def program(self) -> str:

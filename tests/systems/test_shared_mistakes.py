@@ -144,6 +144,7 @@ MISTAKES = {
     "storage/no-volume": ({"volume": ""}, "warning"),
     "network/unknown-peer": ({"third": "n3x"}, "error"),
     "network/separate-networks": ({"networks": ["net#"]}, "error"),
+    "network/default-bridge": ({"network_mode": "bridge"}, "error"),
     "startup/container-name": ({"container_name": "server"}, "error"),
 }
 #: One seed host is enough for these.
@@ -269,10 +270,11 @@ def test_a_baseline_accepts_one_cause_or_the_former_id_of_all(tmp_path, rules, a
 @pytest.mark.parametrize(
     ("then", "directory"), [("", "/bitnami/etcd/data"), ("export ETCD_DATA_DIR=/v;", "/v")]
 )
-def test_sourcing_bitnamis_variables_moves_the_data_directory(tmp_path, then, directory):
+@pytest.mark.parametrize("key", ["entrypoint", "command"])
+def test_sourcing_bitnamis_variables_moves_the_data_directory(tmp_path, key, then, directory):
     script = f". /opt/bitnami/scripts/etcd-env.sh; {then} exec etcd"
     files = alone(
-        "bitnami/etcd:3.5", entrypoint=["bash", "-c", script], environment={"ETCD_DATA_DIR": "/v"}
+        "bitnami/etcd:3.5", environment={"ETCD_DATA_DIR": "/v"}, **{key: ["bash", "-c", script]}
     )
     (node,) = read(tmp_path, files).target.cluster.servers
     assert node.document.settings["data-dir"].text == directory
@@ -404,3 +406,35 @@ def test_a_finding_names_the_image_behind_a_default(tmp_path):
     services = {f"n{n}": {"image": "bitnami/consul:1.21"} for n in "123"}
     (check,) = read(tmp_path, {"compose.yml": yaml.safe_dump({"services": services})}).checks
     assert any("the image's default retry_join" in d.message for d in check.spec.diagnostics)
+
+
+@pytest.mark.parametrize(
+    ("keys", "expected"),
+    [
+        ({"network_mode": "none"}, {"network/separate-networks"}),
+        ({"network_mode": "bridge", "dns": "10.0.0.2"}, set()),
+    ],
+)
+def test_the_network_mode_decides_whether_names_resolve(tmp_path, keys, expected):
+    assert errors(tmp_path, project("Consul", **keys)) == expected
+
+
+@pytest.mark.parametrize(
+    ("suffix", "key", "expected"),
+    [
+        ("KEY", "cg8StVXbQJ0gPvMd9o7yrg==", set()),
+        ("KEY_FILE", "/run/secrets/key", set()),
+        ("KEY", "secret", {"startup/invalid-key"}),
+        ("KEY", "cg#StVXbQJ0gPvMd9o7yrg==", {"security/key-mismatch"}),
+        ("KEY", "", {"security/key-mismatch"}),
+    ],
+)
+def test_bitnamis_variables_give_the_gossip_key(tmp_path, suffix, key, expected):
+    environment = {
+        "CONSUL_BOOTSTRAP_EXPECT": "3",
+        "CONSUL_RETRY_JOIN_ADDRESS": "n1",
+        "CONSUL_GOSSIP_ENCRYPTION": "yes",
+        f"CONSUL_GOSSIP_ENCRYPTION_{suffix}": key,
+    }
+    files = project("Consul", image="bitnami/consul:1.20", command=None, environment=environment)
+    assert errors(tmp_path, files) == expected

@@ -11,6 +11,7 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.reachability import (
     are_apart,
     is_bridged,
@@ -91,16 +92,17 @@ class Network:
         host, port, place = address.host, address.port, address.place
         if not (named := self._named.get(host)):
             return self._unknown_pod(address) or self._unknown_container(server, address)
-        workloads = [other.node.workload for other in named]
+        target = named[0].node.workload
         if (
             all(node.workload.default_bridge for node in self.nodes)
             and server not in named
-            and host == workloads[0].name.lower()
+            and host in (target.name.lower(), plain(target.container_name).lower())
         ):
             message = (
                 "the nodes are listed by name, but on Docker's default network no name resolves"
             )
             fix = "Put them on one network with --network."
+            fix = "Remove network_mode." if target.platform is Platform.COMPOSE else fix
             return finding("network/default-bridge", place, message, fix)
         # A Kubernetes Service may map ports; the name of a container leads to its own.
         listeners = [

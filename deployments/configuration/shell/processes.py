@@ -99,4 +99,5 @@ def process(launch: Launch, workload: Workload) -> Process:
         environment=environment(state),
         unknown=problems,
         unknown_environment=state.unknown_environment,
+        assigned=frozenset(name for name, value in state.variables.items() if not value.setting),
     )

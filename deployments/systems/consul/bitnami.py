@@ -32,13 +32,28 @@ _TEMPLATE = {
 
 
 def of_container(process: Process) -> Iterator[Setting]:
-    """Return the settings of a container that runs the image's start script."""
+    """Yield the settings of a container that runs the image's start script."""
     place = process.workload.place
     if process.files.list("/docker-entrypoint-initdb.d"):
         message = "the scripts in /docker-entrypoint-initdb.d may change any Consul setting"
         raise UnknownValueError(place, message, "Check the resulting configuration directory.")
     mounted = directory(process.files, DIRECTORY)
-    return settings(process.environment, mounted, place)
+    yield from _gossip_key(process)
+    yield from settings(process.environment, mounted, place)
+
+
+def _gossip_key(process: Process) -> Iterator[Setting]:
+    """Yield `encrypt`. It is empty if the start script generates a key."""
+    name = "CONSUL_GOSSIP_ENCRYPTION"
+    switch, key = process.variable(name), process.variable(f"{name}_KEY")
+    if not switch or switch.text.lower() not in ("1", "yes", "true"):
+        return
+    if path := process.variable(f"{name}_KEY_FILE"):
+        key = evolve(path, value=f"${{{path.name}}}", missing=(path.name,))
+    if key and not key.missing and len(f"{key.text}\n") in (16, 24, 32):
+        message = f"only old builds of this image encode {key.name}; the others refuse this key"
+        raise UnknownValueError(key.place, message, "Run consul keygen, and use a current image.")
+    yield evolve(key, name="encrypt") if key else Setting("encrypt", "", switch.place, form="image")
 
 
 def settings(

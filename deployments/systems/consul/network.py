@@ -167,7 +167,12 @@ def _gossip_keys(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     keyless = (node for node, key in zip(servers, keys, strict=True) if not key)
     lacking = any(node.process and not guessed_empty(node) for node in keyless)
     migrating = any("encrypt_verify_incoming" in node.document.settings for node in servers)
-    if len({key.text for key in known}) + (lacking and not migrating) > 1:
+    generated = [key for key in keys if key and key.form == "image" and not key.text]
+    if generated and servers[1:]:
+        message = "the image generates a gossip key for each server, so they cannot join each other"
+        fix = "Set CONSUL_GOSSIP_ENCRYPTION_KEY."
+        yield finding("security/key-mismatch", generated[0].place, message, fix)
+    elif len({key.text for key in known}) + (lacking and not migrating) > 1:
         message = "the servers do not all have the same gossip key, so they cannot join each other"
         yield finding(
             "security/key-mismatch",

@@ -196,7 +196,9 @@ def _bitnami_directory(process: Process, variable: Setting | None) -> Setting:
 def _bitnami(process: Process, variables: dict[str, Setting], direct: bool) -> dict[str, Setting]:
     """Apply etcd-env.sh and, unless the command names etcd itself, setup.sh and run.sh."""
     place = process.workload.place
-    settings = variables | {"data-dir": _bitnami_directory(process, variables.get("data-dir"))}
+    settings = dict(variables)
+    if not (direct and "ETCD_DATA_DIR" in process.assigned):
+        settings["data-dir"] = _bitnami_directory(process, variables.get("data-dir"))
     for name, variable in variables.items():
         target = SCHEMA.spec(name.removesuffix("-file")) if name.endswith("-file") else None
         if name.startswith("cfg-") or name == "conf-file" or (target and not target.ignored):

@@ -6,15 +6,15 @@ FILE = Keys("name", "include", "services volumes configs secrets", "version netw
 INCLUDE = Keys("path env_file project_directory", "path env_file")
 SERVICE = Keys(
     scalars="""build command container_name dockerfile domainname entrypoint env_file extends
-        hostname image network_mode ports scale tmpfs working_dir""",
+        dns dns_search hostname image net network_mode ports scale tmpfs working_dir""",
     lists="""command configs depends_on entrypoint env_file environment external_links extra_hosts
-        links networks ports post_start profiles secrets tmpfs volumes volumes_from""",
+        dns dns_search links networks ports post_start profiles secrets tmpfs volumes volumes_from""",
     mappings="build depends_on deploy environment extends extra_hosts healthcheck networks ports",
     irrelevant="""annotations attach blkio_config cap_add cap_drop cgroup cgroup_parent cpu_count
         cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset
-        credential_spec develop device_cgroup_rules devices dns dns_opt dns_search expose
+        credential_spec develop device_cgroup_rules devices dns_opt expose
         gpus group_add init ipc isolation label_file labels log_driver log_opt
-        logging mac_address mem_limit mem_reservation mem_swappiness memswap_limit net
+        logging mac_address mem_limit mem_reservation mem_swappiness memswap_limit
         oom_kill_disable oom_score_adj pid pids_limit platform pre_stop privileged pull_policy
         pull_refresh_after read_only restart runtime security_opt shm_size stdin_open
         stop_grace_period stop_signal storage_opt sysctls tty ulimits use_api_socket user

@@ -64,7 +64,8 @@ def containers_of(project: Project, workspace: Workspace) -> dict[str, list[Cont
             private_network=_has_private_network(tree),
             published=published(_ports(tree)) if _has_private_network(tree) else None,
             virtual_ip=_has_virtual_ip(tree, project),
-            networks=_networks(tree, project),
+            default_bridge=_is_on_default_bridge(tree, project),
+            networks=_networks(name, tree, project),
             container_name=_container_name(tree, project),
             extra_hosts=_extra_hosts(tree),
             neighbours=services,
@@ -141,18 +142,35 @@ def _hostname(tree: Tree) -> str:
     return "" if hostname.missing else hostname.text
 
 
+def _network_mode(service: Tree) -> str:
+    return service.get("network_mode").text or service.get("net").text
+
+
 def _has_private_network(service: Tree) -> bool:
-    mode = service.get("network_mode").text or service.get("net").text
-    return mode in ("", "bridge", "default")
+    return _network_mode(service) in ("", "bridge", "default")
 
 
-def _networks(service: Tree, project: Project) -> frozenset[str]:
+def _is_on_default_bridge(service: Tree, project: Project) -> bool:
+    """Whether it is on Docker's default network, and nothing in the project makes names resolve."""
+    resolvers = ("links", "external_links", "extra_hosts", "dns", "dns_search")
+    return (
+        _network_mode(service) == "bridge"
+        and not _is_swarm_task(service, project)
+        and not any(other.tree.get(key) for other in project.services.values() for key in resolvers)
+    )
+
+
+def _networks(owner: str, service: Tree, project: Project) -> frozenset[str]:
     """Return the names that Docker has for a service's networks; none if one is unknown."""
+    if _network_mode(service) == "none":
+        return frozenset({f"none of {owner}"})
+    if _is_on_default_bridge(service, project):
+        return frozenset({"bridge"})
     names = set()
     for key in service.get("networks").entries or ("default",):
         network = project.definitions.get("networks", key)
         name = network.get("name") or network.get("external", "name")
-        if name.missing or service.get("network_mode") or service.get("net"):
+        if name.missing or _network_mode(service):
             return frozenset()
         names.add(name.text or key)
     return frozenset(names)
