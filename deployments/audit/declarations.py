@@ -1,7 +1,7 @@
 """Applies the facts, accepted guesses and accepted findings of a settings file."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from itertools import product
 from pathlib import Path
@@ -12,11 +12,12 @@ from splitbrain.audit.checking import describe
 from splitbrain.audit.judgement import NO_VERDICT, Judgement
 from splitbrain.audit.rows import noting, with_cluster
 from splitbrain.audit.settings_file import Acceptance, Scope, Settings
+from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.declared import declaration
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.discovery.inventory import Inventory
-from splitbrain.configuration.settings import Platform
+from splitbrain.configuration.settings import Guess, Platform
 from splitbrain.errors import UsageError
 from splitbrain.failures.preparation import Prepared, parse_option, prepare_within
 
@@ -54,6 +55,9 @@ def with_facts(settings: Settings, inventory: Inventory, row: Prepared) -> Prepa
     if values or require:
         origins = {knob: Origin("option", f"{place} (declared)") for knob, place in places.items()}
         target = evolve(target, given=values | {**target.given}, origins=origins, require=require)
+        # The checks made their guesses without the declared values.
+        stale = {n for check in row.checks for n in check.spec.assumptions if isinstance(n, Guess)}
+        target = evolve(target, cluster=_without_notes(target.cluster, stale))
         row = prepare_within(target, inventory.limits)
     return noting(row, *notes.values(), *_variable_notes(settings, inventory, row))
 
@@ -76,16 +80,20 @@ def without_accepted_guesses(settings: Settings, row: Prepared, used: set[Accept
         if guess.id == entry.guess and _covers(entry.scope, row):
             accepted[guess] = declaration(entry.scope.place, f"that {guess} ({entry.reason})")
             used.add(entry)
+    cluster = _without_notes(cluster, accepted)
+    notes = (*cluster.notes, *accepted.values())
+    return with_cluster(row, evolve(cluster, notes=notes)) if accepted else row
 
+
+def _without_notes(cluster: Cluster, removed: Collection[str]) -> Cluster:
     def others(notes: Sequence[str]) -> tuple[str, ...]:
-        return tuple(note for note in notes if note not in accepted)
+        return tuple(note for note in notes if note not in removed)
 
     nodes = (
         evolve(n, workload=evolve(n.workload, notes=others(n.workload.notes)))
         for n in cluster.nodes
     )
-    notes = (*others(cluster.notes), *accepted.values())
-    return with_cluster(row, evolve(cluster, nodes=tuple(nodes), notes=notes)) if accepted else row
+    return evolve(cluster, nodes=tuple(nodes), notes=others(cluster.notes)) if removed else cluster
 
 
 def with_accepted_findings(settings: Settings, judgement: Judgement) -> Judgement:

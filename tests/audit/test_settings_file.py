@@ -271,6 +271,12 @@ def test_facts_apply_to_their_clusters_and_show_their_line():
     assert rows(options=[("acks", "all")])[0].checks[0].values["acks"] == "all"
 
 
+def test_a_fact_replaces_the_guess_about_it_and_no_other():
+    brokers = BROKERS.replace("MORE]", "KAFKA_AUTO_CREATE_TOPICS_ENABLE=false], ports: ['1:1']")
+    project("set.topic_replicas = 3", {"compose.yml": brokers})
+    assert [guess.id for guess in rows()[0].target.cluster.guesses] == ["compose/shared-port"]
+
+
 def test_a_fact_does_not_override_the_files():
     files = {"compose.yml": BROKERS.replace("MORE", "KAFKA_MIN_INSYNC_REPLICAS=1")}
     project("set.min.insync.replicas = 2", files)
