@@ -2,13 +2,16 @@
 
 import re
 from collections.abc import Iterator
-from functools import cache, lru_cache
+from functools import cache, cached_property, lru_cache
+
+from splitbrain.configuration.vocabulary import NOTHING
 
 #: A shorter text is searched directly.
 _LONG_TEXT = 200
 #: A longer word is encoded data, such as an image.
 _MAX_WORD = 300
 _SEPARATED = re.sub(rb"[^a-z0-9+/]", b" ", bytes(range(256)).lower())
+_LETTERS = re.sub(rb"[^a-z]", b" ", bytes(range(256)))
 _TOKEN = re.compile(r"\\.|\[\^?\]?(?:\\.|[^\]])*\]|\{\d*,?\d*\}|.", re.DOTALL)
 _LITERAL = re.compile(r"""[\w ,:"=/-]|\\[ .:-]""", re.ASCII)
 #: Flags, references and escapes that keep a pattern from being taken apart.
@@ -20,18 +23,26 @@ class Scan:
 
     def __init__(self, text: str) -> None:
         words = set(text.encode("ascii", "replace").translate(_SEPARATED).split())
-        self._words = b" ".join([word for word in words if len(word) <= _MAX_WORD])
+        short = b" ".join([word for word in words if len(word) <= _MAX_WORD])
+        # Most distinct words of a large file are numbers and ids.
+        self._words = b" ".join({*short.translate(_LETTERS).split()})
         self._text, self._results = text, dict[str, bool]()
 
     def contains(self, pattern: str) -> bool:
         """Whether a regular expression matches in the text, in any case."""
         if pattern not in self._results:
-            parts = [entry for entry in _alternatives(pattern) if entry[0] in self._words]
-            lower = self._text.lower() if parts else ""
             self._results[pattern] = any(
-                literal in lower and part.search(lower) for _, literal, part in parts
+                all(word in self._words for word in words)
+                and literal in self._lower
+                and part.search(self._lower)
+                for words, literal, part in _alternatives(pattern)
+                if words[0] in self._words
             )
         return self._results[pattern]
+
+    @cached_property
+    def _lower(self) -> str:
+        return self._text.lower()
 
 
 _cached_scan = lru_cache(maxsize=2048)(Scan)
@@ -39,6 +50,8 @@ _cached_scan = lru_cache(maxsize=2048)(Scan)
 
 def contains(pattern: str, text: str) -> bool:
     """Whether a regular expression matches in a text, in any case."""
+    if pattern == NOTHING:
+        return False
     if len(text) < _LONG_TEXT:
         return bool(_in_lower_case(pattern).search(text.lower()))
     return _cached_scan(text).contains(pattern)
@@ -51,15 +64,15 @@ def _in_lower_case(pattern: str) -> re.Pattern[str]:
 
 
 @cache
-def _alternatives(pattern: str) -> list[tuple[bytes, str, re.Pattern[str]]]:
-    """Split a pattern at `|`. Each part comes with a word and a text that all its matches have."""
+def _alternatives(pattern: str) -> list[tuple[list[bytes], str, re.Pattern[str]]]:
+    """Split a pattern at `|`. Each part comes with words and a text that all its matches have."""
     alternatives = []
     for literals, part in [("", pattern)] if _INDIVISIBLE.search(pattern) else _split(pattern):
-        word = max(re.findall("[a-z0-9]+", literals), key=len, default="")
+        words = sorted(re.findall(b"[a-z]+", literals.encode()), key=len, reverse=True)
         # `re` skips ahead to a literal only if the pattern begins with it.
         part = re.sub(r"^\\b([a-z]+)(?![?*+{])", r"\1(?<=\\b\1)", part)
         alternatives.append(
-            (word.encode(), max(literals.split("\0"), key=len), _in_lower_case(part))
+            (words or [b""], max(literals.split("\0"), key=len), _in_lower_case(part))
         )
     return alternatives
 

@@ -74,7 +74,8 @@ class Secrets:
 
     environ: Mapping[str, str] = field(factory=dict, repr=False)
     products: str = NOTHING
-    _values: set[str] = field(factory=set, init=False, repr=False)
+    #: Each with its lower-case form.
+    _values: dict[str, str] = field(factory=dict, init=False, repr=False)
     #: The secret variables that no file has named yet, and the values of the others.
     _unnamed: dict[str, list[str]] = field(factory=dict, init=False, repr=False)
     _named: set[str] = field(factory=set, init=False, repr=False)
@@ -90,7 +91,7 @@ class Secrets:
 
     def scan(self, text: str) -> None:
         """Note the secrets in a text, which need not be well-formed, and the variables it names."""
-        candidates = [line for line in text.splitlines() if _HINT.search(line.lower())]
+        candidates = [line for line in {*text.splitlines()} if _HINT.search(line.lower())]
         for line in (_USE.sub("$x ", _COMMENT.sub("", line)) for line in candidates):
             for match in _ASSIGNMENT.finditer(line):
                 if not _PROSE.match(line, match.start()) or match.group() == line.strip():
@@ -108,7 +109,7 @@ class Secrets:
                 self._add(setting.value if isinstance(setting.value, str) else setting.value[-1])
 
     def _add(self, *values: str) -> None:
-        self._values.update(value for value in values if not _NOT_SECRET.fullmatch(value))
+        self._values.update((v, v.lower()) for v in values if not _NOT_SECRET.fullmatch(v))
 
     def _is_word(self, value: str) -> bool:
         return bool(re.fullmatch(f"(?i)(?:{_WORDS}|{self.products})s?", value))
@@ -137,7 +138,7 @@ class Secrets:
     def _patterns(self, text: str) -> Iterator[str]:
         lower = text.lower()
         yield from (f"(?i){re.escape(part)}" for part in self._fragments if part in lower)
-        for value in (value for value in self._values if value.lower() in lower):
+        for value in (value for value, folded in self._values.items() if folded in lower):
             if _DISTINCTIVE.fullmatch(value):
                 yield f"(?i){re.escape(value)}"
             else:

@@ -62,6 +62,7 @@ class Workspace:
     vocabulary: Vocabulary = field(factory=Vocabulary)
     texts: _Texts = field(factory=_Texts, eq=False, repr=False)
     _cache: dict[Path, Source] = field(factory=dict, init=False)
+    _real: dict[Path, Path] = field(factory=dict, init=False, eq=False, repr=False)
 
     @property
     def sources(self) -> tuple[Source, ...]:
@@ -75,15 +76,20 @@ class Workspace:
         """
         path = Path(os.path.normpath(path))
         try:
-            real = path.resolve()
+            real = self._resolve(path)
             roots = filter(None, (self.root, *self.other_roots))
-            if any(real.is_relative_to(root.resolve()) for root in roots):
+            if any(real.is_relative_to(self._resolve(root)) for root in roots):
                 return path if real.is_file() or real.is_dir() else None
             problem, cause = "is outside the folder that is checked", Cause.ABSENT_FILE
         except (OSError, ValueError, RuntimeError) as error:
             problem, cause = f"cannot be read: {error}", Cause.OTHER
         message = f"{printable(str(path))} {problem}"
         raise unknown(reference, message, cause=cause, subject=str(path)).error()
+
+    def _resolve(self, path: Path) -> Path:
+        if path not in self._real:
+            self._real[path] = path.resolve()
+        return self._real[path]
 
     def generate(self, path: Path, source: Source) -> None:
         """Record a file that a script writes."""

@@ -16,6 +16,7 @@ from splitbrain.configuration.diagnostics import Cause, Diagnostic, Place, unkno
 from splitbrain.configuration.discovery.found import Found
 from splitbrain.configuration.limits import reading
 from splitbrain.configuration.platforms import helm, scripts
+from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.traces.characters import printable
@@ -57,6 +58,7 @@ _FORMATS = (
 _WORDS = {
     "Ansible playbook": (" tasks:", " roles:", " import_playbook:"),
     "cloud-init file": ("#cloud-config",),
+    "CloudFormation template": ("AWS::",),
 }
 _COMMENT = re.compile(r"(?mi)^[ \t]*(?:#|//|rem |::).*")
 #: An Ansible task that only fetches an image.
@@ -116,8 +118,12 @@ def unread(
     """Report the files that deploy a system, unless `found` already accounts for them."""
     formats = {source: name for source in sources if (name := format_of(source))}
     for system in systems:
-        alias = re.compile(system.vocabulary.aliases, re.IGNORECASE)
-        own = [s for s in formats if system.mentioned(f"{s.file} {s.text}") or alias.search(s.text)]
+        alias = system.vocabulary.aliases
+        own = [
+            s
+            for s in formats
+            if system.mentioned(s.file) or system.mentioned(s.text) or contains(alias, s.text)
+        ]
         if not own:
             continue
         nodes = [node for owner, node in found.nodes if owner is system and not node.fragment]

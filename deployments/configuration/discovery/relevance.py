@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
-from functools import partial
+from functools import lru_cache, partial
 from pathlib import Path
 
 from splitbrain.configuration.container import Deployment
@@ -35,7 +35,7 @@ LAUNCHERS: tuple[tuple[Callable[[Source], bool], Callable[..., Deployment]], ...
 #: The lines of a deployment file that say what it runs.
 _IMAGE = re.compile(r"(?m)(?:\b(?:image|repository)\"?:|^FROM)[ \t]+[\"']?([^\s\"',]+)")
 _INDIRECT = re.compile(
-    r"(?m)^[ \t]*(?:build|context|dockerfile|file|path):.*|\bimage:.*(?:[{$<%]|@(?!sha256)).*"
+    r"(?m)^[ \t]*+(?:build|context|dockerfile|file|path):.*|\bimage:.*(?:[{$<%]|@(?!sha256)).*"
 )
 #: Lines in which a program's name is a folder or part of a message.
 _NO_COMMAND = re.compile(
@@ -54,7 +54,7 @@ _ENDINGS = (
     "|image|img|tag|version|repo|conf|config"
 )
 _CHART = re.compile(r"\bchart: *[\"']?([\w./-]+)")
-_KIND = re.compile(r"(?m)^[ \t-]*\"?kind\"?: *\"?(\w+)")
+_KIND = re.compile(r"(?m)^[ \t-]*+\"?kind\"?: *\"?(\w+)")
 _NAME = re.compile(r"(?:name|serviceName|app)\"?: *[\"']?([\w.-]+)")
 
 
@@ -159,23 +159,30 @@ def concerns(system: SystemSpec, source: Source) -> bool:
         return system.is_started_by(_NO_COMMAND.sub("", text))
     if is_settings(system, source):
         return True
-    built = _INDIRECT.findall(text) + (_SERVICE.findall(text) if "build:" in text else [])
+    images, built, kinds, names = _workloads(text)
     return (
-        any(system.image(image) for image in _IMAGE.findall(text))
+        any(map(system.image, images))
         or any(_is_named(system, _TOOL.sub("", line)) for line in built)
         or ("containers:" in text and system.is_started_by(text))
         or any(
             (system.is_name(kind) and not kind.endswith("Role"))
             or (kind in system.kinds and system.may_be_cluster(text))
-            for kind in _KIND.findall(text)
+            for kind in kinds
         )
-        or any(map(system.is_name, _imageless_names(text)))
-        or any(map(system.is_name, _CHART.findall(text)))
+        or any(map(system.is_name, names))
         or (
             source.basename.lower().startswith("kustomization")
             and _is_named(system, _DEFINITIONS.sub("", text))
         )
     )
+
+
+@lru_cache(maxsize=1)
+def _workloads(text: str) -> tuple[list[str], ...]:
+    """Return the images, the lines that build one, the kinds and the names, once for all systems."""
+    built = _INDIRECT.findall(text) + (_SERVICE.findall(text) if "build:" in text else [])
+    names = [*_imageless_names(text), *_CHART.findall(text)]
+    return _IMAGE.findall(text), built, _KIND.findall(text), names
 
 
 def is_settings(system: SystemSpec, source: Source) -> bool:

@@ -55,9 +55,8 @@ _IRRELEVANT = ("LABEL", "MAINTAINER", "EXPOSE", "USER", "VOLUME", "STOPSIGNAL", 
 
 def is_dockerfile(source: Source) -> bool:
     """Whether a text is a Dockerfile."""
-    lines = (line.strip() for line in source.text.splitlines())
-    first = next((line for line in lines if line and not line.startswith("#")), "")
-    return first[:5].upper().startswith(("FROM ", "ARG ")) and bool(_FROM.search(source.text))
+    begins = re.match(r"(?i)(?:\s|#[^\r\n]*)*+(?:FROM|ARG) ", source.text)
+    return bool(begins and _FROM.search(source.text))
 
 
 _REQUIRED = re.compile(

@@ -141,7 +141,7 @@ def _declared(chart: Tree, options: Tree, *others: Tree) -> Release:
 
 def of_helmfile(source: Source) -> Iterator[Release]:
     """Yield the releases of a helmfile. Those of a templated one have unknown values."""
-    if not re.search(r"(?m)^releases:", source.text):
+    if "\nreleases:" not in f"\n{source.text}":
         return
     with suppress(InputError):
         for root in load(source):

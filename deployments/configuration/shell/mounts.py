@@ -3,7 +3,7 @@
 import os
 import posixpath
 import re
-from collections.abc import Iterator
+from functools import lru_cache
 from pathlib import Path
 from posixpath import normpath
 
@@ -33,10 +33,13 @@ def below(path: str, directory: str) -> str | None:
     return path[len(prefix) :] if (path + "/").startswith(prefix) else None
 
 
-def ancestors(path: str) -> Iterator[str]:
-    """Yield the directories above a path, nearest first."""
+@lru_cache(maxsize=256)
+def ancestors(path: str) -> tuple[str, ...]:
+    """Return the directories above a path, nearest first."""
+    parents = []
     while (parent := posixpath.dirname(path)) and parent != path:
-        yield (path := parent)
+        parents.append(path := parent)
+    return tuple(parents)
 
 
 @frozen(eq=False)

@@ -9,11 +9,12 @@ from splitbrain.configuration.shell.text import UNKNOWN, UndecidableError
 
 Match = regex.Match[str]
 BRACKET = r"\[[!^]?+\]?+(?:\[:\w+:\]|[^\]])*+\]"
+_ESCAPED = {ord(char): f"\\{char}" for char in "[]\\*?.+^$(){}|"}
 
 
 def escape(text: str) -> str:
     """Quote a string for a glob pattern or an extended regular expression."""
-    return re.sub(r"[][\\*?.+^$(){}|]", r"\\\g<0>", text)
+    return text.translate(_ESCAPED)
 
 
 def from_glob(pattern: str) -> str:

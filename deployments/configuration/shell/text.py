@@ -36,6 +36,7 @@ def limit(size: int, maximum: int = MAX_SIZE) -> None:
         raise LimitError
 
 
+@lru_cache(maxsize=1024)
 def placeholder(name: str) -> str:
     """Return an unknown value."""
     return _OPEN + "".join(chr(_PLANE + min(ord(char), 0xFFFB)) for char in name)

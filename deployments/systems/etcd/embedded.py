@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import unknown
+from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Document, Workload
 from splitbrain.configuration.sources import Source
 
@@ -27,7 +28,9 @@ _FIX = "Check the output of `etcdctl member list`."
 
 def references(source: Source) -> Iterator[Node]:
     """Yield a member with unknown settings if a text starts one of these distributions."""
-    if source.basename.endswith(".txt") or _OTHER.search(code := _without_comments(source.text)):
+    code = _without_comments(source.text)
+    signed = any(contains(sign, code) for sign in SIGNS.values())
+    if not signed or source.basename.endswith(".txt") or _OTHER.search(code):
         return
     for name, sign in SIGNS.items():
         match = re.search(sign, code, re.IGNORECASE)

@@ -10,6 +10,7 @@ from splitbrain.configuration.grouping.proximity import (
     without_init_scripts,
     without_launchers,
 )
+from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import Grouping
@@ -29,7 +30,8 @@ _DOWNLOAD = re.compile(r"(?m)^[^#\n]{0,300}?\bkafka_2\.\d+-(\d+\.\d+\.\d+)")
 
 def references(source: Source) -> Iterator[Node]:
     """Yield a fragment for each such line."""
-    for match in _CONNECT.finditer(source.text) if "factor" in source.text.lower() else ():
+    is_connect = contains("storage.replication.factor", source.text)
+    for match in _CONNECT.finditer(source.text) if is_connect else ():
         place, name = source.place_at(match.start(1)), match[1].lower().replace("_", ".")
         yield fragment(CONNECT, Workload(place), [Setting(name, match[2], place)])
     if source.basename.startswith("application") and (acks := _ACKS.search(source.text)):

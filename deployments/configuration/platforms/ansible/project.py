@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from fnmatch import fnmatchcase
-from functools import cached_property
+from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -133,8 +133,7 @@ class Project:
             self.budget.spend(len(source.text) // 20)
             if source.text.startswith("$ANSIBLE_VAULT"):
                 self.unread[f"the encrypted file {source.file}"] = None
-            roots = load(source, tags=("!vault", "!unsafe"))
-            self.parsed[path] = next(filter(None, roots), Tree(source.place()))
+            self.parsed[path] = _parse(source)
         return self.parsed[path]
 
     def named(self, stem: Path) -> list[Path]:
@@ -145,6 +144,12 @@ class Project:
     def variables(self, stem: Path) -> dict[str, Any]:
         """Return the variables in the files of a name. Raises InputError."""
         return self.layered(*(mapping(self.tree(path)) for path in self.named(stem)))
+
+
+@lru_cache(maxsize=128)
+def _parse(source: Source) -> Tree:
+    """Playbooks and inventories share their roles, so each file is parsed only once."""
+    return next(filter(None, load(source, tags=("!vault", "!unsafe"))), Tree(source.place()))
 
 
 def mapping(tree: Tree) -> dict[str, Any]:

@@ -171,7 +171,7 @@ class Scope:
             return bounded({self.expand(key): self.expand(item) for key, item in value.items()})
         if isinstance(value, list):
             return bounded([*map(self.expand, value)])
-        if not (isinstance(value, str) and re.search(r"\{[{%]", value)):
+        if not (isinstance(value, str) and ("{{" in value or "{%" in value)):
             return value
         places = origin(value, self.project.place)
         # Outside template files, Ansible takes the backslashes of an expression literally.

@@ -1,8 +1,9 @@
 """Ansible's values as plain Python data. An unknown value is a placeholder of the shell layer."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
+from functools import lru_cache
 from typing import Any, Self
 
 import yaml
@@ -25,6 +26,7 @@ FAILURES = (
     *(UndecidableError, TypeError, ValueError, LookupError, AttributeError),
     *(ArithmeticError, re.error),
 )
+_typed_scalar = lru_cache(maxsize=1024)(yaml.safe_load)
 _TYPED = re.compile(r"(?i)true|false|yes|no|on|off|[-+]?[\d.]{1,18}")
 
 
@@ -78,7 +80,7 @@ def native(tree: Tree) -> Any:
         return [*map(native, tree.data)]
     if tree.plain and _TYPED.fullmatch(tree.text):
         with suppress(ValueError):
-            return yaml.safe_load(tree.text)
+            return _typed_scalar(tree.text)
     return Argument(tree.text, tree.source("").places) if tree else None
 
 
@@ -98,11 +100,20 @@ def _parts(value: Any) -> Iterator[Any]:
 
 def bounded(value: Any) -> Any:
     """Return a value. Raises LimitError if it is too large."""
-    size = 0
-    for part in _parts(value):
-        size += len(part) + 1 if isinstance(part, str) else 10
-        limit(size)
+    limit(_size([value]))
     return value
+
+
+def _size(parts: Iterable[Any]) -> int:
+    size = 0
+    for part in parts:
+        if isinstance(part, str):
+            size += len(part) + 1
+        elif isinstance(part, dict):
+            limit(size := size + 10 + 10 * len(part) + _size(part) + _size(part.values()))
+        else:
+            limit(size := size + 10 + (_size(part) if isinstance(part, list | tuple) else 0))
+    return size
 
 
 def certain(value: Any) -> Any:

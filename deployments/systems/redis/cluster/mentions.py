@@ -9,6 +9,7 @@ from pathlib import Path
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError
+from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.models.systems.redis.command import make_node, windows_commands
@@ -36,6 +37,8 @@ _MAX_MENTIONS = 200
 def references(source: Source) -> Iterator[Node]:
     """Yield the commands in a text that create a cluster."""
     yield from windows_commands(source)
+    if not contains(r"--cluster\s|redis-trib|cluster\s+replicate", source.text):
+        return
     commands = list(_COMMAND.finditer(source.text))
     second = commands[1:2] if source.file.endswith(".sh") else []
     for match in [*_LATER.finditer(source.text), *second][:1]:
