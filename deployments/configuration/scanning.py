@@ -42,7 +42,8 @@ class Scan:
 
     @cached_property
     def _lower(self) -> str:
-        return self._text.lower()
+        # Patterns are lowered only in ASCII, which is much faster on texts in other scripts.
+        return self._text.encode(errors="replace").lower().decode()
 
 
 _cached_scan = lru_cache(maxsize=2048)(Scan)
@@ -70,7 +71,7 @@ def _alternatives(pattern: str) -> list[tuple[list[bytes], str, re.Pattern[str]]
     for literals, part in [("", pattern)] if _INDIVISIBLE.search(pattern) else _split(pattern):
         words = sorted(re.findall(b"[a-z]+", literals.encode()), key=len, reverse=True)
         # `re` skips ahead to a literal only if the pattern begins with it.
-        part = re.sub(r"^\\b([a-z]+)(?![?*+{])", r"\1(?<=\\b\1)", part)
+        part = re.sub(r"^\\b([A-Za-z]+)(?![?*+{])", r"\1(?<=\\b\1)", part)
         alternatives.append(
             (words or [b""], max(literals.split("\0"), key=len), _in_lower_case(part))
         )

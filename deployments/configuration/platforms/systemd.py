@@ -62,6 +62,8 @@ _Service = dict[str, list[Setting]]
 
 def is_unit(source: Source) -> bool:
     """Whether a text is a service unit or a drop-in."""
+    if "[Service]" not in source.text:
+        return False
     lines = (line.strip() for line in source.text.splitlines())
     first = next((line for line in lines if line and line[0] not in "#;"), "")
     # systemd ignores text before the first section, such as the command that opened the file.

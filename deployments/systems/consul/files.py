@@ -40,6 +40,9 @@ _NAME = re.compile(r"standard input|.*\.(?:hcl|json|j2|erb|tm?pl|tftpl|template)
 _KEYS = "bootstrap_expect|retry_join|start_join|data_dir|client_addr|node_name|datacenter"
 _AGENT = re.compile(rf'(?m)(?:^|[{{,])[ \t]*(?:"(?:{_KEYS})"\s*[:=]|(?:{_KEYS})\s*=)')
 _SERVER = re.compile(r'(?m)(?:"server"\s*[:=]|^[ \t]*server\s*=)\s*(?:true|\$|\{[{%]|<%)')
+#: A text has one of these if either pattern above matches, and they are found much faster.
+_SIGNS = "|".join(rf'{key}"?\s*[:=]' for key in _KEYS.split("|"))
+_SIGNS += r'|server"?\s*[:=]\s*(?:true|\$|\{[{%]|<%)'
 #: Blocks of Nomad, Vault, Terraform and Packer, whose settings have similar names.
 _FOREIGN = re.compile(
     r'(?m)^(?:job|storage|listener|resource|variable|module|source) +"|^inputs\b|\A#!'
@@ -108,7 +111,7 @@ def is_server(document: Document) -> bool:
 def recognise(source: Source) -> bool:
     """Whether a text configures a Consul agent."""
     text = source.text
-    if not (_NAME.fullmatch(source.basename) and contains(rf'{_KEYS}|server"?\s*[:=]', text)):
+    if not (_NAME.fullmatch(source.basename) and contains(_SIGNS, text)):
         return False
     if not (_AGENT.search(text) or _SERVER.search(text)):
         return False

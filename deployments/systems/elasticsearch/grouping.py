@@ -7,6 +7,7 @@ from contextlib import suppress
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.grouping.proximity import folder, share_out
+from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Document, Platform, Setting, Workload
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.configuration.system import Grouping
@@ -33,6 +34,8 @@ _VERSION = re.compile(
 
 def packages(source: Source) -> Iterator[Node]:
     """Yield a fragment for each version of Elasticsearch that a text installs."""
+    if not contains("elastic|es_version", source.text):
+        return
     for number, line in enumerate(source.text.split("\n"), 1):
         if (match := _VERSION.search(line)) and not line.lstrip().startswith("#"):
             place = source.place(number)

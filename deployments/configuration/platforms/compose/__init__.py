@@ -48,13 +48,14 @@ def _has_services(source: Source) -> bool:
     text = source.text
     if _FILE_NAME.fullmatch(source.basename) or ("include:" in text and _INCLUDE.search(text)):
         return True
-    if not any(map(text.__contains__, _REQUIRED)):
+    is_json = bool(re.match(r"\s*\{", text))
+    if not any(map(text.__contains__, ("services",) if is_json else _REQUIRED)):
         return False
     if source.basename.endswith(".txt") and not re.match(
         r"(?:\s|#.*\n|---\n)*(?:\{|[\w-]+:)", text
     ):
         return False  # Notes that quote a Compose file.
-    if text.lstrip().startswith("{"):
+    if is_json:
         return bool(
             re.search(r'services(?<=\bservices)"?\s*:\s*[{\w]', text) and _SERVICE_KEY.search(text)
         )
