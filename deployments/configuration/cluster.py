@@ -52,7 +52,7 @@ class Node:
 
     def assuming(self, *notes: str) -> "Node":
         """Return the node with further notes."""
-        return evolve(self, workload=evolve(self.workload, notes=(*self.workload.notes, *notes)))
+        return evolve(self, workload=self.workload.assuming(*notes))
 
     def storage(self, directory: str) -> Storage:
         """Return the storage behind its data directory. Raises InputError if it is unknown."""

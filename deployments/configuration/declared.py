@@ -25,9 +25,6 @@ class HelmValues:
     files: tuple[Path, ...] = ()
     options: tuple[str, ...] = ()
 
-    def __bool__(self) -> bool:
-        return bool(self.files or self.options)
-
     def __add__(self, other: "HelmValues") -> "HelmValues":
         return HelmValues((*self.files, *other.files), (*self.options, *other.options))
 

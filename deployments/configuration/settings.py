@@ -11,7 +11,7 @@ from difflib import get_close_matches
 from enum import StrEnum
 from typing import Self
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.configuration.diagnostics import ContradictionError as ContradictionError
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
@@ -168,6 +168,10 @@ class Workload:
         if isinstance(label := self.wrapping, Platform):
             return label
         return Platform.OTHER if label else Platform.FILE
+
+    def assuming(self, *notes: str) -> "Workload":
+        """Return the workload with further notes."""
+        return evolve(self, notes=(*self.notes, *notes))
 
     @property
     def release(self) -> Release:

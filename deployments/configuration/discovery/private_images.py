@@ -39,7 +39,7 @@ def as_declared(
         return evolve(container, workload=workload, init=init)
     return evolve(
         container,
-        workload=evolve(container.workload, notes=(*container.workload.notes, alias.note)),
+        workload=container.workload.assuming(alias.note),
         image=alias.image,
         build=None,
         environment={**alias.environment, **container.environment},

@@ -72,7 +72,7 @@ def machines(source: Source, workspace: Workspace, programs: Programs) -> list[M
         for machine in found if resource.get("Type").text == "AWS::SSM::Association" else ():
             machine.distrust(resource.place, "this resource may change the machines")
     for machine in found:
-        machine.workload = evolve(machine.workload, notes=(*machine.workload.notes, *guesses))
+        machine.workload = machine.workload.assuming(*guesses)
     return found
 
 

@@ -253,7 +253,7 @@ def _comparable(name: str) -> str:
 
 def _noted(container: Container, *notes: str) -> Container:
     workload = container.workload
-    return evolve(container, workload=evolve(workload, notes=(*workload.notes, *notes)))
+    return evolve(container, workload=workload.assuming(*notes))
 
 
 def without_guess(container: Container) -> Container | None:

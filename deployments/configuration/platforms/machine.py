@@ -184,7 +184,7 @@ class Machine:
             state,
             self.programs,
         )
-        self.workload = evolve(self.workload, notes=(*self.workload.notes, *guesses))
+        self.workload = self.workload.assuming(*guesses)
         if end.aborted and not state.files.provided.prepared:
             # The script may require the server that is taken to be absent at first.
             files = evolve(state.files, provided=evolve(state.files.provided, prepared=True))
@@ -192,7 +192,7 @@ class Machine:
             if not again.aborted:
                 end, self.workload = (
                     again,
-                    evolve(self.workload, notes=(*self.workload.notes, _PREPARED)),
+                    self.workload.assuming(_PREPARED),
                 )
         for problem in end.unknown:
             words = render(flatten(tuple(x for x in lines if x.place == problem.location))).split()

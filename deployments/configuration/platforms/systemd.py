@@ -154,7 +154,7 @@ def _start(
         and setting.text.startswith("-")
         and not end.files.get(str(setting.value)[1:])
     )
-    workload = evolve(workload, notes=(*workload.notes, *notes))
+    workload = workload.assuming(*notes)
     deployment = scripts.started(source, end, workload)
     deployment.containers = [
         evolve(container, workload=evolve(container.workload, replicas=None))

@@ -87,7 +87,7 @@ def process(launch: Launch, workload: Workload) -> Process:
     """Describe a server or tool that a script starts."""
     state, problems = launch.state, launch.state.unknown
     if launch.condition and launch.kind == "tool":
-        workload = evolve(workload, notes=(*workload.notes, conditional_command(state.place)))
+        workload = workload.assuming(conditional_command(state.place))
     elif launch.condition:
         message = "whether a server starts depends on this condition, which is decided at run time"
         problems += (unknown(launch.condition, message),)

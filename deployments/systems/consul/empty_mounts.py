@@ -54,7 +54,7 @@ def emptied(process: Process, directories: Sequence[str], workspace: Workspace) 
     return evolve(
         process,
         files=evolve(files, provided=evolve(files.provided, mounts=tuple(kept))),
-        workload=evolve(process.workload, notes=(*process.workload.notes, *new.values())),
+        workload=process.workload.assuming(*new.values()),
     )
 
 

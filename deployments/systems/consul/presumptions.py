@@ -32,7 +32,7 @@ def presumed_server(process: Process) -> Process | None:
                 )
                 return evolve(
                     process,
-                    workload=evolve(process.workload, notes=(*process.workload.notes, guess)),
+                    workload=process.workload.assuming(guess),
                     argv=tuple(Setting("command", word, place) for word in words),
                     overrides_entrypoint=True,
                 )

@@ -121,7 +121,7 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
             message = f"the start script of the image {name} is not known"
             raise UnknownValueError(workload.place, message, "Give the etcd command explicitly.")
         text = f"the image {name} passes its settings to the server unchanged"
-        workload = evolve(workload, notes=(*workload.notes, Guess(text, "image/passes-settings")))
+        workload = workload.assuming(Guess(text, "image/passes-settings"))
     if image is BITNAMI and not (direct and process.overrides_entrypoint):
         settings = _bitnami(process, variables, direct)
     settings = settings | flags(words)

@@ -234,7 +234,7 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     if module:
         workspace.used.update(source.file for source in spring.folder_sources(module.files, "."))
         note = f"the packaged settings are those in {Path(module.files.place.file).parent}"
-        workload = evolve(workload, notes=(*workload.notes, note))
+        workload = workload.assuming(note)
     files = module.files if module else process.files
     node = inputs.node_of(application, application.names(spring.ACTIVE), workload, files)
     problems = [

@@ -26,7 +26,7 @@ _OPERATOR = "the operator's own repairs are not modelled"
 
 def resource(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
     """Yield the pods of a resource. Replication is only yielded with the sentinels that watch it."""
-    workload = evolve(resource.workload, notes=(*resource.workload.notes, _OPERATOR))
+    workload = resource.workload.assuming(_OPERATOR)
     resource = evolve(resource, workload=workload)
     spec, version = resource.tree.get("spec"), resource.tree.get("apiVersion")
     if resource.kind == "RedisFailover":

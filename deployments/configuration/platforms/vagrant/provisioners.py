@@ -331,7 +331,7 @@ def _play(
         return
     for name, machine in by_name.items():
         machine.state, workload = run.hosts[name].state, machine.workload
-        machine.workload = evolve(workload, notes=(*workload.notes, *project.notes))
+        machine.workload = workload.assuming(*project.notes)
         machine.problems |= run.problems
         machine.versions |= run.hosts[name].versions
     workspace.used.update(project.read(file).file for file in project.parsed)
