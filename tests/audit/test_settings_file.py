@@ -271,6 +271,12 @@ def test_facts_apply_to_their_clusters_and_show_their_line():
     assert rows(options=[("acks", "all")])[0].checks[0].values["acks"] == "all"
 
 
+def test_a_fact_replaces_the_guess_about_it_and_no_other():
+    brokers = BROKERS.replace("MORE]", "KAFKA_AUTO_CREATE_TOPICS_ENABLE=false], ports: ['1:1']")
+    project("set.topic_replicas = 3", {"compose.yml": brokers})
+    assert [guess.id for guess in rows()[0].target.cluster.guesses] == ["compose/shared-port"]
+
+
 def test_a_fact_does_not_override_the_files():
     files = {"compose.yml": BROKERS.replace("MORE", "KAFKA_MIN_INSYNC_REPLICAS=1")}
     project("set.min.insync.replicas = 2", files)
@@ -327,6 +333,28 @@ def test_values_and_set_go_to_helm_unless_a_cluster_takes_the_name(command):
     assert row.target.given == {"minimum_master_nodes": 2}
     assert command("audit", "db", "--render", "--set", "cuont=3") == 2
     assert command("audit", "db", "--values", "a,b.yaml") == 2
+
+
+@needs_helm
+@pytest.mark.parametrize(
+    ("settings", "options", "nearest"),
+    [
+        ('charts = [{path = "db", set.cuont = 3}]', [], "count"),
+        ("", ["--set", "image.tga=6.7.0"], "tag"),
+    ],
+)
+def test_a_misspelt_helm_value_gets_no_verdict(command, settings, options, nearest):
+    project(settings, CHART)
+    assert command("audit", "--render", *options) == 10
+    assert f'"{nearest}"?' in command.out and ".;" not in command.out
+
+
+@needs_helm
+def test_a_chart_may_pass_any_name_through():
+    template = CHART["db/templates/a.yaml"] + "      nodeSelector: {{ toJson .Values.on }}\n"
+    files = CHART | {"db/templates/a.yaml": template}
+    project('charts = [{path = "db", set.on.disk = "ssd"}]', files)
+    assert rows(rendering=True)
 
 
 @pytest.mark.parametrize("options", [(), pytest.param(["--render"], marks=needs_helm)])

@@ -121,7 +121,7 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
             message = f"the start script of the image {name} is not known"
             raise UnknownValueError(workload.place, message, "Give the etcd command explicitly.")
         text = f"the image {name} passes its settings to the server unchanged"
-        workload = evolve(workload, notes=(*workload.notes, Guess(text, "image/passes-settings")))
+        workload = workload.assuming(Guess(text, "image/passes-settings"))
     if image is BITNAMI and not (direct and process.overrides_entrypoint):
         settings = _bitnami(process, variables, direct)
     settings = settings | flags(words)
@@ -196,7 +196,9 @@ def _bitnami_directory(process: Process, variable: Setting | None) -> Setting:
 def _bitnami(process: Process, variables: dict[str, Setting], direct: bool) -> dict[str, Setting]:
     """Apply etcd-env.sh and, unless the command names etcd itself, setup.sh and run.sh."""
     place = process.workload.place
-    settings = variables | {"data-dir": _bitnami_directory(process, variables.get("data-dir"))}
+    settings = dict(variables)
+    if not (direct and "ETCD_DATA_DIR" in process.assigned):
+        settings["data-dir"] = _bitnami_directory(process, variables.get("data-dir"))
     for name, variable in variables.items():
         target = SCHEMA.spec(name.removesuffix("-file")) if name.endswith("-file") else None
         if name.startswith("cfg-") or name == "conf-file" or (target and not target.ignored):
