@@ -124,7 +124,7 @@ def is_noticed(case, expected):
         return True
 
 
-@pytest.mark.slow
+@pytest.mark.extended
 @pytest.mark.parametrize("name", CONDITIONS)
 def test_each_side_condition_is_needed(name, monkeypatch):
     case = CONDITIONS[name].case()

@@ -38,6 +38,7 @@ class Case:
     """Like `QuorumModel`."""
 
     seed = 2
+    real = None
 
     def __init__(self, model, *properties, folds=(), most_states=30, **scope):
         self.model, self.most_states, self.seen = model(), most_states, set()
@@ -45,7 +46,7 @@ class Case:
 
         def record(view, seen=None):
             self.seen.add((view.x, view.y, seen))
-            return True
+            return self.real is None or (view.x, view.y, seen) in self.real
 
         recorder = record if folds else lambda view: record(view)
         recorder.__name__ = recorder.__doc__ = "record"
