@@ -39,7 +39,11 @@ FIVE = {
     **{f"{name} --nodes 5": 2 for name in ("raft", "bully", "etcd", "mongodb", "redis-sentinel")},
 }
 FURTHER = dict.fromkeys(
-    ("zab --nodes 5", "multi-paxos --nodes 5", "raft --nodes 5 --crashes 1 --restarts 1"), 20
+    (
+        *(f"{name} --nodes 5" for name in ("zab", "multi-paxos", "kraft")),
+        "raft --nodes 5 --crashes 1 --restarts 1",
+    ),
+    20,
 )
 
 
