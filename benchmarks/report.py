@@ -254,5 +254,6 @@ means that splitbrain is faster. `python -m benchmarks` generates this page; do 
 
 Without `--brief` there are more workloads and configurations.
 `--quick` uses smaller sizes, `--tlc JAR` adds TLC, `--before PYTHON` compares CPU time and memory with
-one run of another installed version, `--growth` measures scaling and `--probe` the speed of memory (it needs numba).
+one run of another installed version, `--growth` measures scaling and `--probe` the speed of memory
+(it needs numba).
 """
