@@ -142,9 +142,9 @@ def test_folders_that_are_no_place_for_code(
 @pytest.mark.slow
 @pytest.mark.skipif(os.name != "posix" or os.geteuid() != 0, reason="only root gives files away")
 def test_where_nothing_can_be_kept_code_serves_one_run(tmp_path: Path) -> None:
-    for folder in ("checker", "properties", "traces"):
-        place = tmp_path / "splitbrain" / folder.replace("checker", "")
-        copytree(ROOT / folder, place, ignore=ignore_patterns("__pycache__"))
+    for folder in ("checker", "deployments", "properties", "traces"):
+        place = tmp_path / "splitbrain" / (folder if folder in ("properties", "traces") else "")
+        copytree(ROOT / folder, place, ignore=ignore_patterns("__pycache__"), dirs_exist_ok=True)
     planted = tmp_path / "splitbrain/table/native/__pycache__/kernels"
     planted.mkdir(parents=True)
     os.chown(planted, 4321, -1)
