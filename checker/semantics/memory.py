@@ -28,7 +28,7 @@ def resident(statm: Path = _STATM) -> int:
 
 def obtainable() -> int:
     """The available memory, reduced to the limits of this process and its container."""
-    return max(min(available(), *_address_space(), *group_room()), 0)
+    return max(min([available(), *_address_space(), *group_room()]), 0)
 
 
 def available(meminfo: Path = _MEMINFO) -> int:

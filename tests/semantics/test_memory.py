@@ -8,6 +8,7 @@ import numpy as np
 import psutil
 import pytest
 
+from splitbrain.semantics import memory
 from splitbrain.semantics.memory import available, group_room, peak, resident
 
 MEGABYTE = 1 << 20
@@ -90,3 +91,10 @@ def test_a_limit_on_the_process_counts() -> None:
         [sys.executable, "-c", script], capture_output=True, text=True, check=True
     )
     assert 200 * MEGABYTE < int(told.stdout) < 400 * MEGABYTE
+
+
+def test_all_available_memory_is_obtainable_without_any_limit(monkeypatch):
+    monkeypatch.setattr(memory, "available", lambda: 5 * MEGABYTE)
+    monkeypatch.setattr(memory, "group_room", lambda: iter(()))
+    monkeypatch.setattr(memory, "_address_space", lambda: iter(()))
+    assert memory.obtainable() == 5 * MEGABYTE
