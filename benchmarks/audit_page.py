@@ -40,8 +40,10 @@ def _report(folder: Path, count: int) -> Path:
     for number in range(count):
         project = folder / f"shop{number}"
         project.mkdir(parents=True)
-        text = _CLUSTER.read_text().replace("search-", f"{project.name}-")
-        (project / _CLUSTER.name).write_text(text.replace("name: search", f"name: {project.name}"))
+        text = _CLUSTER.read_text(encoding="utf-8").replace("search-", f"{project.name}-")
+        (project / _CLUSTER.name).write_text(
+            text.replace("name: search", f"name: {project.name}"), encoding="utf-8"
+        )
     program = "from splitbrain.cli.main import main; main()"
     ran = run([sys.executable, "-c", program, "audit", ".", "--jobs", "1", "--out", "out"], folder)
     if ran.code != _VIOLATED:

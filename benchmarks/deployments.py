@@ -89,7 +89,7 @@ def _read_tree(count: int) -> Ran:
             folder.mkdir()
             texts = _APPLICATION if number % 10 else {**_APPLICATION, "compose.yml": _CLUSTER}
             for name, text in texts.items():
-                (folder / name).write_text(text.replace("NAME", folder.name))
+                (folder / name).write_text(text.replace("NAME", folder.name), encoding="utf-8")
         return _audit(Path(root), "--list")
 
 

@@ -40,7 +40,7 @@ def serving(*arguments: str) -> Iterator[str]:
     """Run `splitbrain explore`, and yield its address."""
     program = "from splitbrain.cli.main import main; main()"
     command = [sys.executable, "-c", program, "explore", *arguments, "--no-browser"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, encoding="utf-8") as server:
         try:
             assert server.stdout is not None
             url = server.stdout.readline().strip()

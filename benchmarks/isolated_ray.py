@@ -21,7 +21,7 @@ _SIOCSIFFLAGS, _IFF_UP = 0x8914, 1
 
 def is_isolated() -> bool:
     """Whether this is the first process of a PID namespace, and no interface is up."""
-    with open("/proc/net/fib_trie") as addresses:
+    with open("/proc/net/fib_trie", encoding="utf-8") as addresses:
         return os.getpid() == 1 and "LOCAL" not in addresses.read()
 
 

@@ -38,13 +38,16 @@ def measure(files: list[Path]) -> tuple[int, int, float]:
 
 def first_tenth(files: list[Path]) -> list[Path]:
     """Copies that end just before an election, so that no line lacks its cause."""
-    logs = [[*map(json.loads, file.read_text().splitlines())] for file in files]
+    logs = [[*map(json.loads, file.read_text(encoding="utf-8").splitlines())] for file in files]
     events = sorted((event for log in logs for event in log), key=lambda event: event["time"])
     later = events[len(events) // 10 :]
     end = next(event["time"] for event in later if event["state"].get("role") == "candidate")
     copies = [file.with_suffix(".short") for file in files]
     for copy, log in zip(copies, logs, strict=True):
-        copy.write_text("".join(f"{json.dumps(event)}\n" for event in log if event["time"] < end))
+        copy.write_text(
+            "".join(f"{json.dumps(event)}\n" for event in log if event["time"] < end),
+            encoding="utf-8",
+        )
     return copies
 
 

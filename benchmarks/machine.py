@@ -47,7 +47,9 @@ def _processor() -> str:
 def _said(command: Sequence[str], pattern: str) -> str:
     """What a program says of its version."""
     try:
-        ran = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+        ran = subprocess.run(
+            command, capture_output=True, text=True, timeout=60, check=False, encoding="utf-8"
+        )
     except FileNotFoundError:
         return "not installed"
     found = re.search(pattern, ran.stdout + ran.stderr)

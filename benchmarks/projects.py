@@ -71,7 +71,7 @@ def reports(folder: Path, names: Sequence[str], batch: str, isolated: bool) -> N
     for checkout, entry in _checkouts(folder, names, batch):
         file, settings = checkout / "splitbrain.toml", entry.get("settings", "")
         options = ["--isolated"] if isolated else ["--render"] * ("charts =" in settings)
-        file.write_text(settings)
+        file.write_text(settings, encoding="utf-8")
         try:
             ran = run([*_SPLITBRAIN, "audit", "--jobs=1", *options], checkout)
         finally:
@@ -82,7 +82,7 @@ def reports(folder: Path, names: Sequence[str], batch: str, isolated: bool) -> N
 def _checkouts(
     folder: Path, names: Sequence[str], batch: str
 ) -> Iterator[tuple[Path, dict[str, Any]]]:
-    for entry in tomllib.loads(Path(__file__).with_suffix(".toml").read_text())[batch]:
+    for entry in tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))[batch]:
         if not names or entry["name"] in names:
             yield folder / entry["name"].replace("/", "+"), entry
 

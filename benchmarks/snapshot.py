@@ -50,7 +50,7 @@ def main() -> None:
 @click.argument("folder", type=click.Path(path_type=Path))
 def clone(folder: Path) -> None:
     """Put the public repositories of the sample into FOLDER."""
-    for name, commit in map(str.split, REPOSITORIES.read_text().splitlines()):
+    for name, commit in map(str.split, REPOSITORIES.read_text(encoding="utf-8").splitlines()):
         if not (target := folder / name.replace("/", "+")).exists():
             subprocess.run(
                 ["git", "clone", "-qn", f"https://github.com/{name}", target], check=True
@@ -66,7 +66,7 @@ def record(paths: tuple[Path, ...]) -> None:
     for path in paths:
         folder, arguments = path.parent, dict[str, Any](names=[path.name])
         if (path / _ARGUMENTS).is_file():
-            folder, arguments = path / "tree", json.loads((path / _ARGUMENTS).read_text())
+            folder, arguments = path / "tree", json.loads((path / _ARGUMENTS).read_text("utf-8"))
         with chdir(folder):
             try:
                 result = conclusions(systems, **arguments)
@@ -76,8 +76,8 @@ def record(paths: tuple[Path, ...]) -> None:
 
 
 @main.command()
-@click.argument("before", type=click.File())
-@click.argument("after", type=click.File())
+@click.argument("before", type=click.File(encoding="utf-8"))
+@click.argument("after", type=click.File(encoding="utf-8"))
 def compare(before: TextIO, after: TextIO) -> None:
     """Print the differences between two records, and exit with 1 if there are any."""
     old, new = ({json.loads(line)["input"]: line for line in file} for file in (before, after))
@@ -180,7 +180,7 @@ def _save(root: Path, arguments: str, target: Path) -> None:
             )
             shutil.copyfile(file, copy)
         if files:
-            (folder / _ARGUMENTS).write_text(arguments)
+            (folder / _ARGUMENTS).write_text(arguments, encoding="utf-8")
 
 
 def _files(root: Path) -> Iterator[Path]:

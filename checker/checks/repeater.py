@@ -106,7 +106,7 @@ def repeat(job: Job, share: slice) -> Differences:
 
 def main() -> None:
     """Read a job from stdin, and write its differences, or why it cannot be loaded, as JSON."""
-    output = os.fdopen(os.dup(1), "w")
+    output = os.fdopen(os.dup(1), "w", encoding="utf-8")
     os.dup2(2, 1)  # The model may print.
     files, payload, share = pickle.load(sys.stdin.buffer)
     install_finder()

@@ -52,7 +52,7 @@ def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterat
     membership, groups: the kernel's files, if they exist.
     """
     try:
-        lines = membership.read_text().splitlines()
+        lines = membership.read_text(encoding="utf-8").splitlines()
     except (OSError, ValueError):
         return
     for line in lines:
@@ -70,14 +70,17 @@ def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterat
             group = root.joinpath(*parts[:depth])
             # Without a limit, the file contains "max".
             with suppress(OSError, ValueError):
-                most = int((group / limit).read_text())
-                yield most - int((group / used).read_text()) + _cached(group)
+                most = int((group / limit).read_text(encoding="utf-8"))
+                yield most - int((group / used).read_text(encoding="utf-8")) + _cached(group)
 
 
 def _cached(group: Path) -> int:
     """A group's page cache, which the kernel reclaims under pressure."""
     with suppress(OSError, ValueError):
-        figures = dict(line.split() for line in (group / "memory.stat").read_text().splitlines())
+        figures = dict(
+            line.split()
+            for line in (group / "memory.stat").read_text(encoding="utf-8").splitlines()
+        )
         return int(figures.get("inactive_file", 0)) + int(figures.get("active_file", 0))
     return 0
 

@@ -27,7 +27,9 @@ _MUTED, _ACKNOWLEDGEMENT_BYTES = 100, 68
 
 
 def _run(*command: str, script: str = "") -> None:
-    done = subprocess.run(command, input=script, text=True, capture_output=True, check=False)
+    done = subprocess.run(
+        command, input=script, text=True, capture_output=True, check=False, encoding="utf-8"
+    )
     if done.returncode:
         raise UsageError(
             f"cannot set up the sandbox: {command[0]}: {done.stderr.strip()}; the kernel must"
@@ -43,7 +45,7 @@ class Hosts:
     """The machines of one cluster. Only process 1 of a network without routes may create them."""
 
     def __init__(self, nodes: Sequence[str]) -> None:
-        if os.getpid() != 1 or Path("/proc/net/route").read_text().splitlines()[1:]:
+        if os.getpid() != 1 or Path("/proc/net/route").read_text(encoding="utf-8").splitlines()[1:]:
             raise RuntimeError("servers may only be started inside the sandbox")
         self.address = {node: f"{_SUBNET}.{number}" for number, node in enumerate(nodes, 11)}
         self.paused: set[str] = set()
@@ -56,7 +58,7 @@ class Hosts:
         # Reverse-path filtering would make a one-way partition symmetric.
         settings = {"ip_forward": "1", "conf/all/rp_filter": "0", "conf/default/rp_filter": "0"}
         for name, value in settings.items():
-            Path("/proc/sys/net/ipv4", name).write_text(value)
+            Path("/proc/sys/net/ipv4", name).write_text(value, encoding="utf-8")
         _ip(["link set lo up", f"address add {_ROUTER}/32 dev lo"])
         self.block([(nodes[0], nodes[0])])  # Fail now if the kernel has no policy routing.
         self.block([])
@@ -99,7 +101,7 @@ class Hosts:
         """Start a server in the foreground. It inherits no variable except PATH."""
         folder = self.folder(node)
         variables = {"PATH": os.environ["PATH"], "HOME": str(folder), "TMPDIR": str(folder)}
-        (folder / "command.txt").write_text(shlex.join(command) + "\n")
+        (folder / "command.txt").write_text(shlex.join(command) + "\n", encoding="utf-8")
         with (folder / "server.log").open("ab") as log:
             self._servers[node] = subprocess.Popen(
                 [*self._enter(node), *command],
@@ -194,7 +196,7 @@ class Hosts:
         """Return the last log line of each server that has exited by itself."""
         logs = {n: self.folder(n) / "server.log" for n in self._servers if not self.alive(n)}
         return {
-            node: log.read_text(errors="replace").strip().rpartition("\n")[2]
+            node: log.read_text(errors="replace", encoding="utf-8").strip().rpartition("\n")[2]
             for node, log in logs.items()
         }
 

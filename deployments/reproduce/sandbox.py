@@ -54,6 +54,7 @@ def check_platform() -> None:
         capture_output=True,
         text=True,
         check=False,
+        encoding="utf-8",
     )
     if probe.returncode:
         raise UsageError(

@@ -33,13 +33,15 @@ def events(records, names):
 
 
 def convert(out, files):
-    logs = [[*map(json.loads, Path(file).read_text().splitlines())] for file in files]
+    logs = [
+        [*map(json.loads, Path(file).read_text(encoding="utf-8").splitlines())] for file in files
+    ]
     members = [next(filter(None, (ROLE.fullmatch(r["msg"]) for r in log)))[1] for log in logs]
     names = {member: f"n{number}" for number, member in enumerate(members, 1)}
     Path(out).mkdir(parents=True, exist_ok=True)
     for name, log in zip(names.values(), logs, strict=True):
         lines = (f"{json.dumps(event)}\n" for event in events(log, names))
-        Path(out, f"{name}.jsonl").write_text("".join(lines))
+        Path(out, f"{name}.jsonl").write_text("".join(lines), encoding="utf-8")
 
 
 if __name__ == "__main__":

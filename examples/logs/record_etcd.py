@@ -35,7 +35,7 @@ def wait_for_leader(servers, logs, above):
         for name, server in servers.items():
             if server.poll() is not None:
                 raise SystemExit(f"{name} has ended with code {server.returncode}")
-        texts = {name: log.read_text() for name, log in logs.items()}
+        texts = {name: log.read_text(encoding="utf-8") for name, log in logs.items()}
         for name, text in texts.items():
             for term in map(int, re.findall(r"became leader at term (\d+)", text)):
                 known = re.compile(rf"leader .*at term {term}\b")
@@ -64,7 +64,7 @@ def record(folder, elections):
                 "logger": "zap",
             }
             command = ["etcd", *(f"--{key}={value}" for key, value in options.items())]
-            log = stack.enter_context(logs[name].open("w"))
+            log = stack.enter_context(logs[name].open("w", encoding="utf-8"))
             servers[name] = stack.enter_context(subprocess.Popen(command, stderr=log))
             stack.callback(servers[name].kill)
         leader, term = wait_for_leader(servers, logs, 0)
@@ -79,9 +79,13 @@ def record(folder, elections):
             server.kill()
             server.wait()
         for name, log in logs.items():
-            lines = [line for line in log.read_text().splitlines(True) if line.endswith("}\n")]
+            lines = [
+                line
+                for line in log.read_text(encoding="utf-8").splitlines(True)
+                if line.endswith("}\n")
+            ]
             kept = [line for line in lines if "raft/" in json.loads(line).get("caller", "")]
-            Path(folder, f"{name}.log").write_text("".join(kept))
+            Path(folder, f"{name}.log").write_text("".join(kept), encoding="utf-8")
 
 
 if __name__ == "__main__":

@@ -117,7 +117,7 @@ class ConsulDriver(Driver[Consul]):
 
     def _launch(self, node: str, **overrides: Any) -> None:
         hosts, config = self.hosts, self.hosts.folder(node) / "consul.json"
-        config.write_text(json.dumps(self.settings(node) | overrides, indent=2))
+        config.write_text(json.dumps(self.settings(node) | overrides, indent=2), encoding="utf-8")
         hosts.start(node, [self.program, "agent", f"-config-file={config}"])
         until(f"{node} starts", lambda: not hosts.alive(node) or hosts.listens(node, PORT))
 

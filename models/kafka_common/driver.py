@@ -148,4 +148,6 @@ class KafkaServers(Driver[P]):
 
 
 def _write_properties(file: Path, settings: Mapping[str, object]) -> None:
-    file.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
+    file.write_text(
+        "".join(f"{name}={value}\n" for name, value in settings.items()), encoding="utf-8"
+    )

@@ -86,7 +86,7 @@ class RedisDriver(Driver[Any]):
         if not live.exists():
             lines = (f"port {PORT}", "protected-mode no", f"dir {live.parent}", *directives, "")
             for file in (live, self.hosts.folder(node) / live.name):
-                file.write_text("\n".join(lines))
+                file.write_text("\n".join(lines), encoding="utf-8")
         self.hosts.start(node, [self.program, str(live), *options])
         until(f"{node} starts", lambda: self.call(node, "PING"))
 

@@ -98,8 +98,10 @@ class ZooKeeperDriver(Driver[Zab]):
             return
         hosts, config = self.hosts, self.hosts.folder(node) / "zoo.cfg"
         settings = {**_SETTINGS, "dataDir": hosts.data(node), **self.membership(node)}
-        config.write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
-        (hosts.data(node) / "myid").write_text(f"{self.myid(node)}\n")
+        config.write_text(
+            "".join(f"{name}={value}\n" for name, value in settings.items()), encoding="utf-8"
+        )
+        (hosts.data(node) / "myid").write_text(f"{self.myid(node)}\n", encoding="utf-8")
         # zkServer.sh would apply the installed configuration, so it only locates the jars.
         lib = Path(self.program).resolve().parent.parent / "lib"
         jars = f"{lib}/*" if any(lib.glob("zookeeper*.jar")) else _DEBIAN_JARS
@@ -112,7 +114,7 @@ class ZooKeeperDriver(Driver[Zab]):
             # It starts first, and its later epoch beats any server id.
             (folder := self.hosts.data(leader) / "version-2").mkdir()
             for name in ("acceptedEpoch", "currentEpoch"):
-                (folder / name).write_text("1")
+                (folder / name).write_text("1", encoding="utf-8")
         for node in sorted(self.nodes(), key=lambda node: (node == leader, node), reverse=True):
             self.start(node)
         if leader:
