@@ -1,17 +1,18 @@
 """Patroni's failover of PostgreSQL: leader key, watchdog, synchronous mode and failsafe mode.
 
-Version and sources: Patroni 4.1.5, ha.py, config.py, watchdog/base.py, postgresql/sync.py and the
-documentation of the watchdog, the replication modes and the failsafe mode. A node is one host with
-Patroni and PostgreSQL; n1 starts as the primary. Durations are in seconds.
+Version and sources: Patroni 4.1.5, ha.py, config.py, dcs/etcd.py, watchdog/base.py, postgresql/sync.py
+and the documentation of the watchdog, the replication modes and the failsafe mode. A node is one host
+with Patroni and PostgreSQL; n1 starts as the primary. Durations are in seconds.
 
 In each cycle the primary reads the cluster from the DCS and updates the leader key. Either call is
 retried for retry_timeout, and if one fails the primary demotes itself. Once the key has expired, a
 replica takes it unless it lags too far, a reachable node is ahead, or a primary still answers.
 
 Abstractions: the DCS is linearizable. Only the primary's cycle is timed; replicas, and changes of the
-synchronous standby, may act at any time. A DCS call succeeds at once or at the end of retry_timeout.
-REST calls take no time, and the leader race and the promotion are one step. A diverged node is rewound.
-A pause freezes the whole host, including its watchdog, as with softdog in a suspended VM.
+synchronous standby, may act at any time. A DCS call succeeds at once or at the end of retry_timeout,
+and fails then or dcs_overrun later. REST calls take no time, and the leader race and the promotion are
+one step. A diverged node is rewound. A pause freezes the whole host, including its watchdog, as with
+softdog in a suspended VM.
 
 A failed disk is a full one: PostgreSQL crashes at every write and starts again, while Patroni keeps the
 leader key. After a lost disk, a node copies the primary before it can be promoted.
@@ -64,8 +65,8 @@ MIB = 1024 * 1024
 #: A transaction: the node that committed it, and its number on that node.
 Write = tuple[Id, int]
 #: Where a primary's Patroni is. "loading" and "updating" retry a DCS call; "loaded" is between them,
-#: and "updated" before the watchdog's keepalive.
-Cycle = Literal["sleeping", "loading", "loaded", "updating", "updated", "dead"]
+#: and "updated" before the watchdog's keepalive. "overrunning" is a call that fails after its deadline.
+Cycle = Literal["sleeping", "loading", "loaded", "updating", "overrunning", "updated", "dead"]
 
 
 @frozen
@@ -134,8 +135,9 @@ def one_primary(views: Views) -> bool | str:
     fields=["takes_writes", "writes", "follows"],
 )
 def acknowledged_writes_are_kept(views: Views, acknowledged: frozenset[Write]) -> bool | str:
-    """The primary that last took the leader key has every acknowledged write. [Patroni
-    documentation, Synchronous mode]"""
+    """The primary that last took the leader key has every acknowledged write. Clients are assumed not
+    to cancel a waiting COMMIT, unless `cancel_commits` is set. [Patroni documentation, Synchronous
+    mode]"""
     *nodes, dcs = views
     for view in nodes:
         if view.id == dcs.follows and view.takes_writes and acknowledged - view.writes:
@@ -145,12 +147,24 @@ def acknowledged_writes_are_kept(views: Views, acknowledged: frozenset[Write]) -
 
 @step(about=a_write_is_acknowledged, fields=["writes", "acknowledged"])
 def acknowledged_writes_are_replicated(before: Views, after: Views) -> bool | str:
-    """A write is on two nodes when it is acknowledged. [Patroni documentation, Synchronous mode,
-    on synchronous_mode_strict]"""
+    """A write is on two nodes when it is acknowledged. Clients are assumed not to cancel a waiting
+    COMMIT, unless `cancel_commits` is set. [Patroni documentation, Synchronous mode, on
+    synchronous_mode_strict]"""
     for old, new in zip(before, after, strict=True):
         for write in new.acknowledged - old.acknowledged:
             if sum(write in view.writes for view in after) < 2:
                 return f"{new.id} acknowledges a write that no other node has"
+    return True
+
+
+@step(about=a_write_is_acknowledged, fields=["acknowledged", "follows"])
+def only_the_leader_acknowledges(before: Views, after: Views) -> bool | str:
+    """A former primary acknowledges no commit once another node has taken the leader key. [Patroni
+    documentation, Watchdog support]"""
+    leader = before[-1].follows
+    for old, new in zip(before, after, strict=True):
+        if new.id != leader and new.acknowledged - old.acknowledged:
+            return f"{new.id} acknowledges a commit after {leader} has taken the leader key"
     return True
 
 
@@ -170,7 +184,8 @@ def a_working_leader_is_not_deposed(before: Views, after: Views, world: Any) -> 
 @recoverable(healed=False)
 def writes_can_resume(views: Views, world: Any) -> bool | str:
     """If a running node with a working disk reaches the DCS, a node can come to accept writes with
-    the leader key, even while the fault lasts. [Patroni documentation, Replication modes]"""
+    the leader key, even while the fault lasts. `maximum_lag_on_failover` is tested only if
+    `write_size` times `--requests` exceeds it. [Patroni documentation, Replication modes]"""
     *nodes, dcs = views
     connected = [
         view
@@ -185,11 +200,11 @@ def writes_can_resume(views: Views, world: Any) -> bool | str:
 @frozen
 class Patroni(Timed):
     #: The lifetime of the leader key.
-    ttl: Annotated[int, AtLeast(20)] = setting("ttl", 30)
+    ttl: Annotated[int, AtLeast(1)] = setting("ttl", 30)
     #: The interval between the starts of two cycles.
     loop_wait: Annotated[int, AtLeast(1)] = setting("loop_wait", 10)
     #: How long a DCS call is retried.
-    retry_timeout: Annotated[int, AtLeast(3)] = setting("retry_timeout", 10)
+    retry_timeout: Annotated[int, AtLeast(1)] = setting("retry_timeout", 10)
     #: A replica that is more bytes behind the leader's last published position is not promoted.
     maximum_lag_on_failover: Count = setting("maximum_lag_on_failover", MIB)
     #: With 0, a primary whose PostgreSQL has crashed fails over. Other values allow the restart.
@@ -212,6 +227,13 @@ class Patroni(Timed):
     patroni_can_die: bool = False
     #: The bytes of WAL that one write of the model stands for.
     write_size: Annotated[int, AtLeast(1)] = MIB
+    #: How long a failing DCS call can outlast `retry_timeout`. `none` is half of `retry_timeout`,
+    #: rounded up, and at least 3, as with etcd if packets are dropped.
+    dcs_overrun: Annotated[int | None, AtLeast(0)] = None
+    #: A client may cancel a COMMIT that waits for the standby. PostgreSQL then reports success.
+    cancel_commits: bool = False
+    #: Patroni replaces invalid timeouts, as it does since 3.2.0, so the model rejects them.
+    adjusts_timeouts: bool = True
 
     environment = Environment(budget=Budget(crashes=1, partitions=1, requests=1))
     properties = (
@@ -220,14 +242,19 @@ class Patroni(Timed):
         acknowledged_writes_are_replicated,
         a_working_leader_is_not_deposed,
         writes_can_resume,
+        only_the_leader_acknowledges,
     )
 
     def __attrs_post_init__(self) -> None:
         """Reject the settings that Patroni replaces, or with which it promotes no node."""
-        if self.loop_wait + 2 * self.retry_timeout > self.ttl:
+        valid = self.retry_timeout >= 3 and self.ttl >= max(
+            20, self.loop_wait + 2 * self.retry_timeout
+        )
+        if self.adjusts_timeouts and not valid:
             raise ValueError(
-                "loop_wait + 2 * retry_timeout exceeds ttl, so Patroni lowers them: set the values"
-                " that it logs"
+                "Patroni 3.2.0 and later replace the timeouts unless ttl >= 20, retry_timeout >= 3 and"
+                " loop_wait + 2 * retry_timeout <= ttl: set the values that it logs, or"
+                " adjusts_timeouts=false for an older release"
             )
         if self.watchdog_mode == "required" and self.watchdog_timeout is None:
             raise ValueError(
@@ -265,6 +292,13 @@ class Patroni(Timed):
         seconds = self.ttl // 2 if self.safety_margin == -1 else self.ttl - self.safety_margin
         return seconds if self.watchdog_mode != "off" and seconds >= self.loop_wait else None
 
+    @property
+    def overrun_time(self) -> int:
+        """The seconds that etcd's client spends on reloading the member list after a failed call."""
+        if self.dcs_overrun is None:
+            return max((self.retry_timeout + 1) // 2, 3)
+        return self.dcs_overrun
+
     def initial(self, id: Id) -> Node:
         first = self.processes()[0]
         if id != first:
@@ -294,7 +328,9 @@ class Patroni(Timed):
 
     # -- the primary's cycle ---------------------------------------------------------------
 
-    @timeout(when=lambda s: s.role == "primary" and s.cycle not in ("updated", "dead"))
+    @timeout(
+        when=lambda s: s.role == "primary" and s.cycle not in ("overrunning", "updated", "dead")
+    )
     def run_cycle(self, s: Node, clock: Clock, dcs: Dcs | None = None) -> Outcomes:
         """Load the cluster from the DCS and update the leader key, or retry."""
         if not clock.is_due(s.id, "cycle"):
@@ -341,12 +377,20 @@ class Patroni(Timed):
         clock = clock.start(s.id, "cycle", max(self.loop_wait - s.elapsed, 0))
         return evolve(s, cycle="sleeping", elapsed=0), clock
 
-    @poll(reply=status, when=lambda s: s.cycle in ("loading", "updating"))
+    @timeout(when=lambda self, s: self.overrun_time > 0 and s.cycle in ("loading", "updating"))
+    def overrun(self, s: Node, clock: Clock, dcs: Dcs | None = None) -> Outcomes:
+        """The DCS call has used up retry_timeout, but reloads the member list before it fails."""
+        if dcs is not None or not clock.is_due(s.id, "cycle"):
+            return ()
+        s = evolve(s, cycle="overrunning", elapsed=s.elapsed + self.overrun_time)
+        return Outcome(s, clock=clock.start(s.id, "cycle", self.overrun_time))
+
+    @poll(reply=status, when=lambda s: s.cycle in ("loading", "updating", "overrunning"))
     def handle_dcs_error(
         self, s: Node, replies: Mapping[Id, Status], clock: Clock, dcs: Dcs | None = None
     ) -> Outcomes:
         """A DCS call fails. Demote, unless all other nodes accept POST /failsafe."""
-        if dcs is not None or not clock.is_due(s.id, "cycle"):
+        if (dcs is not None and s.cycle != "overrunning") or not clock.is_due(s.id, "cycle"):
             return ()
         if self.failsafe_mode and s.disk == "ok":
             accepted = [id for id, status in replies.items() if status.in_recovery]
@@ -436,7 +480,12 @@ class Patroni(Timed):
     def write(self, s: Node) -> Outcomes:
         """A client commits a transaction."""
         s = evolve(s, wal=(*s.wal, (s.id, s.commits + 1)), commits=s.commits + 1)
-        return Outcome(s if s.synchronous_standby_names else _acknowledged(s))
+        if not s.synchronous_standby_names:
+            return Outcome(_acknowledged(s))
+        if not self.cancel_commits:
+            return Outcome(s)
+        cancelled = evolve(s, acknowledged=s.acknowledged | {s.wal[-1]})
+        return Outcome(s, label="waits"), Outcome(cancelled, label="cancels the wait")
 
     @timeout(when=lambda s: s.role == "replica")
     def follow(self, s: Node, dcs: Dcs) -> Outcomes:

@@ -17,6 +17,7 @@ WAL = ((N1, 1),)
 PRIMARY = Node(N1, "primary")
 REPLICA = Node(N2, upstream=N1)
 STREAMING = Status(True, (), N1)
+OLD = {"adjusts_timeouts": False}
 
 
 def after(outcome, name):
@@ -35,6 +36,33 @@ def test_each_of_the_two_calls_is_retried_and_the_next_cycle_starts_at_once():
         s = MODEL.run_cycle(s, DUE, dcs).state
         assert s.cycle == cycle
     assert s.elapsed == 20 and after(MODEL.run_cycle(s, DUE, KEYS), "clock").is_due(N1, "cycle")
+
+
+def test_a_call_that_overruns_fails_even_if_the_dcs_is_back():
+    updating = evolve(PRIMARY, cycle="updating")
+    assert MODEL.overrun(updating, DUE, KEYS) == MODEL.overrun(updating, VALID, None) == ()
+    outcome = MODEL.overrun(updating, DUE, None)
+    assert after(outcome, "clock").timers == {(N1, "cycle", 5)}
+    assert MODEL.handle_dcs_error(updating, {}, DUE, KEYS) == ()
+    assert MODEL.handle_dcs_error(outcome.state, {}, DUE, KEYS).state.role == "demoting"
+
+
+def test_a_cancelled_commit_is_acknowledged_without_the_standby():
+    s = evolve(PRIMARY, wal=WAL, commits=1, synchronous_standby_names=N2)
+    outcomes = evolve(SYNC, cancel_commits=True).write(s)
+    assert [outcome.state.acknowledged for outcome in outcomes] == [set(), {(N1, 2)}]
+
+
+@pytest.mark.parametrize(
+    ("setting", "caveat"),
+    [
+        ("synchronous_mode=true", "cancel_commits"),
+        ("maximum_lag_on_failover=33554432", "write_size"),
+    ],
+)
+def test_a_verdict_states_what_it_does_not_cover(setting, caveat, command):
+    assert command("check", "patroni", "--nodes", "2", "--partitions", "0", "--set", setting) == 0
+    assert caveat in command.out
 
 
 def test_a_primary_demotes_if_another_node_has_taken_the_key():
@@ -125,7 +153,13 @@ def test_a_full_primary_fails_over_only_to_a_healthy_replica():
 
 
 @pytest.mark.parametrize(
-    "settings", [{"ttl": 29}, {"watchdog_mode": "required", "safety_margin": 21}]
+    "settings",
+    [
+        {"ttl": 29},
+        {"ttl": 19, "loop_wait": 1, "retry_timeout": 3},
+        {"retry_timeout": 2},
+        {"watchdog_mode": "required", "safety_margin": 21},
+    ],
 )
 def test_settings_that_patroni_does_not_run_with_are_rejected(settings):
     with pytest.raises(ValueError, match="loop_wait"):
@@ -136,9 +170,11 @@ def test_settings_that_patroni_does_not_run_with_are_rejected(settings):
 @pytest.mark.parametrize(
     ("settings", "partitions", "parameter", "longest"),
     [
-        ({"watchdog_mode": "off"}, 1, "stop_time", 10),
-        ({"watchdog_mode": "off"}, 2, "stop_time", 0),
-        ({"watchdog_mode": "off", "ttl": 45, "loop_wait": 7}, 2, "stop_time", 18),
+        ({"watchdog_mode": "off"}, 1, "stop_time", 5),
+        ({"watchdog_mode": "off", "dcs_overrun": 0}, 1, "stop_time", 10),
+        ({"watchdog_mode": "off", "ttl": 35}, 2, "stop_time", 0),
+        ({"watchdog_mode": "off", "ttl": 45, "loop_wait": 7}, 2, "stop_time", 13),
+        ({"watchdog_mode": "off", "ttl": 18, "loop_wait": 2, **OLD}, 1, "stop_time", 1),
         ({"patroni_can_die": True}, 0, "keepalive_delay", 5),
         ({"patroni_can_die": True, "safety_margin": 8}, 0, "keepalive_delay", 8),
         ({"patroni_can_die": True}, 0, "safety_margin", 20),

@@ -4,6 +4,7 @@ import subprocess
 import sys
 from importlib import import_module
 from itertools import product
+from math import ceil
 from unittest.mock import MagicMock
 
 import pytest
@@ -23,7 +24,7 @@ def real(tmp_path_factory):
     """Install Patroni in a folder of its own, and return a function that imports its modules."""
     folder = tmp_path_factory.mktemp("patroni")
     pip = sys.executable, "-m", "pip", "install", "-q", "--target", folder
-    subprocess.run([*pip, "patroni[psycopg2-binary]==4.1.5"], check=True)
+    subprocess.run([*pip, "patroni[etcd3,psycopg2-binary]==4.1.5"], check=True)
     with pytest.MonkeyPatch.context() as patch:
         patch.syspath_prepend(folder)
         yield lambda name: import_module(f"patroni.{name}")
@@ -39,11 +40,23 @@ def accepts(**settings):
 
 def test_the_model_accepts_the_timeouts_that_patroni_keeps(real):
     config = object.__new__(real("config").Config)
-    for ttl, loop_wait, retry_timeout in product((20, 21, 30, 60), range(1, 25), range(3, 25)):
+    for ttl, loop_wait, retry_timeout in product((19, 20, 21, 30, 60), range(1, 25), range(1, 25)):
         settings = {"ttl": ttl, "loop_wait": loop_wait, "retry_timeout": retry_timeout}
         adjusted = dict(settings)
         config._validate_and_adjust_timeouts(adjusted)
         assert accepts(**settings) == (adjusted == settings), settings
+
+
+def test_the_default_overrun_is_the_time_to_reload_the_members_of_etcd(real):
+    client = object.__new__(real("dcs.etcd3").Etcd3Client)
+    client.username = client._token = None
+    client._allow_redirect, client._use_proxies, client._cluster_version = True, False, (3, 4)
+    for retry_timeout, servers in product(range(3, 25), (1, 3)):
+        client.set_read_timeout(retry_timeout)
+        request = client._prepare_common_parameters(servers)
+        seconds = servers * (request["retries"] + 1) * request["timeout"].connect_timeout
+        model = Patroni(ttl=60, retry_timeout=retry_timeout)
+        assert model.overrun_time == ceil(round(seconds, 6)), (retry_timeout, servers)
 
 
 def test_the_watchdog_has_patronis_timeout(real):
