@@ -54,6 +54,10 @@ class NotApplicableError(Exception):
         self.reduction = reduction
 
 
+class KernelError(SplitbrainError):
+    """The kernels of the table engine cannot be compiled or loaded on this machine."""
+
+
 class ModelError(SplitbrainError):
     """A model broke the rules of the protocol: it mutates, raises or is not deterministic."""
 

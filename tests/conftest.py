@@ -6,12 +6,13 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
+from threading import Lock
 
 import pytest
 from hypothesis import HealthCheck, settings
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
-from splitbrain.checks import hash_seeds
+from splitbrain.checks import fallback, hash_seeds
 from splitbrain.failures import result_cache
 from tests.support.cli_samples import Command, write_catalogue, write_model
 
@@ -88,6 +89,13 @@ def shared_results(monkeypatch: pytest.MonkeyPatch, pytestconfig: pytest.Config)
 def no_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let no search know what another has asked of its model: a test may have changed that."""
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)
+
+
+@pytest.fixture(autouse=True)
+def usable_kernels(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let no test inherit a failure of the kernels from another."""
+    monkeypatch.setattr(fallback, "is_active", False)
+    monkeypatch.setattr(fallback, "warning", Lock())
 
 
 @pytest.fixture(autouse=True, scope="session")

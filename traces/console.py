@@ -23,6 +23,8 @@ def open_console(*, stderr: bool = False, soft_wrap: bool = False) -> Console:
     if not console.is_terminal and not os.environ.get("COLUMNS", "").isdigit():
         # Rich would take the width of the terminal that the command was started from.
         console.width = WIDTH
+    # On Windows, Rich takes a pipe for an old console, with fewer characters and one column less.
+    console.legacy_windows &= console.is_terminal
     console.push_render_hook(_Cleaning())
     return console
 
@@ -37,6 +39,7 @@ def plain_text(renderable: RenderableType) -> str:
         emoji=False,
         color_system=None,
         force_terminal=False,
+        legacy_windows=False,
     )
     console.push_render_hook(_Cleaning())
     console.print(renderable)

@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import attrs
 
+from splitbrain.checks import fallback
 from splitbrain.checks.task import Task, with_file
 from splitbrain.checks.walks import Walks
-from splitbrain.errors import SplitbrainError
+from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.portfolio import Companion
@@ -58,6 +59,8 @@ def search(task: Task) -> SearchResult:
     budget, partitions = task.system.environment.budget, task.system.partitions
     if engine == "reference" or (either and budget.partitions and not partitions.listable):
         return _reference(task)
+    if either and fallback.is_active:
+        return _reference(task)
     begun = monotonic()
     if not either:
         return _large_search(task, begun, either)
@@ -68,7 +71,11 @@ def search(task: Task) -> SearchResult:
     first = _reference(task.limited(limits), goes_on=True)
     if first.exploration.stopped != ending:
         return first
-    found = _large_search(task, begun, either)
+    try:
+        found = _large_search(task, begun, either)
+    except KernelError as error:
+        fallback.activate(error)
+        found = _reference(task)
     before, after = first.exploration, found.exploration
     if after.halted and after.counts.distinct < before.counts.distinct:
         # The second engine was stopped before it caught up with the first.
@@ -130,8 +137,10 @@ def _walks(task: Task, *, compiles: bool = False) -> Walks:
     def has_code(walks: Task) -> bool:
         from splitbrain.table.native.cache import compiled
 
-        with suppress(SplitbrainError):
-            return _compile(walks) if compiles else compiled(walks.code)
+        with suppress(KernelError):
+            return not fallback.is_active and (
+                _compile(walks) if compiles else compiled(walks.code)
+            )
         return False
 
     return Walks(task, lambda walks: _reference(walks).exploration, has_code)
@@ -183,13 +192,12 @@ def _meanwhile(task: Task) -> SearchResult | None:
     begun = monotonic()
     with ExitStack() as stack:
         compilation: Compilation | None = None
-        failed = False
 
         def look(counts: Counts) -> None:
-            nonlocal compilation, failed
+            nonlocal compilation
             if task.progress is not None:
                 task.progress(counts)
-            if failed:
+            if fallback.is_active:
                 return
             try:
                 if compilation is not None:
@@ -198,14 +206,9 @@ def _meanwhile(task: Task) -> SearchResult | None:
                         raise _CompiledError
                 elif monotonic() - begun > PATIENCE:
                     compilation = stack.enter_context(Compilation(task.code))
-            except SplitbrainError as error:
+            except KernelError as error:
                 # What has been found so far needs no compiled code, nor does the rest.
-                failed = True
-                print(
-                    f"{error}; continuing on the slower reference engine",
-                    file=sys.stderr,
-                    flush=True,
-                )
+                fallback.activate(error)
 
         with suppress(_CompiledError):
             return _reference(task._replace(progress=look))

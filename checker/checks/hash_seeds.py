@@ -152,7 +152,7 @@ def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[
     for at, process in enumerate(processes):
         assert process.stdin is not None
         # A process that has ended gives no answer, which is reported below.
-        with suppress(BrokenPipeError):
+        with suppress(OSError):
             pickle.dump((files, payload, slice(at, None, len(processes))), process.stdin)
             process.stdin.flush()
     results = []
@@ -180,11 +180,13 @@ def _repeater(seed: int) -> "Iterator[Popen[bytes]]":
     code = f"import gc; gc.disable(); import {Job.__module__} as r; r.main()"
     command = [sys.executable, "-P", "-c", code]
     process = Popen(command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment)
-    with suppress(BrokenPipeError), process:
-        try:
-            yield process
-        finally:
-            process.kill()
+    try:
+        yield process
+    finally:
+        process.kill()
+        # Closing its stdin fails if unsent data is left.
+        with suppress(OSError), process:
+            pass
 
 
 def _sample(items: list[Any]) -> list[Any]:

@@ -8,6 +8,11 @@ from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import contextmanager
 from multiprocessing.connection import Connection, wait
+from typing import Any
+
+from splitbrain.checks import fallback
+from splitbrain.errors import UsageError
+from splitbrain.host.processors import MOST_WORKERS
 
 
 @contextmanager
@@ -16,8 +21,15 @@ def worker_pool(processes: int) -> Iterator[ProcessPoolExecutor]:
 
     Leaving the block normally waits for the submitted work.
     """
-    stop_reader, stop_writer = multiprocessing.Pipe(duplex=False)
-    pool = ProcessPoolExecutor(processes, initializer=_start_worker, initargs=(stop_reader,))
+    try:
+        stop_reader, stop_writer = multiprocessing.Pipe(duplex=False)
+        shared = stop_reader, multiprocessing.Lock()
+        pool = ProcessPoolExecutor(min(processes, MOST_WORKERS), None, _start_worker, shared)
+    except (OSError, ImportError, NotImplementedError) as error:
+        # A container without /dev/shm has no semaphores.
+        raise UsageError(
+            f"this system cannot run worker processes ({error}): use --jobs 1 or --workers 1"
+        ) from error
     with stop_reader, stop_writer:
         try:
             yield pool
@@ -29,7 +41,8 @@ def worker_pool(processes: int) -> Iterator[ProcessPoolExecutor]:
             raise
 
 
-def _start_worker(stop: Connection) -> None:
+def _start_worker(stop: Connection, warning: Any) -> None:
+    fallback.warning = warning
     # Ctrl-C reaches the whole process group; only the parent reports it.
     signal.signal(signal.SIGINT, signal.SIG_DFL)
     threading.Thread(target=_exit_with_parent, args=(stop,), daemon=True).start()

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, TypeVar
 import attrs
 
 from splitbrain.checks.task import Task, with_file
+from splitbrain.errors import KernelError
 from splitbrain.search.api import Exploration, Limits
 
 if TYPE_CHECKING:
@@ -75,7 +76,7 @@ class Walks:
         from splitbrain.table.encoding.interning import TableLimitError
 
         if self._has_code(task):
-            with suppress(TableLimitError):
+            with suppress(TableLimitError, KernelError):
                 return self._run(task, names, partial(self._walk, names))
         return self._fallback(task)
 

@@ -23,8 +23,8 @@ from splitbrain.cli.stored_run import stored_run
 from splitbrain.cli.text_report import scope_line, text
 from splitbrain.errors import UsageError
 from splitbrain.explore.runs import Path, Runs
+from splitbrain.host.memory import obtainable, resident
 from splitbrain.search.api import Limits
-from splitbrain.semantics.memory import obtainable, resident
 from splitbrain.traces.schedule import Schedule, read
 
 LOOPBACK = "127.0.0.1"

@@ -10,6 +10,7 @@ import click
 
 from splitbrain.checks.registry import blamed
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
+from splitbrain.host.files import portable
 from splitbrain.traces.errors import TraceError
 
 INTERRUPTED = 130
@@ -48,7 +49,7 @@ class Failure(NamedTuple):
         place = _PLACE.match(self.message)
         file = place["file"] if place else None
         line = int(place["line"]) if place and place["line"] else None
-        if file and line is None and not (os.sep in file or os.path.exists(file)):
+        if file and line is None and not ("/" in portable(file) or os.path.exists(file)):
             file = None
         return {"kind": self.kind, "message": self.message, "file": file, "line": line}
 
@@ -67,6 +68,21 @@ class Failure(NamedTuple):
         console.print(f"[bold red]{title}:[/] {escape(self.message)}")
         if self.hint:
             console.print(escape(self.hint))
+        if self.exit_code == SplitbrainError.exit_code:
+            console.print(escape(_installation()), highlight=False)
+
+
+def _installation() -> str:
+    """The versions that a bug report needs."""
+    import platform
+    from importlib.metadata import PackageNotFoundError, version
+
+    try:
+        release = version("splitbrain")
+    except PackageNotFoundError:
+        release = "(not installed)"
+    python = f"{platform.python_implementation()} {platform.python_version()}"
+    return f"splitbrain {release}, {python}, {platform.platform()}"
 
 
 def failure_of(error: BaseException) -> Failure:

@@ -11,8 +11,8 @@ from splitbrain.cli.failure import failure_of
 from splitbrain.cli.pictures import Pictures
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError
+from splitbrain.host.memory import peak
 from splitbrain.search.livelock import COMING_TO_REST, Livelock, Unsought
-from splitbrain.semantics.memory import peak
 
 
 def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str, Any]:

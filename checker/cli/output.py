@@ -8,6 +8,8 @@ from typing import Any, TextIO
 
 import click
 
+from splitbrain.host.files import is_broken_pipe
+
 #: The version of the objects that --json prints; docs/output.schema.json describes them.
 SCHEMA = 1
 
@@ -41,7 +43,10 @@ def guard_streams() -> None:
 
 
 def _guarded(stream: TextIO | None, descriptor: int) -> TextIO:
-    """The stream over a `Stream`; an arrow that its encoding lacks is written as "?"."""
+    """The stream over a `Stream`. A pipe or file gets UTF-8 and LF, unless PYTHONIOENCODING is set.
+
+    A character that another encoding lacks is written as "?".
+    """
     if stream is None:
         # It was closed before we began: the next file that is opened must not take its place.
         os.dup2(os.open(os.devnull, os.O_WRONLY), descriptor)
@@ -51,9 +56,10 @@ def _guarded(stream: TextIO | None, descriptor: int) -> TextIO:
     raw = Stream(descriptor, "w", closefd=False)
     if stream is None:
         raw.failure = OSError("it is closed")
-    encoding = "utf-8" if stream is None else stream.encoding
+    is_chosen = raw.isatty() or os.environ.get("PYTHONIOENCODING")
+    encoding = stream.encoding if stream and is_chosen else "utf-8"
     lines = descriptor == 2 or raw.isatty()
-    return io.TextIOWrapper(io.BufferedWriter(raw), encoding, "replace", line_buffering=lines)
+    return io.TextIOWrapper(io.BufferedWriter(raw), encoding, "replace", "\n", lines)
 
 
 def _raw(stream: TextIO) -> Any:
@@ -106,7 +112,7 @@ def failure() -> OSError | None:
 
 def reader_left() -> bool:
     """Whether nobody reads stdout any more: what has long to go may end."""
-    return isinstance(failure(), BrokenPipeError)
+    return is_broken_pipe(failure())
 
 
 def json_text(exit_code: int, facts: dict[str, Any]) -> str:

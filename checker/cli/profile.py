@@ -1,6 +1,5 @@
 """`check --profile`: a sampling profiler that charges CPU time to handlers and properties."""
 
-import signal
 import sys
 from collections import defaultdict
 from collections.abc import Iterator
@@ -10,6 +9,7 @@ from time import process_time
 from types import FrameType
 
 from splitbrain.errors import UsageError
+from splitbrain.host.signals import Timer, has_interval_timers
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.invoke import HandlerCall, call, place
 
@@ -46,25 +46,21 @@ def account(frame: FrameType | None) -> object:
 @contextmanager
 def profiled() -> Iterator[None]:
     """Sample the main thread, and print the largest costs to stderr at the end."""
-    if not hasattr(signal, "SIGPROF"):
+    if not has_interval_timers():
         raise UsageError("--profile needs the signal SIGPROF, which this platform lacks")
     seconds: dict[object, float] = defaultdict(float)
     last = process_time()
 
-    def sample(number: int, frame: FrameType | None) -> None:
+    def sample(frame: FrameType | None) -> None:
         nonlocal last
         # Signals wait while a kernel runs, so samples are weighted.
         before, last = last, process_time()
         owner = account(frame)
         seconds[getattr(owner, "__func__", owner)] += last - before
 
-    previous = signal.signal(signal.SIGPROF, sample)
-    signal.setitimer(signal.ITIMER_PROF, INTERVAL, INTERVAL)
-    try:
+    with Timer("cpu", sample) as timer:
+        timer.start(INTERVAL, INTERVAL)
         yield
-    finally:
-        signal.setitimer(signal.ITIMER_PROF, 0)
-        signal.signal(signal.SIGPROF, previous)
     total = sum(seconds.values())
     print(f"profile: {total:.2f} CPU seconds", file=sys.stderr)
     for owner, spent in sorted(seconds.items(), key=lambda item: -item[1])[:LINES]:

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
+from splitbrain.host.memory import resident
 from splitbrain.search.api import Counts
-from splitbrain.semantics.memory import resident
 
 if TYPE_CHECKING:
     from rich.console import Console

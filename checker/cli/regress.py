@@ -1,6 +1,5 @@
 """`splitbrain regress` and `bless`: the rows of the catalogue, run with their controls."""
 
-import os
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -17,6 +16,7 @@ from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place
 from splitbrain.cli.output import counted, json_option, print_json, reader_left
 from splitbrain.errors import UsageError
+from splitbrain.host.processors import cores
 from splitbrain.traces.console import open_console
 from splitbrain.traces.files import read_text, write_whole
 from splitbrain.traces.schedule import load
@@ -57,7 +57,7 @@ _options = [
     click.argument("names", nargs=-1),
     model_option,
     click.option("--slow", is_flag=True, help="Include the rows that take minutes."),
-    click.option("--jobs", type=click.IntRange(1), default=os.cpu_count() or 1, show_default=True,
+    click.option("--jobs", type=click.IntRange(1), default=cores(), show_default=True,
                  metavar="N", help="Number of rows to run in parallel."),
 ]  # fmt: skip
 

@@ -9,9 +9,10 @@ import attrs
 import click
 
 from splitbrain.errors import UsageError
+from splitbrain.host.memory import obtainable, resident
+from splitbrain.host.processors import cores
 from splitbrain.search.api import WALK_DEPTH, WALKS, Limits
 from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
-from splitbrain.semantics.memory import cores, obtainable, resident
 
 F = TypeVar("F", bound=Callable[..., Any])
 

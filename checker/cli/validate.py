@@ -18,8 +18,8 @@ from splitbrain.cli.output import counted, json_option, print_json
 from splitbrain.cli.search_options import SHARE, Seconds, Size
 from splitbrain.cli.text_report import scope_line
 from splitbrain.errors import UsageError
+from splitbrain.host.memory import obtainable, resident
 from splitbrain.search.api import Limits
-from splitbrain.semantics.memory import obtainable, resident
 from splitbrain.traces.characters import printable
 from splitbrain.traces.render import render, writable
 

@@ -8,6 +8,7 @@ from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
 
+from splitbrain.host.files import relative
 from splitbrain.search.sources import model_files
 
 _SHIPPED = "splitbrain:"
@@ -54,9 +55,9 @@ class ModelCode:
             if module not in self._seen and not module.startswith("splitbrain.models.systems"):
                 self._seen.add(module)
                 shipped = module.startswith("splitbrain.")
-                relative = os.path.relpath(os.path.realpath(file), self._folder)
+                name = relative(os.path.realpath(file), self._folder)
                 if digests := _digests(Path(file)):
-                    self._digests[_SHIPPED + module if shipped else relative] = digests
+                    self._digests[_SHIPPED + module if shipped else name] = digests
         return self._digests
 
     def find_change(

@@ -9,8 +9,8 @@ from splitbrain.spec.protocol import Protocol
 
 #: Folders of installed libraries, which are identified by their versions.
 _LIBRARIES = {"site-packages", "dist-packages"}
-#: The folder of the standard library.
-_LIBRARY = os.path.dirname(os.__file__) + os.sep
+#: The folders of the standard library. Windows keeps its extension modules apart.
+_LIBRARY = os.path.dirname(os.__file__) + os.sep, os.path.join(sys.base_exec_prefix, "DLLs", "")
 #: The parts of splitbrain that count as model code.
 _MODELS = ("splitbrain.models", "splitbrain.properties")
 
@@ -48,6 +48,6 @@ def _is_of_library(file: str) -> bool:
 def _loaded_files() -> Iterator[tuple[str, str]]:
     for name, module in list(sys.modules.items()):
         file = getattr(module, "__file__", None)
-        # The main module is only the script that starts splitbrain.
-        if isinstance(file, str) and name != "__main__":
+        # The main module is only the script that starts splitbrain. multiprocessing gives it an alias.
+        if isinstance(file, str) and name not in ("__main__", "__mp_main__"):
             yield name, file

@@ -6,17 +6,17 @@ call stack to name the function that does not return, so calls have no overhead.
 """
 
 import os
-import signal
 from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
-from threading import current_thread, main_thread
 from time import monotonic
 from types import CodeType, FrameType
 from typing import Any, TypeVar
 
 import attrs
 
-from splitbrain.semantics.memory import resident
+from splitbrain.host.memory import resident
+from splitbrain.host.signals import Timer, on_interrupt
 from splitbrain.semantics.stop_reason import StopReason
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -64,7 +64,7 @@ class Watchdog:
         self._running: FrameType | None = None
         self._since = 0.0
         self._announced = False
-        self._before: dict[int, Any] = {}
+        self._stack = ExitStack()
 
     def stop_reason(self) -> StopReason | None:
         """Why the search must stop, if it must. This is cheap enough to poll often."""
@@ -91,33 +91,21 @@ class Watchdog:
                 self._reason = StopReason("memory", self._memory)
 
     def __enter__(self) -> "Watchdog":
-        # Python runs handlers of signals in the main thread only, and Windows has no timer.
-        if current_thread() is main_thread() and hasattr(signal, "setitimer"):
-            handlers: dict[int, Any] = {signal.SIGALRM: self._tick, signal.SIGTERM: self._interrupt}
-            # Closing the terminal also stops a search, except under nohup.
-            if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
-                handlers[signal.SIGHUP] = self._interrupt
-            # A pool's worker leaves Ctrl-C to its parent.
-            if signal.getsignal(signal.SIGINT) is not signal.SIG_DFL:
-                handlers[signal.SIGINT] = self._interrupt
-            self._before = {number: signal.signal(number, h) for number, h in handlers.items()}
-            signal.setitimer(signal.ITIMER_REAL, TICK, TICK)
+        self._stack.enter_context(on_interrupt(self._interrupt))
+        self._stack.enter_context(Timer("wall", self._tick)).start(TICK, TICK)
         return self
 
     def __exit__(self, *error: object) -> None:
-        if self._before:
-            signal.setitimer(signal.ITIMER_REAL, 0)
-        for number, handler in self._before.items():
-            signal.signal(number, handler)
-        self._before, self._running = {}, None
+        self._stack.close()
+        self._running = None
 
-    def _interrupt(self, number: int, frame: FrameType | None) -> None:
+    def _interrupt(self, frame: FrameType | None) -> None:
         """The first signal stops the search at a safe point, and the second at once."""
         if self.interrupted:
             raise KeyboardInterrupt
         self.interrupted = True
 
-    def _tick(self, number: int, frame: FrameType | None) -> None:
+    def _tick(self, frame: FrameType | None) -> None:
         now = monotonic()
         self._follow(frame, now)
         if self._reason is None:

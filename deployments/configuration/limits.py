@@ -1,24 +1,21 @@
 """The time and memory that reading one deployment may take, whatever its format.
 
 `ReadLimits.enforced` covers a whole run. Within it, each piece of work is done in
-`with reading(place)`, which charges it to that file. The operating system enforces both limits, so
-they also apply inside a regular expression or a single allocation.
+`with reading(place)`, which charges it to that file. Linux enforces both limits, so they also apply
+inside a regular expression or a single allocation. See `splitbrain.host` for other systems.
 """
 
-import os
-import signal
-import sys
-import threading
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from contextvars import ContextVar
-from pathlib import Path
 from time import process_time
 
 from attrs import define, field
 
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.host.memory import growth_limit
+from splitbrain.host.signals import Timer
 
 RULE = "input/limit"
 #: The default deadline and the shortest one, in CPU seconds: a busy machine changes no result.
@@ -26,7 +23,6 @@ READ_SECONDS, MIN_SECONDS = 30.0, 5.0
 BYTES = 1_000_000_000
 #: The timer repeats at this interval, because Python ignores an exception in a finaliser.
 _REPEAT = 0.1
-_STATM = Path("/proc/self/statm")
 
 
 class LimitExceeded(BaseException):
@@ -46,7 +42,10 @@ class ReadLimits:
     memory: int = BYTES
     _spent: dict[str, float] = field(factory=lambda: defaultdict(float), init=False)
     _current: Place | None = field(default=None, init=False)
-    _timed: bool = field(default=False, init=False)
+    _timer: Timer = field(init=False)
+
+    def __attrs_post_init__(self) -> None:
+        self._timer = Timer("cpu", self._expire)
 
     @classmethod
     def of(cls, time_limit: float | None) -> "ReadLimits":
@@ -58,15 +57,8 @@ class ReadLimits:
         """Apply the limits to each `reading` in the block. Every file starts with its full time."""
         self._spent.clear()
         self._current = None
-        self._timed = (
-            sys.platform != "win32" and threading.current_thread() is threading.main_thread()
-        )
-        with ExitStack() as stack:
+        with self._timer, ExitStack() as stack:
             stack.callback(_ACTIVE.reset, _ACTIVE.set(self))
-            if self._timed:
-                previous = signal.signal(signal.SIGPROF, self._expire)
-                stack.callback(signal.signal, signal.SIGPROF, previous or signal.SIG_DFL)
-                stack.callback(self._set_timer, 0)
             yield
 
     @contextmanager
@@ -77,22 +69,18 @@ class ReadLimits:
             return
         begun = process_time()
         try:
-            with _address_space(self.memory):
+            with growth_limit(self.memory):
                 self._current = place
-                self._set_timer(max(self.seconds - self._spent[place.file], _REPEAT))
+                self._timer.start(max(self.seconds - self._spent[place.file], _REPEAT), _REPEAT)
                 try:
                     yield
                 finally:
                     self._current = None
-                    self._set_timer(0)
+                    self._timer.stop()
                     self._spent[place.file] += process_time() - begun
         except MemoryError:
             problem = f"needs more memory than is available (at most {self.memory // 10**6:,} MB)"
             raise LimitExceeded(place, problem, "Check the files that it generates.") from None
-
-    def _set_timer(self, seconds: float) -> None:
-        if self._timed:
-            signal.setitimer(signal.ITIMER_PROF, seconds, _REPEAT if seconds else 0)
 
     def _expire(self, *_: object) -> None:
         if self._current:
@@ -110,21 +98,3 @@ def reading(place: Place) -> Iterator[None]:
     limits = _ACTIVE.get()
     with limits.charge(place) if limits else ExitStack():
         yield
-
-
-@contextmanager
-def _address_space(extra: int) -> Iterator[None]:
-    """Let the process grow by at most `extra` bytes. Only Linux enforces this."""
-    if sys.platform != "linux" or not _STATM.exists():
-        yield
-        return
-    import resource
-
-    soft, hard = resource.getrlimit(resource.RLIMIT_AS)
-    wanted = int(_STATM.read_bytes().split()[0]) * os.sysconf("SC_PAGE_SIZE") + extra
-    limit = wanted if soft == resource.RLIM_INFINITY else min(wanted, soft)
-    try:
-        resource.setrlimit(resource.RLIMIT_AS, (limit, hard))
-        yield
-    finally:
-        resource.setrlimit(resource.RLIMIT_AS, (soft, hard))

@@ -10,10 +10,10 @@ from splitbrain.checks.plan import Plan, requested_environment, select_propertie
 from splitbrain.checks.registry import find
 from splitbrain.checks.shortening import shorten
 from splitbrain.checks.walks import Walks
+from splitbrain.host.memory import resident
 from splitbrain.search import portfolio
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.memory import resident
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import invariant

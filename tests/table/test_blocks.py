@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from splitbrain.table.native.buffer import LARGE, LINE, PAGED, WIDTHS, Block
+from splitbrain.host.pages import LARGE_PAGE as LARGE
+from splitbrain.table.native.buffer import LINE, PAGED, WIDTHS, Block
 from splitbrain.table.search.state_store import enlarged
 from tests.support.table_arrays import array_of
 

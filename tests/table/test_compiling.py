@@ -232,10 +232,14 @@ def test_processors_that_differ_in_what_they_can_are_told_apart(tmp_path: Path) 
      CPUINFO.replace("flags", "flags" * 1000), "\xff"],
     ids=["nothing", "another processor", "no flags", "cut off", "longer than a page", "no text"],
 )  # fmt: skip
-def test_what_the_kernel_does_not_say_of_the_processor_llvm_does(tmp_path: Path, text: str) -> None:
+def test_what_the_kernel_does_not_say_of_the_processor_llvm_does(
+    tmp_path: Path, text: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     (tmp_path / "cpuinfo").write_bytes(text.encode("latin-1"))
-    name, features = fingerprint.processor(tmp_path / "cpuinfo")
-    assert name == llvm.get_host_cpu_name() and "," in features
+    found = fingerprint.processor(tmp_path / "cpuinfo")
+    monkeypatch.setattr(fingerprint, "processor", lambda: found)
+    *_, name, features = fingerprint.platform.__wrapped__()
+    assert name == llvm.get_host_cpu_name() and features == fingerprint.features()
 
 
 def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:

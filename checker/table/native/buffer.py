@@ -6,12 +6,12 @@ numbers, then its shape, as 64-bit integers.
 """
 
 import ctypes
-import errno
 import mmap
 from array import array
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from typing import Any, ClassVar, Literal
+
+from splitbrain.host import pages
 
 #: Kinds of numbers, as `memoryview` and `array` name them, and how many bytes each takes.
 CODES: dict[str, Literal["q", "i", "h", "b", "Q"]] = {
@@ -23,9 +23,6 @@ WIDTHS = {"int64": 8, "int32": 4, "int16": 2, "int8": 1, "uint64": 8}
 LINE = 64
 #: From so many bytes on, memory comes in pages, which cost nothing until they are touched.
 PAGED = 1 << 16
-#: From so many on, in large pages, where there are any: it takes less time to get them, and what is
-#: read at random is found more quickly.
-LARGE, LARGE_PAGE = 1 << 21, 1 << 21
 
 
 class Block:
@@ -46,7 +43,7 @@ class Block:
         for length in shape:
             size *= length
         is_small, padding = size < self.granule, -size % self.granule
-        memory = bytearray(size + 2 * LINE) if is_small else _pages(size + padding)
+        memory = bytearray(size + 2 * LINE) if is_small else pages.allocate(size + padding)
         address = ctypes.addressof(ctypes.c_char.from_buffer(memory))
         begin = -address % LINE
         flat = memoryview(memory)[begin : begin + size].cast(CODES[kind])
@@ -114,27 +111,7 @@ class Block:
     def release(self, begin: int, end: int) -> None:
         """Release the whole pages in [begin, end) of the first axis to the system. Nobody may read
         these places any more."""
-        if not hasattr(mmap, "MADV_DONTNEED") or not isinstance(self._memory, mmap.mmap):
-            return
-        width = WIDTHS[self.kind] * len(self.flat) // max(len(self), 1)
-        # A large page that is given back in parts has to be broken first.
-        page = LARGE_PAGE if len(self._memory) >= LARGE else mmap.PAGESIZE
-        first = -(-(self._address + begin * width) // page) * page - self._address
-        last = (self._address + end * width) // page * page - self._address
-        if first < last:
-            self._memory.madvise(mmap.MADV_DONTNEED, first, last - first)
-
-
-def _pages(size: int) -> mmap.mmap:
-    try:
-        if not hasattr(mmap, "MADV_HUGEPAGE"):
-            return mmap.mmap(-1, size)
-        memory = mmap.mmap(-1, size, flags=mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS)
-    except OSError as error:
-        if error.errno == errno.ENOMEM:
-            raise MemoryError(f"cannot allocate {size} bytes") from error
-        raise
-    if size >= LARGE:
-        with suppress(OSError):  # the kernel may have been built without large pages
-            memory.madvise(mmap.MADV_HUGEPAGE)
-    return memory
+        if isinstance(self._memory, mmap.mmap):
+            width = WIDTHS[self.kind] * len(self.flat) // max(len(self), 1)
+            start = self._address
+            pages.release(self._memory, start, start + begin * width, start + end * width)

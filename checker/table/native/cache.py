@@ -5,16 +5,14 @@ meanwhile with what there is. It writes each kernel when it is done, so what was
 it is ended early.
 """
 
-import os
-import signal
 import sys
-from contextlib import suppress
+from contextlib import ExitStack
 from functools import cache
 from pathlib import Path
 from threading import RLock
 from typing import Self
 
-from splitbrain.errors import SplitbrainError
+from splitbrain.errors import KernelError
 from splitbrain.table.native import kernel_cache
 from splitbrain.table.native.fingerprint import sources_digest
 from splitbrain.table.native.kernel_cache import SYMBOL
@@ -45,7 +43,10 @@ def is_needed(kernel: str, search: str) -> bool:
 
 def compiled(search: str = "all") -> bool:
     """Whether all kernels that a kind of search needs are there, or all that there are."""
-    files = _files()
+    try:
+        files = _files()
+    except KernelError:
+        return False
     needed = [file for kernel, file in files.items() if is_needed(kernel, search)]
     return bool(files) and None not in map(_read, needed)
 
@@ -76,58 +77,43 @@ def _read(name: str) -> bytes | None:
 class Compilation:
     """A process that compiles what a kind of search needs and is not there. It is ended on leaving.
 
-    Raises SplitbrainError where the system starts no process.
+    Raises KernelError where the system starts no process.
     """
 
     def __init__(self, search: str) -> None:
         # Imported late: a search whose kernels are on disk does without.
-        from subprocess import DEVNULL, PIPE, Popen
+        from subprocess import DEVNULL
+        from tempfile import TemporaryDirectory, TemporaryFile
 
-        folder, self._temporary = kernel_cache.writable_folder(), None
-        if folder is None:
-            from tempfile import TemporaryDirectory
+        from splitbrain.host.processes import child
 
-            # Only this user can look into it.
-            self._temporary = TemporaryDirectory(prefix="splitbrain-")
-            folder = Path(self._temporary.name)
-        command = [
-            sys.executable,
-            "-m",
-            "splitbrain.table.native.compiler",
-            str(folder),
-            _list(),
-            search,
-        ]
+        folder, listed = kernel_cache.writable_folder(), _list()
+        self._temporary: Path | None = None
         try:
-            self._process = Popen(
-                command, stdin=DEVNULL, stdout=DEVNULL, stderr=PIPE, start_new_session=True
-            )
+            with ExitStack() as stack:
+                if folder is None:
+                    # Only this user can look into it.
+                    made = TemporaryDirectory(prefix="splitbrain-", ignore_cleanup_errors=True)
+                    folder = self._temporary = Path(stack.enter_context(made))
+                # A pipe would fill up, because nobody reads it before the end.
+                self._errors = stack.enter_context(TemporaryFile(dir=folder))
+                module = "splitbrain.table.native.compiler"
+                command = [sys.executable, "-m", module, str(folder), listed, search]
+                self._process = stack.enter_context(
+                    child(command, stdin=DEVNULL, stdout=DEVNULL, stderr=self._errors)
+                )
+                self._stack = stack.pop_all()
         except OSError as error:
-            if self._temporary is not None:
-                self._temporary.cleanup()
-            raise SplitbrainError(f"the search could not be compiled: {error}") from error
-        assert self._process.stderr is not None
-        self._errors = self._process.stderr
+            raise KernelError(f"the search could not be compiled: {error}") from error
 
     def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *error: object) -> None:
-        self._end()
-        self._errors.close()
-        if self._temporary is not None:
-            self._temporary.cleanup()
-
-    def _end(self) -> None:
-        """End the process and its workers, which would outlive it."""
-        if self._process.returncode != 0 and hasattr(os, "killpg"):
-            with suppress(ProcessLookupError):
-                os.killpg(self._process.pid, signal.SIGKILL)
-        self._process.kill()
-        self._process.wait()
+        self._stack.close()
 
     def is_done(self, seconds: float = 0) -> bool:
-        """Wait no longer than this; whether everything is compiled. Raises SplitbrainError where it
+        """Wait no longer than this; whether everything is compiled. Raises KernelError where it
         cannot be."""
         from subprocess import TimeoutExpired
 
@@ -136,13 +122,12 @@ class Compilation:
         except TimeoutExpired:
             return False
         if code:
-            self._end()
-            error = self._errors.read().decode(errors="replace").strip()
-            raise SplitbrainError(f"the search could not be compiled: {error or f'exit {code}'}")
+            self._errors.seek(0)
+            error = self._errors.read().decode(errors="replace").strip().rpartition("\n")[2]
+            raise KernelError(f"the search could not be compiled: {error or f'exit {code}'}")
         if self._temporary is not None:
-            folder = Path(self._temporary.name)
-            for file in folder.iterdir():
-                _contents[file.name] = kernel_cache.read(file.name, folder) or b""
+            for file in self._temporary.iterdir():
+                _contents[file.name] = kernel_cache.read(file.name, self._temporary) or b""
         return True
 
 
@@ -168,7 +153,7 @@ def address(kernel: str) -> int:
                 compile_all()
                 code = _code(kernel)
             if code is None:
-                raise SplitbrainError(f"{kernel} is missing after compilation")
+                raise KernelError(f"{kernel} is missing after compilation")
             named = {part.partition(b"\0")[0] for part in code.split(SYMBOL.encode())[1:]}
             symbols = [
                 (SYMBOL + name, address(name)) for name in _files() if name.encode() in named

@@ -10,21 +10,22 @@ while has not imported the sources as they are now.
 """
 
 import sys
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import Executor, ProcessPoolExecutor, ThreadPoolExecutor
+from contextlib import suppress
 from functools import cache, partial
 from importlib import import_module
 from importlib.util import source_hash
-from multiprocessing import get_all_start_methods, get_context
+from multiprocessing import get_context
 from pathlib import Path
 from typing import Any
 
 import llvmlite.binding as llvm
 
 from splitbrain.errors import SplitbrainError
-from splitbrain.semantics.memory import cores
+from splitbrain.host.processors import START_METHOD, cores
 from splitbrain.table.native import kernel_cache
 from splitbrain.table.native.cache import is_needed
-from splitbrain.table.native.fingerprint import platform, sources_digest
+from splitbrain.table.native.fingerprint import features, platform, sources_digest
 from splitbrain.table.native.kernel import LINKED, Kernel
 from splitbrain.table.native.translation import translate
 
@@ -87,7 +88,7 @@ def _machine() -> Any:
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
     return llvm.Target.from_default_triple().create_target_machine(
-        cpu=llvm.get_host_cpu_name(), features=llvm.get_host_cpu_features().flatten(), **_TARGET
+        cpu=llvm.get_host_cpu_name(), features=features(), **_TARGET
     )
 
 
@@ -103,14 +104,19 @@ def main(place: str, listed: str, search: str) -> None:
     wanted = [name for name in names if is_needed(name, search)]
     wanted += [] if is_listed else [name for name in names if name not in wanted]
     build = partial(_build, folder, search)
-    if cores() > 1 and "fork" in get_all_start_methods():
-        with ProcessPoolExecutor(min(cores(), MOST_PROCESSES), get_context("fork")) as pool:
-            files = list(pool.map(build, wanted))
-    else:
-        files = list(map(build, wanted))
+    with _pool() as pool:
+        files = list(pool.map(build, wanted))
     if not is_listed:
         kernel_cache.write(folder, listed, "\n".join(sorted(files)).encode())
     kernel_cache.remove_unused(folder)
+
+
+def _pool() -> Executor:
+    """A process for each core, or one thread if the system has no semaphores for a pool."""
+    if cores() > 1:
+        with suppress(OSError, ImportError, NotImplementedError):
+            return ProcessPoolExecutor(min(cores(), MOST_PROCESSES), get_context(START_METHOD))
+    return ThreadPoolExecutor(1)
 
 
 def _build(folder: Path, search: str, name: str) -> str:

@@ -6,12 +6,11 @@ Sources whose text is as before need the same kernels as before. Where it is not
 
 import os
 import sys
-from contextlib import suppress
 from functools import cache
 from importlib.util import source_hash
-from pathlib import Path
 
-import llvmlite
+from splitbrain.errors import KernelError
+from splitbrain.host.processors import processor
 
 # Text and plain `open`, for pathlib takes as long again as reading the files.
 _TABLE = os.path.dirname(os.path.dirname(__file__))
@@ -19,7 +18,14 @@ _FOLDERS = [os.path.join(_TABLE, name) for name in ("encoding", "kernels", "nati
 #: Sources outside these folders that the modules of kernels import.
 _OTHERS = tuple(
     os.path.join(os.path.dirname(_TABLE), *parts)
-    for parts in (("errors.py",), ("search", "effort.py"), ("search", "splitmix.py"))
+    for parts in (
+        ("errors.py",),
+        ("host", "__init__.py"),
+        ("host", "pages.py"),
+        ("host", "processors.py"),
+        ("search", "effort.py"),
+        ("search", "splitmix.py"),
+    )
 )
 
 #: Whether kernels trap on an index outside its array. Slower; used by the tests.
@@ -47,22 +53,27 @@ def sources_digest() -> str:
 
 @cache
 def platform() -> tuple[str, ...]:
-    """The compiler, Python and the processor."""
-    return llvmlite.__version__, str(sys.implementation.cache_tag), *processor()
+    """The compiler, Python, the system and the processor. Raises KernelError."""
+    try:
+        import llvmlite
+
+        cpu = processor() or _processor_by_llvm()
+    except (ImportError, OSError, RuntimeError) as error:
+        raise KernelError(f"the search could not be compiled: llvmlite: {error}") from error
+    return llvmlite.__version__, str(sys.implementation.cache_tag), sys.platform, *cpu
 
 
-def processor(cpuinfo: Path = Path("/proc/cpuinfo")) -> tuple[str, ...]:
-    """What tells processors apart that cannot run each other's code. cpuinfo: where the kernel says
-    so, if it does."""
-    with suppress(OSError, ValueError), cpuinfo.open("rb", buffering=0) as file:
-        # The first processor stands for all; a page is more than it takes.
-        first, whole, _ = file.read(4096).decode().partition("\n\n")
-        lines = (line.partition(":") for line in first.splitlines())
-        told = {key.strip(): value.strip() for key, _, value in lines}
-        # x86 alone says here all that it can.
-        if whole and "flags" in told:
-            kinds = ("vendor_id", "cpu family", "model", "model name", "stepping", "flags")
-            return tuple(told.get(kind, "") for kind in kinds)
+def _processor_by_llvm() -> tuple[str, ...]:
     import llvmlite.binding as llvm
 
-    return llvm.get_host_cpu_name(), llvm.get_host_cpu_features().flatten()
+    return llvm.get_process_triple(), llvm.get_host_cpu_name(), features()
+
+
+def features() -> str:
+    """The features of the processor. If LLVM cannot list them, its name implies them."""
+    import llvmlite.binding as llvm
+
+    try:
+        return str(llvm.get_host_cpu_features().flatten())
+    except RuntimeError:
+        return ""

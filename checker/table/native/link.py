@@ -4,6 +4,8 @@ from collections.abc import Iterable
 from functools import cache
 from typing import Any
 
+from splitbrain.errors import KernelError
+
 #: Linked libraries. LLVM frees the code of one that is no longer referenced.
 _libraries: list[Any] = []
 
@@ -20,8 +22,15 @@ def _linker() -> Any:
 def load(code: bytes, name: str, symbols: Iterable[tuple[str, int]] = ()) -> int:
     """Link an object file for the life of the process, and return the address of a function.
 
-    symbols: the names and addresses of the functions that it calls.
+    symbols: the names and addresses of the functions that it calls. Raises KernelError.
     """
+    try:
+        return _link(code, name, symbols)
+    except (ImportError, OSError, RuntimeError) as error:
+        raise KernelError(f"the compiled search could not be loaded: {error}") from error
+
+
+def _link(code: bytes, name: str, symbols: Iterable[tuple[str, int]]) -> int:
     import llvmlite.binding as llvm
 
     builder = llvm.JITLibraryBuilder().add_current_process().add_object_img(code)

@@ -12,6 +12,8 @@ from contextlib import suppress
 from importlib.util import source_hash
 from pathlib import Path
 
+from splitbrain.host.files import is_safe, open_protected
+
 #: How the name of a file ends that is being written.
 PART = ".part"
 DAY = 24 * 3600
@@ -52,7 +54,7 @@ def read(folder: Path, name: str, *, in_use: bool = False) -> bytes | None:
                 return None
             if in_use and status.st_mtime < time.time() - DAY:
                 with suppress(OSError):
-                    os.utime(file.fileno())
+                    os.utime(file.name)
             return content
     return None
 
@@ -61,25 +63,17 @@ def write(folder: Path, name: str, content: bytes) -> None:
     """Write a file, whole or not at all."""
     aside = folder / f"{name}.{os.getpid()}{PART}"
     try:
-        with open(aside, "wb", opener=_open_for_us) as file:
+        with open(aside, "wb", opener=open_protected) as file:
             file.write(_digest(name, content) + b"\n")
             file.write(content)
-        aside.replace(folder / name)
+        try:
+            aside.replace(folder / name)
+        except PermissionError:
+            # Windows cannot replace a file while another process reads it.
+            if read(folder, name) is None:
+                raise
     finally:
         aside.unlink(missing_ok=True)
-
-
-def is_safe(status: os.stat_result) -> bool:
-    """Whether a file or folder belongs to this user or to root, and nobody else can write it."""
-    if os.name != "posix":
-        # Folders of users are their own there, and this is not told of files.
-        return True
-    return status.st_uid in (0, os.geteuid()) and not status.st_mode & 0o022
-
-
-def _open_for_us(path: str, flags: int) -> int:
-    """Open a file that others can only read, whatever this user's files are like otherwise."""
-    return os.open(path, flags, 0o644)
 
 
 def _digest(name: str, content: bytes) -> bytes:

@@ -10,7 +10,7 @@ import os
 import re
 import sys
 from collections.abc import Mapping
-from contextlib import suppress
+from contextlib import ExitStack
 from math import prod
 from pathlib import Path
 from typing import IO, Any
@@ -18,6 +18,8 @@ from typing import IO, Any
 import attrs
 
 from splitbrain.errors import AssumptionError, UsageError
+from splitbrain.host.files import locked, sync, sync_directory
+from splitbrain.host.processes import is_alive
 from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.table.native.buffer import WIDTHS, Block
 from splitbrain.traces.versions import version_problem
@@ -68,27 +70,18 @@ class Chain:
         """Raises UsageError where another process writes there."""
         self._directory = directory
         self._count, self._last = 0, ""
-        self._lock: int | None = None
-        if sys.platform != "win32":
-            from fcntl import LOCK_EX, LOCK_NB, flock
-
-            self._lock = os.open(directory, os.O_RDONLY)
-            try:
-                flock(self._lock, LOCK_EX | LOCK_NB)
-            except BlockingIOError as error:
-                self.close()
-                raise UsageError(
-                    f"{directory}: in use by another running search: choose another directory"
-                ) from error
-            except OSError:
-                pass  # Not every network file system has locks.
+        self._lock = ExitStack()
+        try:
+            self._lock.enter_context(locked(directory))
+        except BlockingIOError as error:
+            raise UsageError(
+                f"{directory}: in use by another running search: choose another directory"
+            ) from error
         self._remove_left_over()
 
     def close(self) -> None:
         """Let others write there."""
-        if self._lock is not None:
-            os.close(self._lock)
-            self._lock = None
+        self._lock.close()
 
     def read(self) -> list[Part]:
         """All files, each looked at in whole. Raises AssumptionError where one is damaged."""
@@ -118,13 +111,13 @@ class Chain:
         finally:
             aside.unlink(missing_ok=True)
         self._count, self._last = self._count + 1, digest
-        _flush_directory(self._directory)
+        sync_directory(self._directory)
 
     def _remove_left_over(self) -> None:
         """Remove what processes were writing when they were killed."""
         for file in self._directory.glob(f"{CheckpointPolicy.NAME}.*.part"):
             process = file.name.split(".")[-2]
-            if process.isdigit() and not _is_alive(int(process)):
+            if process.isdigit() and not is_alive(int(process)):
                 file.unlink(missing_ok=True)
 
 
@@ -153,7 +146,7 @@ def _write(stream: IO[bytes], head: bytes, arrays: Mapping[str, Block]) -> str:
         stream.write(data)
     stream.write(digest.digest())
     stream.flush()
-    os.fsync(stream.fileno())
+    sync(stream.fileno())
     return digest.hexdigest()
 
 
@@ -209,23 +202,3 @@ def _damaged(file: Path, why: str) -> AssumptionError:
     return AssumptionError(
         f"{file}: this checkpoint is damaged: {why}. Use a copy, or start again without --resume"
     )
-
-
-def _is_alive(process: int) -> bool:
-    try:
-        os.kill(process, 0)
-    except ProcessLookupError:
-        return False
-    except (OSError, OverflowError):
-        pass  # It is another user's.
-    return True
-
-
-def _flush_directory(directory: Path) -> None:
-    """Wait until the names in a directory are on the disk, where a system can do that."""
-    with suppress(OSError):
-        descriptor = os.open(directory, os.O_RDONLY)
-        try:
-            os.fsync(descriptor)
-        finally:
-            os.close(descriptor)

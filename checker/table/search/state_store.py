@@ -1,6 +1,6 @@
 """The states of one search, in arrays that grow."""
 
-from splitbrain.semantics.memory import resident
+from splitbrain.host.memory import resident
 from splitbrain.table.encoding.capacities import NORMAL, Capacities
 from splitbrain.table.encoding.packing import RowLayout, repack_rows
 from splitbrain.table.kernels import visited_set as v

@@ -6,7 +6,7 @@ from queue import SimpleQueue
 from threading import Thread
 from typing import Any
 
-from splitbrain.table.search.placement import apart
+from splitbrain.host.processors import apart
 
 
 def split(begin: int, end: int, count: int) -> list[tuple[int, int]]:

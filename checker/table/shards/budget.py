@@ -1,6 +1,6 @@
 """Divides the memory limit of a sharded search among its buffers."""
 
-from splitbrain.semantics.memory import resident
+from splitbrain.host.memory import resident
 
 #: The number of shards on disk, each of which is an open file.
 MIN_SHARDS, MAX_SHARDS, SHARDS_PER_THREAD = 16, 128, 8

@@ -15,8 +15,9 @@ from ray import exceptions
 from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
 from splitbrain.errors import UsageError
-from splitbrain.semantics.memory import obtainable, resident
-from splitbrain.table.native.buffer import LARGE_PAGE, Block
+from splitbrain.host.memory import obtainable, resident
+from splitbrain.host.pages import LARGE_PAGE
+from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.workers import split
 from splitbrain.table.shards.expander import Snapshot
 from splitbrain.table.shards.fleet import HostLostError

@@ -11,11 +11,11 @@ from tempfile import mkdtemp
 import attrs
 
 from splitbrain.errors import CallError
+from splitbrain.host.memory import obtainable, resident
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.lasso import Recovery
 from splitbrain.search.livelock import Unsought
 from splitbrain.search.runs import Run
-from splitbrain.semantics.memory import obtainable, resident
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.table.search.base import MOST_STATES, SearchContext

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple, Protocol, Self
 from zlib_ng.zlib_ng import crc32
 
 from splitbrain.errors import AssumptionError
+from splitbrain.host.files import sync
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.state_store import repacked
@@ -136,7 +137,7 @@ class File:
     def sync(self) -> None:
         """Wait until the content is durable."""
         with self._writing() as stream:
-            os.fsync(stream.fileno())
+            sync(stream.fileno())
 
     @contextmanager
     def _writing(self) -> Iterator[BufferedIOBase]:

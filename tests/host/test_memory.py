@@ -8,8 +8,8 @@ import numpy as np
 import psutil
 import pytest
 
-from splitbrain.semantics import memory
-from splitbrain.semantics.memory import available, group_room, peak, resident
+from splitbrain.host import memory
+from splitbrain.host.memory import available, group_room, peak, resident
 
 MEGABYTE = 1 << 20
 
@@ -84,7 +84,7 @@ def test_limits_of_all_groups_around_it_count(
 def test_a_limit_on_the_process_counts() -> None:
     """Asked of a process of its own, for the limit cannot be taken back."""
     script = (
-        "import resource; from splitbrain.semantics.memory import obtainable;"
+        "import resource; from splitbrain.host.memory import obtainable;"
         f"resource.setrlimit(resource.RLIMIT_AS, ({400 * MEGABYTE},) * 2); print(obtainable())"
     )
     told = subprocess.run(

@@ -1,0 +1,102 @@
+"""Ownership, locks, durability and names of files."""
+
+import errno
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+
+def portable(path: str | os.PathLike[str]) -> str:
+    """A path as reports and stored files spell it: with forward slashes on every platform."""
+    return os.fspath(path).replace(os.sep, "/")
+
+
+def relative(path: str | os.PathLike[str], start: str | os.PathLike[str] = ".") -> str:
+    """A portable path from a folder to a file; an absolute one if they are on different drives."""
+    try:
+        return portable(os.path.relpath(path, start))
+    except ValueError:
+        return portable(os.path.abspath(path))
+
+
+def is_safe(status: os.stat_result) -> bool:
+    """Whether a file or folder belongs to this user or to root, and nobody else can write it.
+
+    Always true on Windows, which reports no owner and keeps a user's folders private.
+    """
+    if not hasattr(os, "geteuid"):
+        return True
+    return status.st_uid in (0, os.geteuid()) and not status.st_mode & 0o022
+
+
+def open_protected(path: str, flags: int) -> int:
+    """An opener for files that others can only read, whatever the umask."""
+    return os.open(path, flags, 0o644)
+
+
+def sync(descriptor: int) -> None:
+    """Wait until a file is on the disk, if its file system can tell. Raises OSError."""
+    with suppress(ImportError, AttributeError, OSError):
+        import fcntl
+
+        # On macOS, fsync leaves the data in the drive's cache.
+        fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)  # type: ignore[attr-defined, unused-ignore]
+        return
+    try:
+        os.fsync(descriptor)
+    except OSError as error:
+        if error.errno not in (errno.EINVAL, errno.ENOTSUP, errno.ENOSYS):
+            raise
+
+
+def sync_directory(directory: Path) -> None:
+    """Wait until the names in a directory are on the disk, if the system can tell."""
+    with suppress(OSError):
+        descriptor = os.open(directory, os.O_RDONLY)
+        try:
+            sync(descriptor)
+        finally:
+            os.close(descriptor)
+
+
+@contextmanager
+def locked(directory: Path) -> Iterator[None]:
+    """Hold a lock on a directory, if its file system has locks.
+
+    Raises BlockingIOError if another process holds it.
+    """
+    with ExitStack() as stack:
+        try:
+            _lock(directory, stack)
+        except BlockingIOError:
+            raise
+        except OSError:
+            pass
+        yield
+
+
+def _lock(directory: Path, stack: ExitStack) -> None:
+    if sys.platform == "win32":
+        from msvcrt import LK_NBLCK, locking
+
+        # Windows cannot lock a directory.
+        descriptor = os.open(directory / ".lock", os.O_RDWR | os.O_CREAT)
+        stack.callback(os.close, descriptor)
+        try:
+            locking(descriptor, LK_NBLCK, 1)
+        except PermissionError as error:
+            raise BlockingIOError from error
+    else:
+        from fcntl import LOCK_EX, LOCK_NB, flock
+
+        descriptor = os.open(directory, os.O_RDONLY)
+        stack.callback(os.close, descriptor)
+        flock(descriptor, LOCK_EX | LOCK_NB)
+
+
+def is_broken_pipe(error: BaseException | None) -> bool:
+    """Whether a write failed because the reader has gone. Windows reports that as EINVAL."""
+    invalid = isinstance(error, OSError) and error.errno == errno.EINVAL
+    return isinstance(error, BrokenPipeError) or (invalid and os.name == "nt")

@@ -1,0 +1,134 @@
+"""The current, peak and available memory of this process, in bytes.
+
+On Linux the figures are read from the kernel's files, because importing psutil takes longer than a
+small search.
+"""
+
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from pathlib import Path
+
+_STATM = Path("/proc/self/statm")
+_MEMINFO = Path("/proc/meminfo")
+#: This process's control groups, and the root of their hierarchy.
+_MEMBERSHIP = Path("/proc/self/cgroup")
+_GROUPS = Path("/sys/fs/cgroup")
+#: The memory that counts as available if the system gives no figure.
+ASSUMED = 4 << 30
+
+
+def resident(statm: Path = _STATM) -> int:
+    """The resident memory of this process, or else its peak. statm: the kernel's file, if it exists."""
+    return _size(statm, 1) or _ask_psutil("rss") or peak()
+
+
+def _size(statm: Path, field: int) -> int:
+    with suppress(OSError, ValueError, IndexError, AttributeError):
+        return int(statm.read_bytes().split()[field]) * os.sysconf("SC_PAGE_SIZE")
+    return 0
+
+
+def _ask_psutil(figure: str) -> int:
+    """A figure of the system or of this process; 0 if it is unknown."""
+    # Without /proc, psutil raises errors of many kinds, some of them on import.
+    with suppress(Exception):
+        import psutil
+
+        is_global = figure == "available"
+        figures = psutil.virtual_memory() if is_global else psutil.Process().memory_info()
+        return int(getattr(figures, figure))
+    return 0
+
+
+def obtainable() -> int:
+    """The available memory, reduced to the limits of this process and its container."""
+    return max(min([available(), *_address_space(), *group_room()]), 0)
+
+
+def available(meminfo: Path = _MEMINFO) -> int:
+    """The memory available without swapping. meminfo: the kernel's file, if it exists."""
+    with suppress(OSError, ValueError, KeyError, IndexError):
+        figures = dict(line.split(b":", 1) for line in meminfo.read_bytes().splitlines())
+        sizes = {
+            name: int(figures[name].split()[0]) << 10 for name in (b"MemTotal", b"MemAvailable")
+        }
+        # A container may see its host's figures, and then the two are inconsistent.
+        if 0 < sizes[b"MemAvailable"] <= sizes[b"MemTotal"]:
+            return sizes[b"MemAvailable"]
+    return _ask_psutil("available") or ASSUMED
+
+
+def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterator[int]:
+    """The remainder of each memory limit on this process's control groups (v1 or v2).
+
+    membership, groups: the kernel's files, if they exist.
+    """
+    try:
+        lines = membership.read_text(encoding="utf-8").splitlines()
+    except (OSError, ValueError):
+        return
+    for line in lines:
+        controllers, _, own = line.partition(":")[2].partition(":")
+        if not controllers:
+            root, limit, used = groups, "memory.max", "memory.current"
+        elif "memory" in controllers.split(","):
+            root, limit, used = groups / "memory", "memory.limit_in_bytes", "memory.usage_in_bytes"
+        else:
+            continue
+        # A group's limit also applies to its descendants. A container may see its own group as the
+        # root.
+        parts = [part for part in own.split("/") if part and part != ".."]
+        for depth in range(len(parts) + 1):
+            group = root.joinpath(*parts[:depth])
+            # Without a limit, the file contains "max".
+            with suppress(OSError, ValueError):
+                most = int((group / limit).read_text(encoding="utf-8"))
+                yield most - int((group / used).read_text(encoding="utf-8")) + _cached(group)
+
+
+def _cached(group: Path) -> int:
+    """A group's page cache, which the kernel reclaims under pressure."""
+    with suppress(OSError, ValueError):
+        figures = dict(
+            line.split()
+            for line in (group / "memory.stat").read_text(encoding="utf-8").splitlines()
+        )
+        return int(figures.get("inactive_file", 0)) + int(figures.get("active_file", 0))
+    return 0
+
+
+def _address_space() -> Iterator[int]:
+    """What is left of the limit on this process's address space (`ulimit -v`), if there is one."""
+    with suppress(ImportError, OSError, ValueError):
+        import resource
+
+        limit = resource.getrlimit(resource.RLIMIT_AS)[0]
+        if limit != resource.RLIM_INFINITY and (size := _size(_STATM, 0)):
+            yield limit - size
+
+
+@contextmanager
+def growth_limit(extra: int) -> Iterator[None]:
+    """Let the address space grow by at most `extra` bytes. Only Linux with /proc enforces this."""
+    with ExitStack() as stack:
+        if size := _size(_STATM, 0):
+            with suppress(ImportError, OSError, ValueError):
+                import resource
+
+                soft, hard = resource.getrlimit(resource.RLIMIT_AS)
+                if soft == resource.RLIM_INFINITY or size + extra < soft:
+                    resource.setrlimit(resource.RLIMIT_AS, (size + extra, hard))
+                    stack.callback(resource.setrlimit, resource.RLIMIT_AS, (soft, hard))
+        yield
+
+
+def peak() -> int:
+    """The peak resident memory of this process; 0 if it is unknown."""
+    with suppress(ImportError, OSError):
+        import resource
+
+        most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        return most if sys.platform == "darwin" else most * 1024
+    return _ask_psutil("peak_wset")

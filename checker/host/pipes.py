@@ -1,0 +1,79 @@
+"""Talks to a child process through its stdin and stdout, without waiting longer than asked."""
+
+import os
+import select
+from contextlib import suppress
+from queue import Empty, Queue, SimpleQueue
+from threading import Thread
+
+_CHUNK = 1 << 16
+
+
+class _PolledPipes:
+    def __init__(self, input: int, output: int) -> None:
+        self._input, self._output, self._unsent = input, output, b""
+        os.set_blocking(input, False)
+        self._poll = select.poll()
+        self._poll.register(output, select.POLLIN)
+
+    def send(self, data: bytes) -> None:
+        """Queue data for the child. It is dropped if the child has closed its stdin."""
+        self._unsent += data
+
+    def receive(self, seconds: float) -> bytes | None:
+        """Some output, b"" at its end, or None if none arrives. May return before the time is up."""
+        with suppress(BlockingIOError):
+            try:
+                self._unsent = self._unsent and self._unsent[os.write(self._input, self._unsent) :]
+            except BrokenPipeError:
+                self._unsent = b""
+        if self._poll.poll(1000 * (min(seconds, 0.001) if self._unsent else seconds)):
+            return os.read(self._output, _CHUNK)
+        return None
+
+    def close(self) -> None:
+        """Release all but the descriptors, which belong to the caller."""
+
+
+class _ThreadedPipes:
+    """The same methods for Windows, which cannot poll a pipe. They take longer for each message."""
+
+    def __init__(self, input: int, output: int) -> None:
+        self._unsent: SimpleQueue[bytes | None] = SimpleQueue()
+        # Bounded, so that a child that writes without end cannot fill the memory.
+        self._received: Queue[bytes] = Queue(16)
+        self._is_closed = False
+        # The threads own copies: closing a descriptor blocks while a thread waits on it.
+        Thread(target=self._write, args=(os.dup(input),), daemon=True).start()
+        Thread(target=self._read, args=(os.dup(output),), daemon=True).start()
+
+    def send(self, data: bytes) -> None:
+        self._unsent.put(data)
+
+    def receive(self, seconds: float) -> bytes | None:
+        with suppress(Empty):
+            return self._received.get(timeout=seconds)
+        return None
+
+    def close(self) -> None:
+        self._is_closed = True
+        self._unsent.put(None)
+        while self.receive(0):
+            pass
+
+    def _write(self, descriptor: int) -> None:
+        with suppress(OSError), open(descriptor, "wb") as stream:
+            while (data := self._unsent.get()) is not None:
+                stream.write(data)
+                stream.flush()
+
+    def _read(self, descriptor: int) -> None:
+        with suppress(OSError), open(descriptor, "rb", buffering=0) as stream:
+            while not self._is_closed and (chunk := stream.read(_CHUNK)):
+                self._received.put(chunk)
+        self._received.put(b"")
+
+
+def open_pipes(input: int, output: int) -> _PolledPipes | _ThreadedPipes:
+    """Connect to the descriptors of a child's stdin and stdout."""
+    return (_PolledPipes if hasattr(select, "poll") else _ThreadedPipes)(input, output)

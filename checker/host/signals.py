@@ -1,0 +1,116 @@
+"""Interrupts and timers. They do nothing outside the main thread, in which Python runs handlers."""
+
+import _thread
+import signal
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from math import inf
+from threading import Event, Thread, current_thread, main_thread
+from time import monotonic, process_time
+from types import FrameType
+from typing import Any, Literal, Self
+
+Handler = Callable[[FrameType | None], None]
+
+#: For each clock: the function that reads it, its interval timer and that timer's signal, and the
+#: signal that a thread simulates instead. Windows has few signals, and sends neither of these.
+_CLOCKS = {
+    "wall": (monotonic, "ITIMER_REAL", "SIGALRM", signal.SIGABRT),
+    "cpu": (process_time, "ITIMER_PROF", "SIGPROF", signal.SIGILL),
+}
+#: The seconds between two readings of the clock by that thread.
+_POLL = 0.05
+
+
+@contextmanager
+def handling(number: int, handler: Any) -> Iterator[None]:
+    """Handle a signal during a block."""
+    previous = signal.signal(number, handler)
+    try:
+        yield
+    finally:
+        # None stands for a handler that Python did not install.
+        signal.signal(number, signal.SIG_DFL if previous is None else previous)
+
+
+@contextmanager
+def on_interrupt(handler: Handler) -> Iterator[None]:
+    """Call a handler on Ctrl-C, on a request to terminate, and when the terminal closes."""
+    # The action under which a signal is left alone: a pool's worker leaves Ctrl-C to its parent, and
+    # nohup ignores SIGHUP.
+    unless = {"SIGINT": signal.SIG_DFL, "SIGHUP": signal.SIG_IGN, "SIGTERM": ..., "SIGBREAK": ...}
+    with ExitStack() as stack:
+        for name, action in unless.items() if current_thread() is main_thread() else ():
+            number = getattr(signal, name, None)
+            if number and signal.getsignal(number) is not action:
+                stack.enter_context(handling(number, lambda _, frame: handler(frame)))
+        yield
+
+
+def has_interval_timers() -> bool:
+    """Whether the system sends timer signals."""
+    try:
+        signal.setitimer(signal.ITIMER_VIRTUAL, *signal.getitimer(signal.ITIMER_VIRTUAL))
+    except (AttributeError, OSError):
+        return False
+    return True
+
+
+class Timer:
+    """Interrupts the main thread with a handler, which may raise. Use as a context manager.
+
+    Without interval timers, a thread watches the clock. It needs the interpreter's lock, so it cannot
+    interrupt a single long call such as a regular expression.
+    """
+
+    def __init__(self, clock: Literal["wall", "cpu"], handler: Handler) -> None:
+        self._now, self._timer, self._signal, self._substitute = _CLOCKS[clock]
+        self._handler, self._stack = handler, ExitStack()
+        self._is_native = False
+        self._due = self._interval = inf
+
+    def __enter__(self) -> Self:
+        if current_thread() is not main_thread():
+            return self
+        self._is_native = has_interval_timers()
+        if self._is_native:
+            number = getattr(signal, self._signal)
+            self._stack.enter_context(handling(number, lambda _, frame: self._handler(frame)))
+        else:
+            self._stack.enter_context(handling(self._substitute, self._fire))
+            closed = Event()
+            thread = Thread(target=self._watch, args=(closed,), daemon=True)
+            with suppress(RuntimeError):  # The system starts no more threads.
+                thread.start()
+                self._stack.callback(thread.join)
+                self._stack.callback(closed.set)
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        with self._stack:
+            self.stop()
+        self._is_native = False
+
+    def start(self, seconds: float, interval: float) -> None:
+        """Call the handler after so many seconds, and then at an interval."""
+        if self._is_native:
+            signal.setitimer(getattr(signal, self._timer), seconds, interval)
+        else:
+            self._due, self._interval = self._now() + seconds, interval
+
+    def stop(self) -> None:
+        """Make no more calls until the next `start`."""
+        self._due = inf
+        if self._is_native:
+            signal.setitimer(getattr(signal, self._timer), 0)
+
+    def _watch(self, closed: Event) -> None:
+        while not closed.wait(_POLL):
+            if self._now() >= self._due:
+                _thread.interrupt_main(self._substitute)
+
+    def _fire(self, number: int, frame: FrameType | None) -> None:
+        # The timer may have been stopped since the thread read the clock.
+        if self._now() >= self._due:
+            self._due = self._now() + self._interval
+            self._handler(frame)
