@@ -207,6 +207,8 @@ def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(tmp_
         ],
         capture_output=True,
         text=True,
+        # The limit would also truncate the bytecode of modules, which later tests would then read.
+        env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"},
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (100, 100)),
     )
     found = json.loads(process.stdout)
