@@ -134,14 +134,14 @@ class KubernetesLease(Timed):
     retry_period: Positive = setting("RetryPeriod", 2)
     #: The elector clears the holder when it stops, whether it is cancelled or fails to renew.
     release_on_cancel: bool = setting("ReleaseOnCancel", False)
-    #: The timeout of one request; 0 for no timeout. `none` is half of RenewDeadline, rounded up, as
-    #: in `NewFromKubeconfig`.
-    client_timeout: Annotated[int | None, AtLeast(0)] = setting("rest.Config.Timeout", None)
+    #: The timeout of one request; 0, client-go's default, for no timeout. `none` is half of
+    #: RenewDeadline, rounded up, which `NewFromKubeconfig` sets.
+    client_timeout: Annotated[int | None, AtLeast(0)] = setting("rest.Config.Timeout", 0)
     #: Whether each process has its own identity, or all share one, such as a host name.
     identity: Literal["unique", "shared"] = setting("Identity", "unique")
     #: How long the application keeps acting after its context is cancelled.
     reaction_time: Count = 0
-    #: A release compares the holder in the Lease that it has just read. Since client-go 0.38.
+    #: A release never clears another holder. It can in client-go 0.34 to 0.37.
     release_checks_holder: bool = False
     #: The application's writes carry leaseTransitions, and a lower value than the last is rejected.
     fencing_token: bool = False
@@ -276,7 +276,7 @@ class KubernetesLease(Timed):
         )
 
     def releases(self, s: Candidate, apiserver: ApiServer) -> bool:
-        """Whether tryRelease clears the holder. Before 0.38 it tests only the cached record."""
+        """Whether tryRelease clears the holder. From 0.34 to 0.37 it tests only the cached record."""
         if not self.release_on_cancel or s.error == "held by another":
             return False
         return self.is_holder(s, apiserver) or not self.release_checks_holder

@@ -27,7 +27,7 @@ SCENARIOS = [
         for fault, times in (("partition", (0, 1, 2, 3, 4, 7, 8)), ("cancellation", (0, 1, 25)))
         for seconds in times
     ),
-    *(DEFAULTS | {"fault": "lost request", "client_timeout": n} for n in (1, 5, 9, 10, 30)),
+    *(DEFAULTS | {"fault": "lost request", "client_timeout": n} for n in (0, 1, 5, 9, 10, 30)),
     *(DEFAULTS | {"fault": "none", "identity": identity} for identity in ("unique", "shared")),
 ]
 

@@ -11,7 +11,7 @@ from splitbrain.models.kubernetes_lease.model import (
 )
 
 N1, N2 = ids("n", 2)
-MODEL = KubernetesLease(lost_requests=0)
+MODEL = KubernetesLease(client_timeout=5, lost_requests=0)
 EXPIRED = Clock(Id("clock", 0))
 VALID = EXPIRED.set_ttl(APISERVER, "lease", 13)
 HELD = ApiServer(APISERVER, N1, 1)
@@ -71,6 +71,11 @@ def test_a_release_frees_the_lease_at_once():
 @pytest.mark.parametrize(("timeout", "seconds"), [(None, 5), (0, 10), (3, 3), (30, 10)])
 def test_a_request_hangs_until_its_timeout_or_the_deadline(timeout, seconds):
     assert KubernetesLease(client_timeout=timeout).hang_time == seconds
+
+
+def test_without_the_request_timeout_one_lost_request_deposes_the_leader():
+    traces = check(KubernetesLease(), crashes=0, restarts=0, partitions=0, requests=0).traces
+    assert [*traces] == ["a_working_leader_is_not_deposed"]
 
 
 @pytest.mark.parametrize("settings", [{"lease_duration": 10}, {"retry_period": 9}])

@@ -58,9 +58,13 @@ type client struct {
 func (c *client) call(ctx context.Context, lease *record) (record, error) {
 	if c.hangs.Add(-1) >= 0 {
 		// The client's timer starts after the context's, so an equal timeout ends later.
+		var timeout <-chan time.Time
+		if c.timeout > 0 {
+			timeout = time.After(c.timeout + time.Microsecond)
+		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(c.timeout + time.Microsecond):
+		case <-timeout:
 		}
 		return record{}, errors.New("timeout")
 	}
