@@ -19,7 +19,7 @@ from splitbrain.traces.characters import printable
     "folder", default=".", type=click.Path(exists=True, file_okay=False, path_type=Path)
 )
 def init(folder: Path) -> int:
-    """Write a commented splitbrain.toml from a quick scan of FOLDER.
+    """Write a commented splitbrain.toml from the files of FOLDER.
 
     The draft suggests paths, charts, variables and images for `audit`. FOLDER defaults to the working
     directory. Existing settings are never overwritten.

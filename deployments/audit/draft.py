@@ -1,19 +1,24 @@
-"""A commented draft of `splitbrain.toml`, from a scan that interprets nothing."""
+"""A commented draft of `splitbrain.toml`, from a reading of the files without any search."""
 
+import os
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from splitbrain.audit.checking import describe
 from splitbrain.audit.judgement import toml_string
+from splitbrain.audit.projects import Request, read_projects
 from splitbrain.audit.settings_file import VERSION
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.discovery.releases import chart_systems
 from splitbrain.configuration.discovery.relevance import concerns
 from splitbrain.configuration.discovery.walking import Walk, read_lines
+from splitbrain.configuration.grouping.entries import values_of
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.platforms.compose import is_compose
+from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import read_file
@@ -21,6 +26,7 @@ from splitbrain.traces.characters import printable
 
 #: Limit on the suggestions of one kind, and on the size of a file that is scanned.
 _MAX_LINES, _MAX_BYTES = 12, 200_000
+_MAX_DEPTH = 8
 _IMAGE = re.compile(r"""\bimage: *["']?([\w./:-]+)""")
 #: A variable without a default.
 _VARIABLE = re.compile(r"(?<!\$)\$(?:([A-Z_]\w*)|\{(\w+)(?:\}|:?\?))")
@@ -56,7 +62,7 @@ def draft(root: Path, systems: Sequence[SystemSpec]) -> str:
     found = {source: own for source, own in found.items() if own and Path(source.file).exists()}
     projects = [*filter(is_compose, found)]
     sections = (
-        _paths(root, found),
+        _paths(root, systems),
         _charts(
             root, {chart: own for chart in walk.charts if (own := chart_systems(chart, systems))}
         ),
@@ -68,29 +74,42 @@ def draft(root: Path, systems: Sequence[SystemSpec]) -> str:
     return "\n".join((_HEAD, *filter(None, blocks))) + _TAIL
 
 
-def _paths(root: Path, found: dict[Source, list[SystemSpec]]) -> Iterator[str]:
-    """List the files, or the folders at the greatest depth at which there are few."""
-    groups: dict[Path, list[list[SystemSpec]]] = defaultdict(list)
-    for depth in range(8, 0, -1):
-        groups.clear()
-        for source, systems in found.items():
-            groups[root.joinpath(*Path(source.file).relative_to(root).parts[:depth])].append(
-                systems
-            )
-        if len(groups) <= _MAX_LINES:
+def _paths(root: Path, systems: Sequence[SystemSpec]) -> Iterator[str]:
+    """List the files that have a row, or the deepest folders that give the same rows."""
+    rows, found = _rows([root], systems)
+    groups: dict[Path, list[str]] = {}
+    for depth in range(_MAX_DEPTH, -1, -1):
+        earlier, groups = groups, defaultdict(list)
+        for file, titles in found.items():
+            groups[root.joinpath(*file.relative_to(root).parts[:depth])].append(titles)
+        # A file without a row, such as a Service or a playbook, may still decide one.
+        is_new = groups.keys() != earlier.keys() and len(groups) <= _MAX_LINES
+        if not depth or (is_new and _rows([*groups], systems)[0] == rows):
             break
-    yield (
-        "These paths seem to deploy a supported system:"
-        if found
-        else "No file seems to deploy a supported system."
-    )
+    if not found:
+        yield "No file seems to deploy a supported system."
+        return
+    yield "These paths deploy a supported system, or seem to:"
     for path, files in groups.items():
         count = f" ({len(files)} files)" if files[1:] else ""
-        titles = _titles(system for own in files for system in own)
+        titles = ", ".join(sorted(filter(None, {*files}))) or "not read"
         yield f"  {path.relative_to(root).as_posix()}{count}: {titles}"
     yield "Search only some paths, or leave some out. Test folders count only in paths."
-    yield f"paths = {_array(root, groups or [root])}"
+    yield f"paths = {_array(root, groups)}"
     yield 'exclude = ["examples/"]'
+
+
+def _rows(paths: Sequence[Path], systems: Sequence[SystemSpec]) -> tuple[set[str], dict[Path, str]]:
+    """Return what an audit of these paths would check, and the system of each of its rows' files."""
+    request = Request(systems, Secrets(os.environ), isolated=True)
+    (project,) = read_projects([*map(str, paths)], request)
+    judgements = project.conclude([*map(describe, project.rows)])
+    rows = {f"{j.title} {j.place} {j.nodes} {j.diagnostics} {j.guesses}" for j in judgements}
+    specs = (check.spec for row in project.rows for check in row.checks)
+    rows |= {f"{spec.place} {values_of(spec)} {spec.diagnostics}" for spec in specs}
+    files = ((Path(file), j.family) for j in judgements for file in j.files)
+    inside = ((f, title) for f, title in files if any(map(f.is_relative_to, paths)) and f.exists())
+    return rows, dict(sorted(inside))
 
 
 def _charts(root: Path, charts: dict[Path, list[SystemSpec]]) -> Iterator[str]:

@@ -98,7 +98,9 @@ class Project:
             read = self.is_whole or _is_named(subject.paths, self.names)
             nested = _is_named(self.inventory.projects, subject.paths)
             if read and not nested and not any(map(subject.covers, judgements)):
+                named = ", ".join(printable(path.as_posix()) for path in subject.paths)
                 message = "no cluster of a supported system was found for this declaration"
+                message += f" ({named})" * bool(named)
                 yield Diagnostic(UNMATCHED, "error", subject.place, message)
 
     def unused(self, judgements: Sequence[Judgement]) -> Iterator[str]:

@@ -12,7 +12,9 @@ from attrs import define, field
 
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.sources import Source
 from splitbrain.configuration.vocabulary import NOTHING
+from splitbrain.traces.characters import printable
 
 T = TypeVar("T")
 
@@ -23,21 +25,50 @@ _NAME = (
 )
 _HINT = re.compile(r"pass|pwd|secret|token|auth|key|encrypt|credential")
 _VALUE = r"(?:\"([^\"\n]+)\"|'([^'\n]+)'|[\"']?([^\s\"']+))"
+#: These words name a secret also before a suffix, as in DB_PASSWORD_PROD.
+_SUFFIXED = (
+    r"(?:passw(?:or)?d|passphrase|secret|(?<!initial.cluster.)token|api.?key)[_-][\w-]{1,60}"
+)
+_ANY_NAME = rf"(?:{_NAME}|{_SUFFIXED})"
 #: `name: value`, `name=value`, `name value` and `auth-pass MASTER value`.
 _ASSIGNMENT = re.compile(
-    rf"(?:auth-pass[ \t]+\S+[ \t]+|{_NAME}(?:[\"']?[ \t]*[:=][ \t]*|[ \t]+)){_VALUE}", re.IGNORECASE
+    rf"(?P<name>auth-pass[ \t]+\S+[ \t]+|{_ANY_NAME}[\"']?[ \t]*[:=][ \t]*|{_NAME}[ \t]+){_VALUE}",
+    re.IGNORECASE,
 )
-#: Names of secret environment variables, and of those that only say where a secret is.
+#: A value on the line after its name: a YAML scalar, the `value` of a Kubernetes variable, or a
+#: continued command.
+_NEXT_LINE = re.compile(
+    rf"(?P<name>{_ANY_NAME}[\"']?)(?:[ \t]*+:[ \t]*+(?:[|>][+-]?\d?)?[ \t]*+\n[ \t]++(?!- |#|\S+:\s)"
+    rf"|,?\s++[\"']?value[\"']?:[ \t]*+(?:[|>][+-]?\s+)?|=?[ \t]*+\\\n[ \t]*+(?!-)){_VALUE}",
+    re.IGNORECASE,
+)
+#: An option and its value as two items of a list.
+_NEXT_ARGUMENT = re.compile(
+    rf"(?P<name>--[\w.-]{{0,60}}{_NAME}[\"']?)(?:[ \t]*+\n[ \t]*+- ++|,\s*+)(?![\"']?-){_VALUE}",
+    re.IGNORECASE,
+)
+#: Names of secret environment variables.
 _VARIABLE = re.compile(
-    r"(?i)pass|(?<!^)(?<!old)pwd|secret|(?<!initial.cluster.)token|key|cred|auth(?!or)|private|webhook"
-    r"|(?<![a-z])(?:pw|pat|psk|jwt|dsn|salt|cookie)(?![a-z])"
+    r"(?i)pass|(?<!^)(?<!old)pwd|secret|(?<!initial.cluster.)token|key(?!cloak|db|space)|cred"
+    r"|auth(?!or)|private(?!_ip)|webhook|(?<![a-z])(?:pw|pat|psk|jwt|dsn|salt|cookie)(?![a-z])"
 )
-_POINTER = re.compile(r"(?i)_(?:file|path|dir|sock)$")
+#: Names that only say where a secret is, such as that of a Kubernetes Secret.
+_POINTER = re.compile(
+    r"(?i)(?:[_-](?:file|path|dir|sock|name|namespace|ref)"
+    r"|(?:existing[\w-]{0,40}?|tls|ssl|certs?|pull|vars|env|config|scripts|password|credentials)"
+    r"[_-]?secret(?:[\w-]*key)?)$"
+)
 _USER_INFO = re.compile(r"://([^\s/:@,]{0,200}):((?:(?!://)\S){1,500})@")
+#: A token in place of the user or in the query of a URL. Names of users are shorter, or have no digit.
+_URL_TOKEN = re.compile(
+    r"(?i)://((?=[^\s/:@,]*\d)[^\s/:@,$]{8,500}|[^\s/:@,$]{16,500})(?::(?:x-oauth-basic)?)?@"
+    rf"|[?&][\w-]{{0,40}}(?:{_NAME}|key|sig|signature)=([^\s&#\"']{{1,500}})"
+)
 #: A plain word in a sentence, as in "enter the password again", names no secret.
 _PROSE = re.compile(r"(?<![\w.-])[A-Za-z](?!asterauth|rimaryauth)[a-z]+[ \t]+(?![ \t:=])")
 #: The use of a variable, as in `-e A=$TOKEN image`. The next word is not its value.
 _USE = re.compile(r"(?<![^\s=\"'])\$[A-Z_][A-Z0-9_]*[ \t]")
+_DEFINITION = re.compile(rf"(?m)^[ \t]*(?:export +)?([\w.-]+)[ \t]*[=:][ \t]*{_VALUE}")
 _COMMENT = re.compile(r"(?m)(?:^|[ \t])#.*")
 _NOT_SECRET = re.compile(r"(?i)true|false|yes|no|null|none|\$\{?\w+\}?|.{0,3}")
 #: Weak passwords that are also words of the reports. Masking them in a sentence would reveal them.
@@ -62,7 +93,22 @@ _UNMASKED = frozenset(
 
 def is_secret_name(name: str) -> bool:
     """Whether a setting is named like a password."""
-    return bool(re.search(f"{_NAME}$", name, re.IGNORECASE))
+    return bool(re.search(f"{_ANY_NAME}$", name, re.IGNORECASE)) and not _POINTER.search(name)
+
+
+def is_env_file(source: Source) -> bool:
+    """Whether a file is named like `.env`, `.env.production` or `db.env`."""
+    return "env" in source.basename.split(".")
+
+
+def _is_secret_variable(name: str) -> bool:
+    return bool(_VARIABLE.search(name)) and not _POINTER.search(name)
+
+
+def _assigned(match: re.Match[str]) -> list[str]:
+    """Return the value of an assignment, unless it only refers to a secret."""
+    before = match.string[max(match.start() - 60, 0) : match.end("name")]
+    return [] if _POINTER.search(before.rstrip("\"':= \t")) else [match[match.lastindex or 0]]
 
 
 @define
@@ -84,10 +130,36 @@ class Secrets:
 
     def __attrs_post_init__(self) -> None:
         for name, value in self.environ.items():
-            whole = [value] if _VARIABLE.search(name) and not _POINTER.search(name) else []
-            if values := [*whole, *_url_passwords(value)]:
-                self._unnamed[name] = values
-                self._add(*values)
+            self._add(*self._note_variable(name, value))
+
+    def _note_variable(self, name: str, value: str) -> list[str]:
+        values = [value] * _is_secret_variable(name) + _url_passwords(value)
+        if values:
+            self._unnamed.setdefault(name, []).extend(values)
+        return values
+
+    def note_variables(self, text: str) -> None:
+        """Treat the variables of an environment file like those of the environment."""
+        for name, *quoted in _DEFINITION.findall(text):
+            if not (value := "".join(quoted)).startswith("$"):
+                self._add(*self._note_variable(name, value))
+
+    def note_stored(self, entries: Iterable[tuple[str, str]]) -> None:
+        """Note the entries of Kubernetes Secrets, which are secret whatever their keys are."""
+        for key, text in entries:
+            value = text.strip()
+            self.scan(text)
+            self._add(value, printable(value))
+            if "\n" in value:
+                continue  # A file, in which only some settings are secret.
+            if _is_secret_variable(key):
+                self._note_parts(value)
+            else:
+                self._add(*filter(_DISTINCTIVE.fullmatch, _SEPARATORS.split(value)))
+
+    def _note_parts(self, value: str) -> None:
+        self._named.update(filter(self._is_distinct, [value.strip()]))
+        self._fragments.update(filter(self._is_distinct, _fragments(value.lower())))
 
     def scan(self, text: str) -> None:
         """Note the secrets in a text, which need not be well-formed, and the variables it names."""
@@ -95,12 +167,13 @@ class Secrets:
         for line in (_USE.sub("$x ", _COMMENT.sub("", line)) for line in candidates):
             for match in _ASSIGNMENT.finditer(line):
                 if not _PROSE.match(line, match.start()) or match.group() == line.strip():
-                    self._add(match[match.lastindex or 0])
+                    self._add(*_assigned(match))
+        for pattern in (_NEXT_LINE, _NEXT_ARGUMENT) if candidates else ():
+            self._add(*(value for match in pattern.finditer(text) for value in _assigned(match)))
         self._add(*_url_passwords(text))
         for name in [name for name in self._unnamed if name in text]:
             for value in self._unnamed.pop(name):
-                self._named.update(filter(self._is_distinct, [value.strip()]))
-                self._fragments.update(filter(self._is_distinct, _fragments(value.lower())))
+                self._note_parts(value)
 
     def collect(self, settings: Iterable[Setting]) -> None:
         """Note the secrets among resolved settings and variables."""
@@ -204,9 +277,9 @@ def _is_masked(owner: object, name: str) -> bool:
 
 
 def _url_passwords(text: str) -> list[str]:
-    return [
-        part for match in _USER_INFO.finditer(text) for part in (match[2], *match[2].split("@"))
-    ]
+    passwords = [match[2] for match in _USER_INFO.finditer(text)]
+    tokens = map("".join, _URL_TOKEN.findall(text) if "://" in text else ())
+    return [*passwords, *(part for whole in passwords for part in whole.split("@")), *tokens]
 
 
 def _fragments(value: str) -> Iterator[str]:

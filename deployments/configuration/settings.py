@@ -132,6 +132,8 @@ class Workload:
     absent_service: its `serviceName`, if the files have Services for its pods, but not this one.
     extra_hosts: the names that its container is given for other hosts, also as links.
     neighbours: the names of all services of its Compose project.
+    sidecar_gates: like `gate`, the probes of the pod's other containers that may test this one.
+    max_unavailable: the number or percentage of its replicas that an update may stop at once.
     """
 
     place: Place
@@ -162,6 +164,8 @@ class Workload:
     image: str = ""
     extra_hosts: frozenset[str] = field(default=frozenset(), eq=False)
     neighbours: frozenset[str] = field(default=frozenset(), eq=False)
+    sidecar_gates: tuple[Setting, ...] = ()
+    max_unavailable: Setting | None = None
 
     @platform.default
     def _platform(self) -> Platform:

@@ -108,8 +108,8 @@ class ModelSpec:
     facts: deployment facts that choose faults and are not model parameters, with their defaults
         (bool, int or str), such as `{"ephemeral": False}`.
     failover_required: losing availability is an error, not a warning; it may depend on the values.
-    rejoin_probes: matches the readiness probes that pass only once a node has rejoined. They decide
-        the fact `gate`, if `facts` has it.
+    rejoin_probes: matches the readiness probes that pass only once a node has rejoined; it may
+        depend on the node. They decide the fact `gate`, if `facts` has it.
     """
 
     name: str
@@ -120,7 +120,7 @@ class ModelSpec:
     facts: Values = field(factory=dict)
     title: str = ""
     failover_required: bool | Callable[[Values], bool] = False
-    rejoin_probes: str = ""
+    rejoin_probes: str | Callable[[Node], str] = ""
 
 
 @frozen

@@ -47,6 +47,7 @@ class Workspace:
     refused: by absolute path, the problem of each file that has exceeded a limit.
     declared: what the user declares about the tree.
     vocabulary: that of all systems.
+    secret_entries: the keys and decoded values of the Kubernetes Secrets that containers read.
     texts: the cache of `text`, which copies of the workspace share.
     """
 
@@ -61,6 +62,7 @@ class Workspace:
     declared: Declarations = field(factory=Declarations)
     vocabulary: Vocabulary = field(factory=Vocabulary)
     texts: _Texts = field(factory=_Texts, eq=False, repr=False)
+    secret_entries: set[tuple[str, str]] = field(factory=set, eq=False, repr=False)
     _cache: dict[Path, Source] = field(factory=dict, init=False)
     _real: dict[Path, Path] = field(factory=dict, init=False, eq=False, repr=False)
 

@@ -170,9 +170,12 @@ def _with_guesses(target: Target, specs: Sequence[CheckSpec]) -> Target:
 def _check(target: Target, spec: CheckSpec) -> Check:
     rules, model = target.system.model(spec.model), target.model(spec.model)
     assert rules is not None, f"{target.system.title} declares no model {spec.model}"
-    parameters = dict(spec.parameters)
+    parameters, choices = dict(spec.parameters), spec.unspecified
     if "gate" in rules.facts and "gate" not in parameters and not spec.single:
-        parameters["gate"] = rollout_gate(target.cluster, rules.rejoin_probes)
+        if isinstance(gate := rollout_gate(target.cluster, rules), Value):
+            parameters["gate"] = gate
+        else:
+            choices += (gate,)
     for name, value in target.given.items():
         # Another model of the system may own the name or the value.
         with suppress(UsageError):
@@ -180,7 +183,7 @@ def _check(target: Target, spec: CheckSpec) -> Check:
                 model.values({name: value})
             origin = Origin("option", "--nodes" if name == "nodes" else "--set")
             parameters[name] = Value(value, target.origins.get(name, origin))
-    unspecified = tuple(choice for choice in spec.unspecified if choice.knob not in target.given)
+    unspecified = tuple(choice for choice in choices if choice.knob not in target.given)
     check = Check(
         target, evolve(spec, parameters=parameters, unspecified=unspecified), rules, model
     )

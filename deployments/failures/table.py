@@ -8,7 +8,7 @@ from splitbrain.checks.check import EXIT, STUCK
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.spelling import Spelling
-from splitbrain.configuration.scenarios import QUESTIONS
+from splitbrain.configuration.scenarios import QUESTIONS, ROLLING_RESTART
 from splitbrain.failures.cells import (
     STATUSES,
     Cell,
@@ -18,6 +18,7 @@ from splitbrain.failures.cells import (
 )
 from splitbrain.failures.evaluation import Evaluation, Evaluator, host_names
 from splitbrain.failures.fixes import VerifiedFix, find_fix
+from splitbrain.failures.gates import parallel_rollout
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.unspecified import Verdicts
 from splitbrain.search.monitor import Verdict
@@ -124,6 +125,8 @@ def _searched(evaluator: Evaluator) -> FailureTable:
         return _single_node(evaluator, spec.single, warnings, obstacle)
     searched = tuple(evaluator.evaluate(values) for values in check.cases())
     cases = tuple(_doubted(case, obstacle) for case in searched) if obstacle else searched
+    if reason := parallel_rollout(check.target.cluster):
+        cases = tuple(_without_rollout(case, reason) for case in cases)
     verdicts = Verdicts(choices, [(case.values, verdict_of(case.cells)) for case in cases])
     violated = [case for case in searched if verdict_of(case.cells) is Verdict.VIOLATED]
     fix = find_fix(evaluator, violated[0]) if violated else None
@@ -154,6 +157,13 @@ def _doubted(case: Evaluation, obstacle: Diagnostic) -> Evaluation:
     )
     reason = f"the nodes may not {action} ({obstacle.location})"
     return evolve(case, cells=_withdrawn(case.cells, reason, ["availability"]))
+
+
+def _without_rollout(case: Evaluation, reason: str) -> Evaluation:
+    """Withdraw "holds" for the rolling restart."""
+    pairs = zip(case.cells, _withdrawn(case.cells, reason), strict=True)
+    cells = (new if old.scenario == ROLLING_RESTART else old for old, new in pairs)
+    return evolve(case, cells=tuple(cells))
 
 
 def _single_node(

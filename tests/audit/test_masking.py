@@ -3,6 +3,7 @@
 import json
 import re
 import sys
+from base64 import b64encode
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from attrs import frozen
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.secrets import Secrets
 from tests.support.systems import write
+from tests.systems.etcd.test_rollouts import pods
 
 SERVICE = """\
   {name}:
@@ -90,6 +92,30 @@ def test_names_in_reports_diagrams_and_file_names_are_masked(source, command, mo
     assert command("replay", "out/logs.trace") == 0
     page = Path("out/index.html").read_text()
     assert "<pre>discovery.zen.minimum_master_nodes: 1</pre>" in page and "Other9" not in page
+
+
+@pytest.mark.parametrize("name", ["DB_PASSWORD_PROD", "SIGNING_KEY_2", "GITHUB_PAT"])
+def test_an_environment_file_is_masked_like_the_environment(name, command):
+    write(Path(), {".env": f"{name}=zebra,quokka\n", **compose(cluster=f"logs-${{{name}}}")})
+    text = everything(command, LIST)
+    assert "logs-***" in text and not re.search("zebra|quokka", text)
+
+
+@pytest.mark.parametrize("key", ["password", "anything"])
+@pytest.mark.parametrize("field", ["data", "stringData", "secretGenerator"])
+def test_a_value_from_a_kubernetes_secret_is_masked(field, key, command):
+    reference = {"secretKeyRef": {"name": "login", "key": key}}
+    files = pods(env=[{"name": "ETCD_INITIAL_CLUSTER_STATE", "valueFrom": reference}])
+    value = b64encode(b"zebraquokka").decode() if field == "data" else "zebraquokka"
+    if field == "secretGenerator":
+        generator = f"[{{name: login, literals: [{key}={value}]}}]"
+        files["kustomization.yaml"] = f"resources: [a.yaml]\n{field}: {generator}\n"
+    else:
+        header = "apiVersion: v1\nkind: Secret\nmetadata: {name: login}"
+        files["login.yaml"] = f"{header}\n{field}: {{{key}: {value}}}\n"
+    write(Path(), files)
+    text = everything(command, ("audit", ".", "--verbose", "--out", "out"))
+    assert "***" in text and "zebra" not in text
 
 
 def test_a_secret_cannot_be_a_parameter_of_the_model(command, monkeypatch):

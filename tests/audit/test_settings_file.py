@@ -15,6 +15,7 @@ from splitbrain.errors import UsageError
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT
 from tests.support.systems import SYSTEMS, write
+from tests.systems.etcd.test_rollouts import pods
 
 needs_helm = pytest.mark.skipif(not shutil.which("helm"), reason="helm is not installed")
 SERVERS = " ".join(f"server.{n}=zk{n}:2888:3888;2181" for n in "123")
@@ -378,6 +379,30 @@ def test_a_draft_changes_nothing_and_each_suggestion_is_valid(command):
     declared = settings.declarations
     assert [*declared.images] == ["corp.io/a/zookeeper"] and [*settings.variables] == ["TAG"]
     assert (declared.charts[0].folder, len(declared.compose[0].files)) == (Path("db"), 2)
+
+
+CRD = "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nspec:\n  names:\n"
+STORE, SCRIPTS = pods(["/scripts/stop.sh"], "etcdctl member remove 1")["a.yaml"].split("---")
+
+
+@pytest.mark.parametrize(
+    ("files", "paths"),
+    [
+        (
+            {
+                "a/values.yaml": "esMajorVersion: 6\n",
+                "crds/x.yaml": f"{CRD}    kind: Elasticsearch\n",
+            },
+            ["a/values.yaml"],
+        ),
+        ({"a/b/store.yaml": STORE, "a/c/scripts.yaml": SCRIPTS, "d/e.yaml": "kind: x"}, ["a"]),
+    ],
+)
+def test_the_suggested_paths_give_the_rows_of_an_audit(command, files, paths):
+    write(Path(), files)
+    assert command("init") == 0
+    text = Path("splitbrain.toml").read_text(encoding="utf-8")
+    assert tomllib.loads(text.replace("# paths =", "paths ="))["paths"] == paths
 
 
 def test_the_reference_has_every_key():

@@ -17,12 +17,44 @@ from splitbrain.configuration.secrets import Secrets
         '{"token": "hunter22"}',
         "ssl.key.password = hunter22",
         "zone: http://admin:x@hunter22@host/eureka",
+        "DB_PASSWORD_PROD=hunter22",
+        "vault_token_2: hunter22",
+        "url: https://hunter22@git.example.org/shop",
+        "url: https://hunter22:x-oauth-basic@git.example.org/shop",
+        "url: https://example.org/hook?a=1&access_token=hunter22&b=2",
+        "password:\n  hunter22\n",
+        "password: >-\n  hunter22\n",
+        "- name: DB_PASSWORD\n  value: hunter22\n",
+        '{"name": "DB_PASSWORD", "value": "hunter22"}',
+        "args:\n  - --requirepass\n  - hunter22\n",
+        'args: ["--requirepass", "hunter22"]',
+        "redis-server --requirepass \\\n  hunter22",
     ],
 )
 def test_a_secret_is_masked(line):
     secrets = Secrets()
     secrets.scan(line)
     assert secrets.redact("the value is 'hunter22'.") == "the value is '***'."
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "existingSecret: shop",
+        "existingSecretPasswordKey: shop",
+        "usersExistingSecret: shop",
+        "extraEnvVarsSecret: shop",
+        "tlsSecret:\n  shop",
+        "DB_SECRET_NAME=shop",
+        "password:\n  shop: 1",
+        "url: postgres://shop@db/orders",
+    ],
+)
+def test_a_reference_to_a_secret_is_no_secret(text):
+    secrets = Secrets()
+    secrets.note_variables(text if "=" in text else "")
+    secrets.scan(text)
+    assert secrets.redact("the cluster shop: 1") == "the cluster shop: 1"
 
 
 def test_prose_and_file_names_stay():

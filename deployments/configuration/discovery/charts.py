@@ -7,6 +7,7 @@ from pathlib import Path, PurePath
 
 from attrs import evolve
 
+from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import (
     CHART,
     Cause,
@@ -16,8 +17,10 @@ from splitbrain.configuration.diagnostics import (
     diagnose,
 )
 from splitbrain.configuration.discovery.found import Found
+from splitbrain.configuration.formats.recovery import outline
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.platforms.helm import Release
+from splitbrain.configuration.platforms.kubernetes.rollouts import max_unavailable
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Workspace, read_file
@@ -34,16 +37,31 @@ _COUNTS = ("replicaCount", "replicas")
 
 def read_values(source: Source, systems: Sequence[SystemSpec]) -> Found:
     """Read Helm values outside a chart, including those of its subcharts. Raises InputError."""
-    roots: list[Tree] = []
-    if systems and source.basename.endswith((".yml", ".yaml", "standard input")):
-        with suppress(ConfigurationError):
-            roots = load(source)[:1]
+    if not (systems and source.basename.endswith((".yml", ".yaml", "standard input"))):
+        return Found()
+    try:
+        roots = load(source)[:1]
+    except InputError as error:
+        owners = (system for system in systems if resembles_values(source, system))
+        return Found(problems=[evolve(error.diagnostic, system=s.title) for s in owners][:1])
+    return _read_values(source, roots, systems)
+
+
+def resembles_values(source: Source, system: SystemSpec) -> bool:
+    """Whether a text that cannot be parsed was meant to be the values of one of a system's charts."""
+    try:
+        return bool(_read_values(source, [outline(source)], [system]))
+    except ConfigurationError:
+        return True
+
+
+def _read_values(source: Source, roots: Sequence[Tree], systems: Sequence[SystemSpec]) -> Found:
     found = Found()
     for root in (root for root in roots if not root.get("spring")):
         image = root.get("image", "repository") or root.get("image", "name")
         for system in systems:
-            nodes = [*system.chart(root)] or [
-                node for tree in root.entries.values() for node in system.chart(tree)
+            nodes = _nodes(system, root) or [
+                node for tree in root.entries.values() for node in _nodes(system, tree)
             ]
             # Each file is a release of its own.
             scoped = (evolve(n.workload, scope=f"{source.file} {n.workload.scope}") for n in nodes)
@@ -54,6 +72,19 @@ def read_values(source: Source, systems: Sequence[SystemSpec]) -> Found:
                 message = f"these are Helm values of an unknown chart that runs {system.title}"
                 found.problems.append(_unrendered((image or root).place, system, message))
     return found
+
+
+def _nodes(system: SystemSpec, values: Tree) -> list[Node]:
+    """Return the nodes of a chart, with an update strategy of the values or of a component."""
+    nodes = [*system.chart(values)]
+    own = values.entries.values() if values.get(INSTALLED) else [values]
+    parts = (part for tree in own for part in (tree, *tree.entries.values()))
+    limits = (
+        max_unavailable(part) for part in parts if part.get("updateStrategy", "rollingUpdate")
+    )
+    if limit := next((limit for limit in limits if limit and limit.text not in ("0", "1")), None):
+        return [evolve(n, workload=evolve(n.workload, max_unavailable=limit)) for n in nodes]
+    return nodes
 
 
 def _are_values_of(system: SystemSpec, source: Source, root: Tree) -> bool:
@@ -118,12 +149,12 @@ def read_release(release: Release, systems: Sequence[SystemSpec], workspace: Wor
                 rf"(?:bitnami\w*|{workspace.vocabulary.publishers})/", chart.text
             )
             installed = Tree(chart.place, {key: trees[0], INSTALLED: chart}) if known else None
-            nodes = list(system.chart(installed)) if installed and named else []
-            nodes = nodes or [node for tree in trees for node in system.chart(tree)]
+            nodes = _nodes(system, installed) if installed and named else []
+            nodes = nodes or [node for tree in trees for node in _nodes(system, tree)]
             if bundled and not nodes:
-                nodes = list(system.chart(Tree(chart.place, {name: values, INSTALLED: chart})))
+                nodes = _nodes(system, Tree(chart.place, {name: values, INSTALLED: chart}))
             if installed and not (nodes or named):
-                nodes = list(system.chart(installed))
+                nodes = _nodes(system, installed)
         except ConfigurationError as error:
             reason = diagnose(error, chart.place).message
         else:

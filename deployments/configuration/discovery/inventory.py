@@ -18,6 +18,7 @@ from splitbrain.configuration.diagnostics import (
     unknown,
 )
 from splitbrain.configuration.discovery import provisioning
+from splitbrain.configuration.discovery.charts import resembles_values
 from splitbrain.configuration.discovery.documents import parse_named
 from splitbrain.configuration.discovery.found import Found
 from splitbrain.configuration.discovery.overlooked import report_overlooked
@@ -30,9 +31,16 @@ from splitbrain.configuration.formats.line_format import is_lines, read_lines
 from splitbrain.configuration.grouping.relations import unused
 from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.platforms import compose, render
-from splitbrain.configuration.secrets import Secrets
+from splitbrain.configuration.secrets import Secrets, is_env_file
 from splitbrain.configuration.settings import Workload
-from splitbrain.configuration.sources import PROSE, STANDARD_INPUT, Source, read_source, variant_of
+from splitbrain.configuration.sources import (
+    MOST_BYTES,
+    PROSE,
+    STANDARD_INPUT,
+    Source,
+    read_source,
+    variant_of,
+)
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.vocabulary import union
 from splitbrain.configuration.workspace import Siblings, Workspace, read_file
@@ -152,6 +160,9 @@ class Inventory:
                 self._unrecognised(folder, self.expected, discovery)
         self.sources = [*dict.fromkeys((*everything, *self._auxiliary, *workspace.sources))]
         self.used = workspace.used
+        self.secrets.note_stored(workspace.secret_entries)
+        for source in filter(is_env_file, self.sources):
+            self.secrets.note_variables(source.text)
         for source in self.sources:
             with reading(source.place()):
                 self.secrets.scan(source.text)
@@ -305,7 +316,13 @@ class Inventory:
                 text = sample(path)
                 raise
         except InputError as error:
-            relevant = any(concerns(system, Source(place.file, text)) for system in self.systems)
+            source = Source(place.file, text)
+            is_yaml = path.suffix in (".yml", ".yaml") and len(text) <= MOST_BYTES
+            relevant = any(
+                concerns(system, source) or (is_yaml and resembles_values(source, system))
+                for system in self.systems
+                if mentions(system, source)
+            )
             (self.found.problems if relevant else self.skipped).append(error.diagnostic)
             return None
 

@@ -117,6 +117,9 @@ class Resolver:
         try:
             for system in () if source.basename.endswith(".txt") else systems:
                 if system.recognise(source):
+                    # Values may be named like a settings file, and have some of its keys.
+                    if not workload and (values := charts.read_values(source, [system])).nodes:
+                        return values
                     return Found([(system, self._plain(source, system, workload, files))])
             return charts.read_values(source, systems)
         except ConfigurationError as error:

@@ -267,7 +267,7 @@ class Network:
 
 def _probes(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
     """Report probes that match this pattern, if they keep a pod's peers from starting or stop it."""
-    probe, gate = node.workload.liveness, node.workload.gate
+    probe, gates = node.workload.liveness, (node.workload.gate, *node.workload.sidecar_gates)
     if (
         needs_quorum
         and probe
@@ -279,7 +279,7 @@ def _probes(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
         )
         fix = "Probe only the local process."
         yield finding("probe/liveness-quorum", probe.place, message, fix, "warning")
-    if needs_quorum and gate and re.search(needs_quorum, gate.text):
+    for gate in (g for g in gates if needs_quorum and g and re.search(needs_quorum, g.text)):
         message = "the readiness probe needs a quorum, but pods start or resolve only once ready"
         fix = "Set podManagementPolicy: Parallel, and publishNotReadyAddresses on the Service."
         # A script with branches may pass without a quorum.

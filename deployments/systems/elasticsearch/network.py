@@ -25,7 +25,6 @@ from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 from splitbrain.traces.characters import printable
 
 _TLS = "xpack.security.transport.ssl.enabled"
-_QUORUM_PROBES = r"(?s)^(?!.*local=true).*_cluster/health"
 _DEFAULT_NAMES = ("elasticsearch", "opensearch", "docker-cluster")
 
 
@@ -61,9 +60,17 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
                     Directory(own, path, exclusive=alone)
                     for own in (paths if eligible(node) or holds_data(node) else ())
                 ),
-                quorum_probes=_QUORUM_PROBES if quorum and eligible(node) else "",
+                quorum_probes=master_probes(node) if quorum and eligible(node) else "",
                 essential=eligible(node),
             )
+
+
+def master_probes(node: Node) -> str:
+    """Return a pattern for the probes that pass only once a node has a master."""
+    port = plain(node.document.settings.get("readiness.port"))
+    # The server opens this port only while it is in a cluster with a master.
+    opened = rf"|(?<![\w.-]){port}(?![\w.])" if port.isdecimal() else ""
+    return rf"(?s)^(?!.*local=true).*_cluster/health{opened}"
 
 
 def _published(node: Node) -> tuple[Address, ...]:

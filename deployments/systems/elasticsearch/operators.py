@@ -21,19 +21,27 @@ from splitbrain.models.systems.elasticsearch.pods import Pods
 from splitbrain.traces.characters import printable
 
 KINDS = ("Elasticsearch", "OpenSearchCluster")
+AUTOSCALER = "ElasticsearchAutoscaler"
+_CHECK_RUNNING = "Check the output of the running cluster."
 _AUTOSCALING = "elasticsearch.alpha.elastic.co/autoscaling-spec"
 
 
 def read_resource(resource: Resource, scope: Sequence[Resource]) -> Iterable[Node]:
     """Return one node for each pod. Raises InputError."""
     spec, eck = resource.tree.get("spec"), resource.kind == "Elasticsearch"
-    key, read = ("nodeSets", _node_set) if eck else ("nodePools", _node_pool)
+    key = "nodeSets" if eck else "nodePools"
     if not spec.get(key).elements:
         message = f"this {resource.kind} has no spec.{key}, and its operator generates the settings"
         raise UnknownValueError(
             resource.tree.place, message, "Check the StatefulSets that it creates."
         )
-    groups = [read(resource, tree) for tree in spec.get(key).elements]
+    trees, policies = spec.get(key).elements, _policies(resource, scope)
+    groups = [
+        _node_set(resource, tree, _count(tree, policies, trees))
+        if eck
+        else _node_pool(resource, tree)
+        for tree in trees
+    ]
     voters = tuple(n.workload.hostname for pods in groups for n in pods.nodes() if eligible(n))
     for pods in groups:
         explicit = [*pods.settings.values()]
@@ -47,7 +55,7 @@ def read_resource(resource: Resource, scope: Sequence[Resource]) -> Iterable[Nod
     return [node for pods in groups for node in pods.nodes()]
 
 
-def _node_set(resource: Resource, tree: Tree) -> Pods:
+def _node_set(resource: Resource, tree: Tree, count: Tree) -> Pods:
     pod = tree.get("podTemplate", "spec")
     data = _named(pod.get("volumes"), "elasticsearch-data")
     workload = evolve(
@@ -56,7 +64,6 @@ def _node_set(resource: Resource, tree: Tree) -> Pods:
         version=resource.tree.get("spec", "version").setting("elasticsearch"),
         host=_host(pod),
     )
-    count = tree.get("count") or _autoscaled(resource, tree)
     pods = Pods(workload, count.setting("count"), _volume(data) if data else _claim(tree))
     pods.add(flatten(tree.get("config")))
     container = _named(pod.get("containers"), "elasticsearch")
@@ -71,18 +78,46 @@ def _node_set(resource: Resource, tree: Tree) -> Pods:
     return pods
 
 
-def _autoscaled(resource: Resource, node_set: Tree) -> Tree:
-    """Return the count of a node set that gives none: the minimum of its autoscaling policy, or 0."""
+def _policies(resource: Resource, scope: Sequence[Resource]) -> list[Tree]:
+    """Return the autoscaling policies of an annotation, and of the autoscalers that name a resource."""
     annotation = resource.tree.get("metadata", "annotations", _AUTOSCALING)
+    specs = load(annotation.source("autoscaling.json")) if annotation else []
+    specs += (
+        other.tree.get("spec")
+        for other in scope
+        if other.kind == AUTOSCALER
+        and other.tree.get("spec", "elasticsearchRef", "name").text == resource.workload.name
+    )
+    return [policy for spec in specs for policy in spec.get("policies").elements]
+
+
+def _count(node_set: Tree, policies: Sequence[Tree], node_sets: Sequence[Tree]) -> Tree:
+    """Return the size of a node set. Raises InputError if it is left open and can decide."""
+    roles = _roles(node_set)
+    for policy in policies:
+        if roles != {role.text for role in policy.get("roles").elements}:
+            continue
+        least, most = (policy.get("resources", "nodeCount", end) for end in ("min", "max"))
+        # More nodes without a vote do no harm once each shard can have a replica.
+        has_data = any(role.startswith("data") for role in roles)
+        harmless = "master" not in roles and not (has_data and least.text in ("0", "1"))
+        # The operator divides a policy's nodes among all node sets with its roles.
+        shared = sum(_roles(other) == roles for other in node_sets) > 1
+        if least and not shared and (least.text == most.text or harmless):
+            return least
+        message = "an autoscaler decides the size of this node set"
+        raise UnknownValueError(node_set.place, message, _CHECK_RUNNING)
+    if roles and not node_set.get("count"):
+        message = "this node set has no count, and its autoscaler is not in the files"
+        raise UnknownValueError(node_set.place, message, _CHECK_RUNNING)
+    return node_set.get("count") or Tree(node_set.place, "0")
+
+
+def _roles(node_set: Tree) -> set[str]:
     config = node_set.get("config")
-    roles = {
+    return {
         role.text for role in (config.get("node.roles") or config.get("node", "roles")).elements
     }
-    for spec in load(annotation.source("autoscaling.json")) if annotation else ():
-        for policy in spec.get("policies").elements:
-            if {role.text for role in policy.get("roles").elements} == roles:
-                return policy.get("resources", "nodeCount", "min")
-    return Tree(node_set.place, "0")
 
 
 def _node_pool(resource: Resource, tree: Tree) -> Pods:

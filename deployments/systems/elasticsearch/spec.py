@@ -10,7 +10,7 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.health import facts_of
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec, Values
-from splitbrain.configuration.vocabulary import Vocabulary
+from splitbrain.configuration.vocabulary import Part, Vocabulary
 from splitbrain.models.systems.elasticsearch import (
     data_nodes,
     names,
@@ -28,9 +28,9 @@ from splitbrain.models.systems.elasticsearch.distribution import ASSUMED, DISTRI
 from splitbrain.models.systems.elasticsearch.grouping import PACKAGE, grouping, packages
 from splitbrain.models.systems.elasticsearch.images import IMAGES, command_line
 from splitbrain.models.systems.elasticsearch.layers import Layers, combine
-from splitbrain.models.systems.elasticsearch.network import facts
+from splitbrain.models.systems.elasticsearch.network import facts, master_probes
 from splitbrain.models.systems.elasticsearch.nodes import membership, standalone
-from splitbrain.models.systems.elasticsearch.operators import KINDS, read_resource
+from splitbrain.models.systems.elasticsearch.operators import AUTOSCALER, KINDS, read_resource
 from splitbrain.models.systems.elasticsearch.output import KEYWORDS, health_of, read_output
 from splitbrain.models.systems.elasticsearch.releases import is_opensearch, release, runs_zen2
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA, recognise
@@ -60,7 +60,7 @@ ZEN = ModelSpec(
     zen_advice.explain,
     zen_advice.fixes,
     {"ephemeral": False, "voters_per_host": 0, "gate": "rejoined", **data_nodes.FACTS},
-    rejoin_probes=zen_scenarios.REJOIN_PROBES,
+    rejoin_probes=master_probes,
 )
 ZEN2 = ModelSpec(
     zen2.MODEL,
@@ -76,7 +76,7 @@ ZEN2 = ModelSpec(
         "gate": "rejoined",
         **data_nodes.FACTS,
     },
-    rejoin_probes=zen_scenarios.REJOIN_PROBES,
+    rejoin_probes=master_probes,
 )
 
 
@@ -148,6 +148,7 @@ SYSTEM = SystemSpec(
         products="elasticsearch|opensearch",
         publishers=r"elastic|opensearch[\w-]*",
         lookalikes=_LOOKALIKES,
+        parts=(Part(AUTOSCALER, "Elasticsearch", (("spec", "elasticsearchRef", "name"),)),),
     ),
     schema=SCHEMA,
     models=(ZEN, ZEN2),

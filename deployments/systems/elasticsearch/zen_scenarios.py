@@ -52,8 +52,6 @@ FAULTS: Mapping[str, Mapping[str, Any]] = {
 }
 #: In these the write that races with the faults gets a search of its own, which ends at the first loss.
 _LARGE = ("partition-restart", "two-failovers", "restart-all", ROLLING_RESTART)
-#: Matches the readiness probes that pass only once a node has a master.
-REJOIN_PROBES = r"(?s)^(?!.*local=true).*_cluster/health"
 #: A partition in which all nodes reach only one.
 STAR = {"partitions": 1, "cuts": "star"}
 

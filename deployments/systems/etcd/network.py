@@ -11,6 +11,7 @@ from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.etcd import pitfalls, refusals
 from splitbrain.models.systems.etcd.members import Server, host_of, read_server
+from splitbrain.models.systems.etcd.rollouts import REJOIN_PROBES
 
 _LISTEN = "listen-peer-urls"
 
@@ -33,7 +34,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             _addresses(server, "initial-cluster", urls),
             machine=pitfalls.machine(server),
             directories=tuple(_directories(server)),
-            quorum_probes=r"endpoint health|cluster-health|/readyz$|/health$" if listed else "",
+            quorum_probes=REJOIN_PROBES if listed else "",
             refusals=tuple(refusals.findings(server)),
         )
 

@@ -9,8 +9,11 @@ from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.models.systems.etcd.settings import SCHEMA
 
-#: These need a leader. `/livez` and `/health?serializable=true` do not.
-REJOIN_PROBES = r"endpoint health|cluster-health|/readyz|/health(?!.*serializable=true)\b"
+#: These need a leader. `/livez`, `/health?serializable=true` and the other checks of `/readyz` do not.
+REJOIN_PROBES = (
+    r"endpoint health|cluster-health|/health(?![\w/.-])(?!\S*serializable=true)"
+    r"|/readyz(?:/linearizable_read)?(?![\w/.-])(?!\S*exclude=linearizable_read)"
+)
 #: Bitnami's variable that turns its hook off. The values of its chart are read into it.
 NO_HOOK = "disable-prestop"
 _REMOVAL = re.compile(r"(?m)^[^#\n]*(?:\bmember +remove\b|/opt/bitnami/scripts/etcd/prestop\.sh)")

@@ -60,7 +60,9 @@ def load(
             items = builder.build(source)
         built = ManifestSet(str(path_of(source)), items, (f"built from {source.file}",))
         deployment.problems += builder.problems
-        _add(deployment, [built], Index(built.objects, True, parts))
+        index = Index(built.objects, True, parts)
+        _add(deployment, [built], index)
+        workspace.secret_entries.update(index.secret_entries())
     objects: list[Object] = []
     for source in without_kustomized(sources, workspace):
         with reading(source.place()):
@@ -83,6 +85,7 @@ def load(
             [*objects, *(item for item in created if item.name not in defined)], parts=parts
         )
         _add(deployment, manifest_sets(objects, index), index)
+        workspace.secret_entries.update(index.secret_entries())
     deployment.problems = list(dict.fromkeys(deployment.problems))
     return deployment
 

@@ -3,8 +3,9 @@
 import os
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 
-from splitbrain.configuration.diagnostics import UnknownValueError
+from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.kubernetes.objects import AUTOSCALERS, Object
 from splitbrain.configuration.vocabulary import Part
@@ -78,6 +79,13 @@ class Index:
         """Record that a container reads these entries."""
         found = self.nearest(kind, name.text, origin)[:MAX_TARGETS]
         self.used.update((item, key) for key in keys for item in found)
+
+    def secret_entries(self) -> Iterator[tuple[str, str]]:
+        """Yield the key and the decoded value of each entry of a Secret that a container reads."""
+        for item in {item for item, _ in self.used if item.kind == "Secret"}:
+            with suppress(InputError):
+                entries = item.data().items()
+                yield from ((key, value.text) for key, value in entries if (item, key) in self.used)
 
     def _regions(self, item: Object) -> Iterator[str]:
         """Yield ever larger parts of the tree that contain an object."""

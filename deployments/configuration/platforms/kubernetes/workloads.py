@@ -1,7 +1,8 @@
 """Converts a Kubernetes workload to containers."""
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
+from functools import partial
 
 from attrs import evolve
 
@@ -19,6 +20,7 @@ from splitbrain.configuration.platforms.kubernetes.environment import Environmen
 from splitbrain.configuration.platforms.kubernetes.index import Index
 from splitbrain.configuration.platforms.kubernetes.objects import AUTOSCALERS, Object
 from splitbrain.configuration.platforms.kubernetes.pod import Pod
+from splitbrain.configuration.platforms.kubernetes.rollouts import max_unavailable, with_probes
 from splitbrain.configuration.platforms.kubernetes.volumes import mount_of, use_unmounted
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Guess, Setting, Workload
@@ -59,6 +61,7 @@ def containers_of(
     balanced = {s.name for s in services if s.tree.get("spec", "clusterIP").text != "None"}
     governing = item.tree.get("spec", "serviceName")
     absent = services and not (governing.missing or index.named("Service", governing.text))
+    probed = partial(with_probes, item=item, services=services, pods=len(counts))
     # A construct that was not applied may raise a count of zero.
     for ordinal, count in enumerate(counts or ([None] if unknown else []), start):
         numbered = item.kind == "StatefulSet" and count and not count.missing
@@ -73,12 +76,10 @@ def containers_of(
             host=printable(pod.host),
             private_network=pod.spec.get("hostNetwork").text in ("", "false"),
             absent_service=governing.text if absent else "",
-            gate=_gate(item, services),
-            liveness=_probe(item, "livenessProbe"),
-            readiness=_rolling_probe(item) if len(counts) > 1 else None,
+            max_unavailable=max_unavailable(item.tree.get("spec")),
             balanced=frozenset(a for a in aliases if a.partition(".")[0] in balanced),
         )
-        yield from _pod_containers(pod, replica, unknown)
+        yield from _pod_containers(pod, replica, unknown, probed)
 
 
 def _image_streams(item: Object, index: Index) -> Iterator[Guess]:
@@ -93,39 +94,6 @@ def _image_streams(item: Object, index: Index) -> Iterator[Guess]:
             yield Guess(
                 f"no image stream replaces the image {printable(name)}", "kubernetes/image-stream"
             )
-
-
-def _gate(item: Object, services: Collection[Object]) -> Setting | None:
-    spec = item.tree.get("spec")
-    hidden = any(service.name == spec.get("serviceName").text for service in services) and not any(
-        service.tree.get("spec", "publishNotReadyAddresses").text == "true"
-        or "tolerate-unready-endpoints" in str(service.tree.get("metadata").unlocated())
-        for service in services
-    )
-    if item.kind != "StatefulSet" or not (
-        hidden or spec.get("podManagementPolicy").text != "Parallel"
-    ):
-        return None
-    return _probe(item, "readinessProbe")
-
-
-def _rolling_probe(item: Object) -> Setting | None:
-    strategy = item.tree.get("spec", "updateStrategy", "type").text
-    if item.kind != "StatefulSet" or strategy not in ("", "RollingUpdate"):
-        return None
-    return _probe(item, "readinessProbe") or Setting("readinessProbe", "", item.tree.place)
-
-
-def _probe(item: Object, name: str) -> Setting | None:
-    for container in item.pod.get("spec", "containers").elements:
-        probe = container.get(name)
-        checks = (("exec", "command"), ("httpGet", "path"), ("tcpSocket", "port"))
-        if check := next(filter(None, (probe.get(*path) for path in checks)), None):
-            ports = container.get("ports").elements
-            named = {port.get("name").text: port.get("containerPort").text for port in ports}
-            words = (named.get(word.text, word.text) for word in check.scalars())
-            return Setting(name, " ".join(words), check.place)
-    return None
 
 
 def container_count(item: Object, index: Index) -> int:
@@ -177,16 +145,21 @@ def _counts(item: Object, index: Index) -> list[Setting | None]:
     return expand_replicas(count, item.tree.place)
 
 
-def _pod_containers(pod: Pod, workload: Workload, unknown: list[Diagnostic]) -> Iterator[Container]:
+def _pod_containers(
+    pod: Pod,
+    workload: Workload,
+    unknown: list[Diagnostic],
+    probed: Callable[[Workload, Tree], Workload],
+) -> Iterator[Container]:
     use_unmounted(pod)
     init: list[Container] = []
     for tree in pod.spec.get("initContainers").elements:
-        container = _container(tree, pod, workload, [])
+        container = _container(tree, pod, probed(workload, tree), [])
         if tree.get("restartPolicy").text == "Always":
             yield evolve(container, init=tuple(init), unknown=(*unknown, *container.unknown))
         init.append(evolve(container, one_shot=True))
     for tree in pod.spec.get("containers").elements:
-        container = _container(tree, pod, workload, list(unknown))
+        container = _container(tree, pod, probed(workload, tree), list(unknown))
         yield evolve(container, init=tuple(init), one_shot=pod.owner.kind.endswith("Job"))
 
 
