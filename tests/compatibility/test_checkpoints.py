@@ -47,6 +47,30 @@ def test_resume_with_the_same_search_rules(name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
+@pytest.mark.parametrize("release", ["0b7b5c48"])
+@pytest.mark.parametrize(
+    ("name", "model", "mode"),
+    [
+        ("memory", "counters.py", ()),
+        ("spill", "counters.py", ("--spill", "scratch")),
+        ("shipped", "two-phase-commit", ()),
+    ],
+)
+def test_a_checkpoint_of_0_3_0_resumes_without_starting_again(name, model, mode, project, command):
+    folder = project / "checkpoints" / name
+    whole = command.json("check", model, "--checkpoint", "new")
+    stored = command.json("check", model, "--depth", 6 if name == "shipped" else 8)["distinct"]
+    # A search that starts again stops at this limit before it has as many states.
+    assert (
+        command.json("check", model, *mode, "--resume", folder, "--max-states", 1)["distinct"]
+        >= stored
+    )
+    resumed = command.json("check", model, *mode, "--resume", folder)
+    assert not (folder / "restarted").exists()
+    for key in ("verdict", "distinct", "transitions", "depth", "properties"):
+        assert resumed[key] == whole[key]
+
+
 @pytest.mark.parametrize(
     ("model", "released"),
     [

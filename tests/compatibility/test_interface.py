@@ -9,7 +9,9 @@ from splitbrain.checks import catalogue, registry
 from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import flags, parameters
 
-INTERFACES = {release: recorded(release, "interface.json") for release in ("9680424", "7604aed")}
+INTERFACES = {
+    release: recorded(release, "interface.json") for release in ("9680424", "7604aed", "0b7b5c48")
+}
 
 
 def entries(section):

@@ -6,11 +6,12 @@ import runpy
 
 import pytest
 
+from splitbrain.configuration.discovery.registry import installed_platforms
 from splitbrain.reproduce import jobs, staging, symptoms, waiting
 from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import key_paths
 
-SLOW = re.compile("check elasticsearch|own_bully|own_raft|shared_volume")
+SLOW = re.compile("check elasticsearch|own_bully|own_raft|shared_volume|audit site")
 COMMANDS = [
     pytest.param(
         release,
@@ -18,16 +19,18 @@ COMMANDS = [
         id=f"{release} {old['command']}",
         marks=pytest.mark.slow if SLOW.search(old["command"]) else (),
     )
-    for release in ("34e2fff", "9680424", "7604aed")
+    for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48")
     for old in recorded(release, "commands.json")
 ]
 
 
 @pytest.mark.sampled(10)
 @pytest.mark.parametrize(("release", "old"), COMMANDS)
-def test_command(release, old, project, command, monkeypatch):
+def test_command(release, old, project, command, monkeypatch, request):
     if any(project.glob("*.dist-info")):
         monkeypatch.syspath_prepend(project)
+        installed_platforms.cache_clear()
+        request.addfinalizer(installed_platforms.cache_clear)
     exit_code = command(*old["command"].split())
     if "examples/infrastructure" in old["command"] and "--baseline" in old["command"]:
         # A corrected result: a rollout of the cluster `logs`, which has no volumes, loses its data.
@@ -56,6 +59,26 @@ def test_programs_in_the_docs(project, monkeypatch):
     assert (report.verdict, report.complete, report.traces) == ("holds", True, {})
     assert report.verdicts["election_safety"] == "holds" and report.report
     runpy.run_path("docs/guide.py")["test_one_leader"]()
+
+
+@pytest.mark.parametrize("release", ["0b7b5c48"])
+def test_simulation_scripts(project):
+    assert "one_leader" in runpy.run_path("docs/stepping.py")["sim"].violations
+    assert runpy.run_path("docs/python.py")["report"].verdict == "holds"
+    figure_8 = runpy.run_path("examples/test_figure_8.py")
+    figure_8["test_raft_overwrites_only_an_uncommitted_entry"]()
+    figure_8["test_counting_replicas_loses_a_committed_entry"]()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("release", ["0b7b5c48"])
+def test_a_settings_file_still_applies(project, command):
+    """Its image, variables and exclusion are all needed to find this cluster and no other."""
+    assert command("audit", "site", "--jobs", 1, "--format", "json") == 12
+    (cluster,) = json.loads(command.out)["clusters"]
+    severities = {finding["rule"]: finding["severity"] for finding in cluster["findings"]}
+    assert severities["elasticsearch/minimum-too-low"] == "error"
+    assert "The index is rebuilt at each start" in command.out
 
 
 def test_installed_reader_plugin(project, command, monkeypatch):

@@ -1,0 +1,1 @@
+"""A package with two models, a system and a driver."""

@@ -1,0 +1,3 @@
+members: [a, b, c]
+log.fsync: false
+fencing: true

@@ -1,0 +1,1 @@
+discovery.zen.ping.unicast.hosts: [
