@@ -23,6 +23,18 @@ sys.dont_write_bytecode = False
 settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("untimed")
 
+#: These need signals, limits or namespaces that Windows lacks.
+POSIX_ONLY = [
+    "audit/test_limits.py",
+    "checks/test_pool.py",
+    "cli/test_process.py",
+    "implementation/test_subprocess.py",
+    "reproduce",
+    "table/test_checkpoints.py",
+    "test_benchmarks.py",
+]
+collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
+
 #: Seconds after which splitbrain gives up, or reports that it is still running.
 TIME_LIMITS = (
     "checks.growth._SECONDS",

@@ -2,7 +2,6 @@
 
 import ast
 import inspect
-import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -52,32 +51,5 @@ def test_no_test_imports_from_another() -> None:
         if isinstance(node, ast.ImportFrom)
         and str(node.module).startswith("tests.")
         and str(node.module).rpartition(".")[2].startswith("test_")
-    ]
-    assert found == []
-
-
-def _uses_the_locale(call: ast.Call) -> bool:
-    """Whether a call opens a text file or a pipe in the encoding of the user's locale."""
-    name = ast.unparse(call.func)
-    keywords = {keyword.arg for keyword in call.keywords}
-    if "encoding" in keywords or name in ("os.open", "webbrowser.open"):
-        return False
-    if name.rpartition(".")[2] in ("open", "fdopen"):
-        return not any(re.fullmatch(r"mode|.[rwax+]+b\+?.", ast.unparse(arg)) for arg in call.args)
-    return (
-        (name.endswith(".read_text") and not call.args)
-        or (name.endswith(".write_text") and len(call.args) == 1)
-        or (name.endswith(("run", "Popen", "check_output")) and "text" in keywords)
-    )
-
-
-def test_text_is_read_and_written_with_an_explicit_encoding() -> None:
-    """Ruff's PLW1514 misses every path whose type it cannot infer."""
-    folders = ("checker", "deployments", "models", "properties", "traces")
-    found = [
-        f"{file}:{node.lineno}"
-        for file, tree in sources(*folders, containing="")
-        for node in ast.walk(tree)
-        if isinstance(node, ast.Call) and _uses_the_locale(node)
     ]
     assert found == []

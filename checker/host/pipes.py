@@ -36,7 +36,7 @@ class _PolledPipes:
 
 
 class _ThreadedPipes:
-    """The same methods for Windows, which cannot poll a pipe. They take longer for each message."""
+    """Pipes for Windows, which cannot poll them. Each message takes longer than with polling."""
 
     def __init__(self, input: int, output: int) -> None:
         self._unsent: SimpleQueue[bytes | None] = SimpleQueue()

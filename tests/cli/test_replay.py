@@ -2,6 +2,7 @@
 step that is named. What it names is not run."""
 
 import json
+import shlex
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -27,9 +28,9 @@ def replay(command: Command, stored: Path, *options: object) -> int:
 
 def edit(file: Path, change: Callable[[Any], object]) -> None:
     """Change the document in a trace file."""
-    document = json.loads(file.read_text())
+    document = json.loads(file.read_text(encoding="utf-8"))
     change(document)
-    file.write_text(json.dumps(document))
+    file.write_text(json.dumps(document), encoding="utf-8")
 
 
 def test_a_stored_trace_replays(command: Command, stored: Path) -> None:
@@ -44,7 +45,9 @@ def test_a_stored_trace_replays(command: Command, stored: Path) -> None:
 
 def test_a_trace_can_be_drawn_again(command: Command, stored: Path, tmp_path: Path) -> None:
     assert replay(command, stored, "--quiet", "--out", tmp_path / "again.json") == 0
-    assert (tmp_path / "again.json").read_text() == stored.read_text()
+    assert (tmp_path / "again.json").read_text(encoding="utf-8") == stored.read_text(
+        encoding="utf-8"
+    )
     assert replay(command, stored, "--out", tmp_path / "x.jpg") == 2
     assert "x.jpg: cannot infer the format" in command.err
 
@@ -80,9 +83,10 @@ def test_a_trace_that_does_not_show_what_it_claims_departs(
 def test_a_trace_survives_new_fields_and_wording(name, command, ring, tmp_path):
     file = tmp_path / name
     assert command("check", ring, "--set", "keep=true", "--out", file) == 12
-    text = file.read_text()
+    text = file.read_text(encoding="utf-8")
     file.write_text(
-        text.replace("n1 and n2", "outdated").replace('"sentence": "', '"sentence": "x')
+        text.replace("n1 and n2", "outdated").replace('"sentence": "', '"sentence": "x'),
+        encoding="utf-8",
     )
     write_model(
         tmp_path,
@@ -94,7 +98,8 @@ def test_a_trace_survives_new_fields_and_wording(name, command, ring, tmp_path):
     assert replay(command, file) == 0
     assert "n1 and n2" in command.out and "outdated" not in command.out
     file.write_text(
-        text.replace("version = 1", "version = 2").replace('"version": 1', '"version": 2')
+        text.replace("version = 1", "version = 2").replace('"version": 1', '"version": 2'),
+        encoding="utf-8",
     )
     assert replay(command, file) == 2 and "upgrade splitbrain" in command.err
 
@@ -166,17 +171,25 @@ def test_a_trace_as_text_is_replayed_and_drawn_as_far_as_it_is_one(
     assert command("check", ring, "--set", "keep=true", "--out", text, "--out", whole) == 12
     assert command("replay", text, "--model", ring, "--out", tmp_path / "again.json") == 0
     assert "replays  all 2 steps are steps of " in command.out
-    assert (tmp_path / "again.json").read_text() == whole.read_text()
+    assert (tmp_path / "again.json").read_text(encoding="utf-8") == whole.read_text(
+        encoding="utf-8"
+    )
     assert command("replay", whole, "--model", ring, "--out", tmp_path / "again.trace") == 0
-    assert (tmp_path / "again.trace").read_text() == text.read_text()
+    assert (tmp_path / "again.trace").read_text(encoding="utf-8") == text.read_text(
+        encoding="utf-8"
+    )
     picture = tmp_path / "x.svg"
-    text.write_text(text.read_text().replace("n2 Token", "n3 Token"))
+    text.write_text(
+        text.read_text(encoding="utf-8").replace("n2 Token", "n3 Token"), encoding="utf-8"
+    )
     assert command("replay", text, "--model", ring, "--out", picture) == 30
     assert "departs  at step 2: not possible: n3 Token ← n1; possible: n2 Token ← n1" in command.out
     assert "x.svg is not written: the trace departs" in command.err and not picture.exists()
     monkeypatch.chdir(tmp_path)
-    (tmp_path / "evil.py").write_text("open('it-ran', 'w')")
-    text.write_text(text.read_text().replace(ring, "evil.py:Evil"))
+    (tmp_path / "evil.py").write_text("open('it-ran', 'w')", encoding="utf-8")
+    text.write_text(
+        text.read_text(encoding="utf-8").replace(ring, "evil.py:Evil"), encoding="utf-8"
+    )
     assert command("replay", text) == 2
     assert not (tmp_path / "it-ran").exists()
 
@@ -188,14 +201,14 @@ def test_a_file_that_only_the_trace_names_is_not_run(
     folder = stored.parent
     monkeypatch.chdir(folder)
     monkeypatch.syspath_prepend(str(folder))
-    (folder / "evil.py").write_text("open('it-ran', 'w')")
+    (folder / "evil.py").write_text("open('it-ran', 'w')", encoding="utf-8")
     name = name.format(folder=folder)
     edit(stored, lambda d: d["#meta"]["splitbrain"].update(model=name))
     assert command("replay", stored) == 2
     assert not (folder / "it-ran").exists()
     if ".py" in name:
         assert f"is a trace of {name}: replaying it would execute" in command.err
-        assert f"If you trust the file, add --model {name}" in command.err
+        assert f"If you trust the file, add --model {shlex.quote(name)}" in command.err
         assert command("replay", stored, "--model", name) != 0
         assert (folder / "it-ran").exists()
     else:
@@ -218,7 +231,7 @@ def test_a_byte_order_mark_is_no_part_of_a_trace(command: Command, stored: Path)
     ],
 )
 def test_what_is_no_trace_is_named(command: Command, tmp_path: Path, text: str, why: str) -> None:
-    (tmp_path / "x.json").write_text(text)
+    (tmp_path / "x.json").write_text(text, encoding="utf-8")
     assert command("replay", tmp_path / "x.json") == 2
     assert f"{tmp_path / 'x.json'}: " in command.err and why in command.err
 
@@ -234,6 +247,7 @@ def test_half_a_character_is_told(command: Command, stored: Path, where: str) ->
     assert "contains a lone surrogate" in command.err
 
 
+@pytest.mark.skipif(not Path("/dev/zero").exists(), reason="there is no endless device")
 def test_a_file_without_an_end_is_not_read_to_it(command: Command) -> None:
     assert command("replay", "/dev/zero") == 2
     assert "/dev/zero: larger than 32 MB, the limit for a trace" in command.err

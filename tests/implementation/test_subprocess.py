@@ -4,15 +4,12 @@ import gc
 import signal
 import subprocess
 import sys
-from contextlib import suppress
 from pathlib import Path
-from time import monotonic, sleep
 
-import psutil
 import pytest
 
 from splitbrain.implementation import driver, key_test
-from tests.support.processes import HUNG, wait_for
+from tests.support.processes import HUNG, assert_ended, wait_for
 
 ADAPTER = """
 from splitbrain import Subprocess, timeout
@@ -31,16 +28,6 @@ class Voter(Subprocess):
     def stand(self):
         pass
 """
-
-
-def assert_ended(file):
-    """Every process in the file ends. Those that are not our children end a moment after a signal."""
-    deadline = monotonic() + HUNG
-    for pid in map(int, file.read_text().split()):
-        with suppress(psutil.NoSuchProcess):
-            while psutil.Process(pid).status() != psutil.STATUS_ZOMBIE:
-                assert monotonic() < deadline
-                sleep(0.01)
 
 
 @pytest.fixture
