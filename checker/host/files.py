@@ -72,7 +72,7 @@ def locked(directory: Path) -> Iterator[None]:
             _lock(directory, stack)
         except BlockingIOError:
             raise
-        except OSError:
+        except (OSError, ImportError):
             pass
         yield
 

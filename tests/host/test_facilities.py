@@ -44,7 +44,7 @@ def refuse(*args, **options):
 
 
 def alter(monkeypatch, name, answer):
-    module, _, attribute = name.partition(".")
+    module = name.partition(".")[0]
     if answer is ABSENT and module in OF_MODULES:
         monkeypatch.setitem(sys.modules, module, None)
     elif answer is ABSENT:
