@@ -24,7 +24,7 @@ from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Exploration, Progress
 from splitbrain.search.determinism import ask_again, walk_again
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.fair_lassos import lasso_objection
+from splitbrain.search.fair_lassos import lasso_objection, starved_message
 from splitbrain.search.lasso import Recovery
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
@@ -334,6 +334,11 @@ def _recovery_result(
             if prop.is_liveness:
                 endless = "stutters" if found.lasso.loop is None else "repeats a cycle"
                 reason = f"a fair execution {endless} forever"
+                if starved := starved_message(plan.system(), found.lasso):
+                    reason += (
+                        f", but never delivers {starved.message} to {starved.dst}: that message shares"
+                        " its fairness condition with other steps"
+                    )
             return Result(prop, verdict, reason, found.lasso.run, lasso=found.lasso)
         case Verdict.VACUOUS if prop.about:
             return Result(prop, verdict, f"its cause is unreachable: {prop.about.sentence}", None)

@@ -1,6 +1,6 @@
 """Searches from the end of a run: `check --from`, and the explorer's search."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 import attrs
@@ -11,6 +11,7 @@ from splitbrain.checks.positions import Position, retrace
 from splitbrain.checks.recording import Recorder
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.api import Progress
+from splitbrain.search.fair_lassos import owed_since
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.livelock import Livelock
 from splitbrain.search.monitor import Monitor, Verdict
@@ -18,6 +19,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
 
 
 class _ContinuedSystem(System):
@@ -79,13 +81,35 @@ def check_from(
     whole, prefix = _most_reduced(plan, run)
     # The key of the table cache does not include the initial states.
     fields = attrs.asdict(plan.searched(cache=False), recurse=False)
+    monitor, states = Monitor(whole, (), whole.folds), [state for _, state in prefix]
+    # The goal of a cause that is still unanswered must be reached from the end of the run.
+    owed = {
+        prop: attrs.evolve(prop, name=f"{prop.name} (pending)", kind="eventually", about=None)
+        for prop in plan.properties
+        if prop.kind == "leads_to" and owed_since(monitor, prop, states) is not None
+    }
+    fields["properties"] += tuple(owed.values())
     report = check(_ContinuedPlan(**fields, whole=whole, prefix=prefix), progress, begun)
     exploration = report.exploration
     if isinstance(found := exploration.livelock, Livelock):
         livelock = attrs.evolve(found, lasso=_lasso(prefix, found.lasso))
         exploration = attrs.evolve(exploration, livelock=livelock)
-    results = tuple(_result(whole, prefix, result) for result in report.results)
-    return attrs.evolve(report, plan=plan, system=whole, exploration=exploration, results=results)
+    found_for = {result.property: _prefixed(prefix, result) for result in report.results}
+    pending = {prop: found_for.pop(goal) for prop, goal in owed.items()}
+    results = [_judged(monitor, states, each, pending.get(p)) for p, each in found_for.items()]
+    names = {prop.name for prop in plan.properties}
+    searches = [
+        attrs.evolve(search, properties=tuple(name for name in search.properties if name in names))
+        for search in report.searches
+    ]
+    return attrs.evolve(
+        report,
+        plan=plan,
+        system=whole,
+        exploration=exploration,
+        results=tuple(results),
+        searches=tuple(searches),
+    )
 
 
 def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
@@ -99,10 +123,28 @@ def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
     raise UnsoundError("the run depends on a reduction that these properties do not allow")
 
 
-def _result(whole: System, prefix: Run, result: Result) -> Result:
-    prop, monitor = result.property, Monitor(whole, (), whole.folds)
-    if prop.kind == "eventually" and any(monitor.value(prop, state) is True for _, state in prefix):
+def _judged(
+    monitor: Monitor, prefix: Sequence[ClusterState], result: Result, pending: Result | None
+) -> Result:
+    """The result for the whole run. pending: the result for a cause that the prefix left open."""
+    prop = result.property
+
+    def occurred(condition: Property) -> bool:
+        return any(monitor.value(condition, state) is True for state in prefix)
+
+    if prop.kind == "eventually" and occurred(prop):
         return Result(prop, Verdict.HOLDS, "", None)
+    if prop.is_liveness and result.verdict is Verdict.VACUOUS and occurred(prop.about or prop):
+        result = Result(prop, Verdict.HOLDS, "", None)
+    if pending is None or pending.verdict is Verdict.HOLDS or result.verdict is Verdict.VIOLATED:
+        return result
+    cause = owed_since(monitor, prop, prefix)
+    assert cause is not None
+    lasso = pending.lasso and attrs.evolve(pending.lasso, trapped=cause)
+    return attrs.evolve(pending, property=prop, lasso=lasso)
+
+
+def _prefixed(prefix: Run, result: Result) -> Result:
     if result.run is None:
         return result
     return attrs.evolve(

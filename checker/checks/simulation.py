@@ -9,6 +9,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.checks.claims import supported_claim
 from splitbrain.checks.plan import (
     Plan,
     change_environment,
@@ -16,10 +17,11 @@ from splitbrain.checks.plan import (
     select_properties,
 )
 from splitbrain.checks.positions import Position, Step, retrace
-from splitbrain.checks.recording import Recorder, trace_with, upgraded
+from splitbrain.checks.recording import Recorder, trace_of, trace_with, upgraded
 from splitbrain.checks.registry import Model, find_named_by_trace, model_of
 from splitbrain.checks.stored import impossible, named_steps, plan_of, with_alternatives
 from splitbrain.errors import StepError, UsageError, did_you_mean
+from splitbrain.search.fair_lassos import owed_since
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
@@ -36,7 +38,7 @@ from splitbrain.traces.matching import is_start
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.replay import differences
 from splitbrain.traces.schedule import Schedule
-from splitbrain.traces.trace import Trace
+from splitbrain.traces.trace import Claim, Trace, Trap
 
 #: A process, or its name in traces.
 Process = Id | str
@@ -282,12 +284,22 @@ class Simulation:
         return position.decided
 
     def assert_holds(self) -> None:
-        """Raise AssertionError, with the trace, if any state or step of the run is a violation."""
+        """Raise AssertionError, with the trace, if any state or step of the run is a violation, or if
+        the run is stuck: it owes the goal of a liveness property, and no fair step is enabled."""
         from splitbrain.traces.text import trace_text
 
         for simulation in map(self._at, self._position.path()):
             if simulation.violations:
                 raise AssertionError(trace_text(simulation.trace()))
+        states = [state for _, state in self.run]
+        for prop in (prop for prop in self.plan.properties if prop.is_liveness):
+            first = owed_since(self._monitor, prop, states)
+            if first is None or not self.system.is_within(self.state):
+                continue
+            claim = supported_claim(self.system, prop, Trap(first, fair=True), states)
+            if isinstance(claim, Claim):
+                trace = trace_of(self.plan, self.system, prop, claim.reason, self.run, claim.trap)
+                raise AssertionError(trace_text(trace))
 
     def trace(self, property: str | None = None) -> Trace:
         """The run as a trace, to draw or store with `splitbrain.traces.render.render`.

@@ -1,8 +1,7 @@
 """Liveness under fairness: the meaning of `@eventually`, `@leads_to` and their relatives.
 
 A violation is a fair cycle in the *region*: the states that can follow the cause without passing the
-goal. A strongly connected component is unfair if a weak condition is enabled in all its states and
-taken on none of its edges. If a strong one is enabled somewhere and never taken, the states that enable
+goal. If a strongly connected component neglects a condition (see `neglected`), the states that enable
 it are removed and the rest is decomposed again. A state in which nothing fair is enabled is a cycle of
 its own.
 
@@ -16,12 +15,12 @@ This is the plain version, over the states of the reference engine.
 from collections.abc import Iterator, Sequence
 
 from splitbrain.errors import CallError
-from splitbrain.search.fair_lassos import Edge, fair_lasso, undecided
+from splitbrain.search.fair_lassos import Demand, Edge, fair_lasso, neglected, undecided
 from splitbrain.search.lasso import Recovery
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import Explored
 from splitbrain.search.runs import Run
-from splitbrain.semantics.fair_steps import Fairness, Label
+from splitbrain.semantics.fair_steps import Fairness, fair_steps
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
@@ -38,6 +37,7 @@ class PlainGraph:
         self.key = explored.key
         self._lacks = [monitor.value(prop, state) is not True for state in explored.states]
         self._edges: dict[int, list[Edge]] = {}
+        self._demands: dict[int, Demand] = {}
         self._components: dict[int, int] = {}
 
     def state(self, at: int) -> ClusterState:
@@ -51,6 +51,10 @@ class PlainGraph:
     def edges(self, at: int) -> Sequence[Edge]:
         """See `FairGraph`."""
         return self._edges[at]
+
+    def demand(self, at: int) -> Demand:
+        """See `FairGraph`."""
+        return self._demands[at]
 
     def are_connected(self, first: int, second: int) -> bool:
         """Whether a state is in the fair component of the first."""
@@ -97,13 +101,13 @@ class PlainGraph:
         try:
             if not system.is_within(state):
                 return False
-            moves = [(Label.of(action), after) for action, after in system.unaided(state)]
-            enabled, is_held = system.enabled(state)
+            steps = fair_steps(system, state)
             others = [(None, after) for _, after in system.successors(state) if after != state]
         except CallError:
             return False
         edges: list[Edge] = []
-        for label, after in (*moves, *others):
+        is_held = steps.is_held
+        for label, after in (*((label, move[1]) for label, move in steps.moves), *others):
             target = self._explored.find(after)
             is_held |= target is None
             if target is None or not (
@@ -112,14 +116,14 @@ class PlainGraph:
                 target = -1
             if label or all(target != known for known, _ in edges):
                 edges.append((target, label))
-        self._edges[at] = edges + [(-1, Label.of(action)) for action in enabled]
+        self._edges[at] = edges
+        self._demands[at] = Demand.of(self.fairness, steps.enabled, steps.waiting)
         return not is_held
 
     def _fair_components(self, states: set[int]) -> Iterator[set[int]]:
         # Imported late: it takes longer to load than many a search.
         import networkx
 
-        conditions, is_strong = self.fairness.conditions, self.fairness.is_strong
         waiting = [states]
         for part in waiting:
             graph: networkx.DiGraph[int] = networkx.DiGraph()
@@ -129,15 +133,9 @@ class PlainGraph:
                 inner = [
                     label for at in component for to, label in self._edges[at] if to in component
                 ]
-                taken = {condition for label in inner for condition in conditions(label)}
-                unmet = {
-                    at: {c for _, label in self._edges[at] for c in conditions(label)} - taken
-                    for at in component
-                }
-                if set.intersection(*unmet.values()):
-                    continue
-                rest = {at for at in component if not any(is_strong[c] for c in unmet[at])}
+                unmet = neglected(self.fairness, [*map(self.demand, component)], inner)
+                rest = {at for at in component if unmet.isdisjoint(self.demand(at).enabled)}
                 if rest == component:
                     yield component
-                else:
+                elif rest:
                     waiting.append(rest)

@@ -1,24 +1,54 @@
 """Builds the lasso through a fair component, and tests whether a lasso violates a liveness property."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from itertools import pairwise
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 from splitbrain.errors import CallError, SplitbrainError
 from splitbrain.search.lasso import Lasso, Recovery
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
-from splitbrain.semantics.fair_steps import Fairness, Label
+from splitbrain.semantics.fair_steps import Fairness, Label, fair_steps
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Envelope
 
-#: A successor and the label of the step; None for a fault or request. The successor is -1 if the step
-#: leaves the graph, or is only enabled.
+#: A successor and the label of the step; None for a fault or request. The successor is negative if the
+#: step leaves the graph, or cannot be taken.
 Edge = tuple[int, Label | None]
 #: How often a cycle that raises the epochs is repeated to test it.
 REPETITIONS = 3
+
+
+class Demand(NamedTuple):
+    """The conditions that a state enables. persisting: these, and those of its waiting timers."""
+
+    enabled: set[int]
+    persisting: set[int]
+
+    @classmethod
+    def of(
+        cls, fairness: Fairness, enabled: Iterable[Label | None], waiting: Iterable[Label | None]
+    ) -> "Demand":
+        """The demand of a state whose steps have these labels."""
+        now, later = ({c for x in xs for c in fairness.conditions(x)} for xs in (enabled, waiting))
+        return cls(now, now | later)
+
+
+def neglected(
+    fairness: Fairness, demands: Sequence[Demand], taken: Iterable[Label | None]
+) -> set[int]:
+    """The conditions that a cycle violates, given the demands of its states and its steps.
+
+    A condition counts only if some state enables it. A scheduler that always takes the enabled step
+    that has waited longest is therefore fair, so every state has a fair continuation.
+    """
+    always = set.intersection(*(demand.persisting for demand in demands))
+    enabled = set[int]().union(*(demand.enabled for demand in demands))
+    due = {c for c in enabled if fairness.is_strong[c] or c in always}
+    return due - {c for label in taken for c in fairness.conditions(label)}
 
 
 class FairGraph(Protocol):
@@ -37,6 +67,9 @@ class FairGraph(Protocol):
 
     def edges(self, at: int) -> Sequence[Edge]:
         """The steps of a state, in the order of the system."""
+
+    def demand(self, at: int) -> Demand:
+        """The conditions that a state enables."""
 
     def are_connected(self, first: int, second: int) -> bool:
         """Whether a state is in the fair component of the first."""
@@ -71,27 +104,23 @@ def fair_lasso(graph: FairGraph, prop: Property, path: Sequence[int]) -> Lasso:
 def _extended(graph: FairGraph, run: Run, edge: Edge) -> Run:
     (target, label), state = edge, run[-1][1]
     key = graph.key(graph.state(target))
-    for action, after in graph.system.unaided(state) if label else graph.system.successors(state):
-        if label in (None, Label.of(action)) and graph.key(after) == key:
-            return (*run, (action, after))
+    moves = graph.system.successors(state)
+    if label:
+        moves = [move for each, move in fair_steps(graph.system, state).moves if each == label]
+    for move in moves:
+        if graph.key(move[1]) == key:
+            return (*run, move)
     raise SplitbrainError("an edge of a fair cycle is not a step of the model")
 
 
 def _fair_cycle(graph: FairGraph, start: int) -> list[Edge]:
     """A closed walk that satisfies every condition. It is empty if stuttering does."""
     fairness = graph.fairness
-
-    def enabled(at: int) -> set[int]:
-        return {c for _, label in graph.edges(at) for c in fairness.conditions(label)}
-
     walk: list[Edge] = []
+    demands = [graph.demand(start)]
     while True:
         at = walk[-1][0] if walk else start
-        unmet = _unmet(
-            fairness,
-            [enabled(each) for each in (start, *(target for target, _ in walk))],
-            [label for _, label in walk],
-        )
+        unmet = neglected(fairness, demands, (label for _, label in walk))
         if not unmet and at == start:
             return walk
         weak = {condition for condition in unmet if not fairness.is_strong[condition]}
@@ -99,16 +128,12 @@ def _fair_cycle(graph: FairGraph, start: int) -> list[Edge]:
         def helps(edge: Edge, unmet: set[int] = unmet, weak: set[int] = weak) -> bool:
             if not unmet:
                 return edge[0] == start
-            return not (unmet.isdisjoint(fairness.conditions(edge[1])) and weak <= enabled(edge[0]))
+            takes = not unmet.isdisjoint(fairness.conditions(edge[1]))
+            return takes or not weak <= graph.demand(edge[0]).persisting
 
-        walk += _nearest(graph, at, helps)
-
-
-def _unmet(fairness: Fairness, enabled: list[set[int]], labels: Sequence[Label | None]) -> set[int]:
-    """The conditions that a cycle violates. enabled: in each of its states."""
-    taken = {condition for label in labels for condition in fairness.conditions(label)}
-    strong = {c for conditions in enabled for c in conditions if fairness.is_strong[c]}
-    return (set.intersection(*enabled) | strong) - taken
+        more = _nearest(graph, at, helps)
+        walk += more
+        demands += (graph.demand(target) for target, _ in more)
 
 
 def _nearest(graph: FairGraph, start: int, is_end: Callable[[Edge], bool]) -> list[Edge]:
@@ -135,9 +160,9 @@ def _nearest(graph: FairGraph, start: int, is_end: Callable[[Edge], bool]) -> li
 
 
 def lasso_objection(system: System, prop: Property, lasso: Lasso) -> str:
-    """See `objection`."""
+    """Like `objection`, for a lasso that a search has found."""
     states = [state for _, state in lasso.run]
-    return objection(system, prop, states, lasso.trapped, lasso.loop, lasso.shift)
+    return objection(system, prop, states, lasso.trapped, lasso.loop, lasso.shift, per_message=True)
 
 
 def objection(
@@ -147,9 +172,12 @@ def objection(
     first: int,
     loop: int | None,
     shift: int,
+    per_message: bool = False,
 ) -> str:
-    """Why a lasso does not violate a liveness property; "" if it does. See `Lasso` for the
-    arguments."""
+    """Why a lasso does not violate a liveness property; "" if it does. See `Lasso` for the arguments.
+
+    per_message: see `Fairness`. Stored lassos need not have it, because those of 0.3.0 do not.
+    """
     monitor, last = Monitor(system, [prop], system.folds), len(states) - 1
     first = 0 if prop.kind == "eventually" else first
     if prop.about and monitor.value(prop.about, states[first]) is not True:
@@ -162,18 +190,51 @@ def objection(
     cycle = states[begin:]
     if not _repeats(system, cycle, shift):
         return f"the state after step {last} does not repeat that after step {begin}"
-    fairness = Fairness(system.model_cache)
-    labels = [
-        Label.of(action)
-        for before, after in pairwise(cycle)
-        for action, successor in system.unaided(before)
-        if successor == after
+    fairness, steps = (
+        Fairness(system.model_cache, per_message),
+        [fair_steps(system, s) for s in cycle],
+    )
+    taken = [
+        label
+        for each, after in zip(steps, cycle[1:], strict=False)
+        for label, move in each.moves
+        if move[1] == after
     ]
-    steps = [[*(a for a, _ in system.unaided(each)), *system.enabled(each)[0]] for each in cycle]
-    enabled = [{c for a in actions for c in fairness.conditions(Label.of(a))} for actions in steps]
-    if unmet := _unmet(fairness, enabled, labels):
+    demands = [Demand.of(fairness, each.enabled, each.waiting) for each in steps]
+    if unmet := neglected(fairness, demands, taken):
         return f"its end is unfair: {fairness.names[min(unmet)]} is enabled but never happens"
     return ""
+
+
+def owed_since(monitor: Monitor, prop: Property, states: Sequence[ClusterState]) -> int | None:
+    """The first state since which a run owes the goal of a liveness property; None if it does not."""
+    first = len(states)
+    while first and monitor.value(prop, states[first - 1]) is not True:
+        first -= 1
+    if prop.kind == "eventually" and first:
+        return None
+    lacking, cause = range(first, len(states)), prop.about
+    return next(
+        (at for at in lacking if not cause or monitor.value(cause, states[at]) is True), None
+    )
+
+
+def starved_message(system: System, lasso: Lasso) -> Envelope | None:
+    """A message with fairness that could be delivered throughout the cycle, but never is."""
+    if lasso.loop is None or lasso.shift:
+        return None
+    cycle = lasso.run[lasso.loop :]
+    delivered = {action.envelope for action, _ in cycle[1:] if action.kind == "deliver"}
+    pending = [
+        [
+            action.envelope
+            for label, (action, _) in fair_steps(system, state).moves
+            if action.envelope and label.handler and label.handler.fairness != "none"
+        ]
+        for _, state in cycle
+    ]
+    starved = set(pending[0]).intersection(*pending) - delivered
+    return next((envelope for envelope in pending[0] if envelope in starved), None)
 
 
 def _repeats(system: System, cycle: Sequence[ClusterState], shift: int) -> bool:

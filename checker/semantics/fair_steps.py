@@ -1,14 +1,15 @@
-"""Which fairness conditions a step belongs to."""
+"""Which fairness conditions a step belongs to, and which steps count as enabled in a state."""
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.semantics.handlers import ModelCache
 from splitbrain.semantics.invoke import call, place
-from splitbrain.semantics.state import Action
+from splitbrain.semantics.shares import is_unlimited
+from splitbrain.semantics.state import Action, ClusterState, Move
+from splitbrain.semantics.system import System
 from splitbrain.spec.fairness import Condition
-from splitbrain.spec.protocol import NAMED, Handler
-from splitbrain.spec.roles import belongs
+from splitbrain.spec.protocol import NAMED, Envelope, Handler
 from splitbrain.spec.values import Id
 
 #: The kinds of steps that can be fair. Faults, restarts and client requests never are.
@@ -16,28 +17,92 @@ FAIR_KINDS = ("deliver", "timeout", "poll", "meet", "suspect", "trust", "expire"
 
 
 class Label(NamedTuple):
-    """What has a condition of its own by default. other: the sender, or the subject of a report."""
+    """The part of a step that decides its fairness conditions.
 
-    kind: str
+    handler: None if the step cannot be fair. other: the sender, or the subject of a report.
+    envelope: the delivered message, unless it contains an epoch. A search identifies states whose
+    epochs are shifted, so it cannot follow such a message from one state to the next.
+    """
+
     name: str
-    process: Id | None
-    other: Id | None
+    handler: Handler | None = None
+    process: Id | None = None
+    other: Id | None = None
+    envelope: Envelope | None = None
 
-    @classmethod
-    def of(cls, action: Action) -> "Label":
-        """The label of a step."""
-        other = action.envelope.src if action.envelope else action.peer
-        return cls(
-            action.kind, action.name, action.process, None if action.kind == "meet" else other
-        )
+
+def label_of(
+    model: ModelCache, kind: str, name: str, process: Id | None, subject: Any, local: Any
+) -> Label:
+    """The label of a step. subject: the envelope, or the peer of a report. local: before the step."""
+    if kind not in FAIR_KINDS:
+        return Label(name, None, process)
+    if kind in NAMED:
+        return Label(name, next(h for h in model.of(kind) if h.name == name), process)
+    if not isinstance(subject, Envelope):
+        return Label(name, model.handler_of(kind, local), process, subject)
+    envelope = None if model.shifts.span(subject) else subject
+    return Label(
+        name, model.handler_of(type(subject.message), local), process, subject.src, envelope
+    )
+
+
+class FairSteps(NamedTuple):
+    """The steps of one state, as fairness sees them.
+
+    moves: those that satisfy their conditions when they are taken. enabled: those that fairness may
+    require here, even beyond a `limit`. waiting: timers that only synchronous timing holds back.
+    is_held: whether a `limit` alone prevents a step.
+    """
+
+    moves: list[tuple[Label, Move]]
+    enabled: list[Label]
+    waiting: list[Label]
+    is_held: bool
+
+
+def fair_steps(system: System, state: ClusterState) -> FairSteps:
+    """Classify the steps of a state."""
+
+    def label(action: Action) -> Label:
+        kind, name, process = action.kind, action.name, action.process
+        local, subject = state.locals[system.ids.index(process)], action.envelope or action.peer
+        return label_of(system.model_cache, kind, name, process, subject, local)
+
+    moves = [(label(move[0]), move) for move in system.unaided(state)]
+    enabled = [each for each, _ in moves]
+    timers = [label(action) for action, _ in system.spontaneous(state, limited=False)]
+    if system.environment.timing == "synchronous" and system.arrivals(state):
+        return FairSteps(moves, enabled, timers, False)
+    is_held = len(timers) > sum(action.kind != "deliver" for _, (action, _) in moves)
+    enabled += timers
+    if loses_replies_forever(system):
+        polls = [m for m in system.successors(state, ()) if m[0].kind == "poll" and m[1] != state]
+        for each, reads in {each: a.reads for each, (a, _) in moves if a.kind == "poll"}.items():
+            # A poll is fair to its process, not to its replies: it counts as taken whichever are lost,
+            # and it is not required if some loss leaves the state unchanged.
+            outcomes = [move for move in polls if label(move[0]) == each]
+            moves += [(each, move) for move in outcomes if move[0].reads != reads]
+            replies = sum(peer in system.model_cache.ids for peer in reads)
+            if len({action.reads for action, _ in outcomes}) < 2**replies:
+                enabled = [other for other in enabled if other != each]
+    return FairSteps(moves, enabled, [], is_held)
+
+
+def loses_replies_forever(system: System) -> bool:
+    """Whether a cycle can contain a poll with lost replies."""
+    return is_unlimited(system.environment.budget.drops) and bool(system.model_cache.of("poll"))
 
 
 class Fairness:
     """Numbers the conditions of a model. is_strong, names: of each."""
 
-    def __init__(self, model: ModelCache) -> None:
-        """Raises ModelError for a condition that the model cannot have."""
-        self._model = model
+    def __init__(self, model: ModelCache, per_message: bool = True) -> None:
+        """per_message: whether each message has a condition besides that of its class and channel.
+
+        Raises ModelError for a condition that the model cannot have.
+        """
+        self._model, self._per_message = model, per_message
         self._handlers = [handler for handler in model.table if handler.kind in FAIR_KINDS]
         self._declared = self._validated(call(model.protocol.fairness))
         self.is_strong = [condition.is_strong for condition in self._declared]
@@ -46,14 +111,13 @@ class Fairness:
 
     def conditions(self, label: Label | None) -> tuple[int, ...]:
         """The conditions that a step with this label satisfies, or enables."""
-        if label is None or label.kind not in FAIR_KINDS:
+        if label is None or label.handler is None:
             return ()
         if label not in self._known:
-            self._known[label] = self._find(label)
+            self._known[label] = self._find(label, label.handler)
         return self._known[label]
 
-    def _find(self, label: Label) -> tuple[int, ...]:
-        handler = self._handler(label)
+    def _find(self, label: Label, handler: Handler) -> tuple[int, ...]:
         declared = tuple(
             at
             for at, each in enumerate(self._declared)
@@ -62,16 +126,15 @@ class Fairness:
         )
         if declared or handler.fairness == "none":
             return declared
+        name, shared = f"{handler.name} of {label.process}", tuple[int, ...]()
+        if label.envelope is not None:
+            shared = self.conditions(label._replace(envelope=None))
+            if not self._per_message:
+                return shared
+            name += f" for {label.envelope.message}"
         self.is_strong.append(handler.fairness == "strong")
-        self.names.append(f"{handler.name} of {label.process}")
-        return (len(self.is_strong) - 1,)
-
-    def _handler(self, label: Label) -> Handler:
-        named = [h for h in self._handlers if (h.kind, action_name(h)) == label[:2]]
-        beginnings = self._model.beginnings
-        starts = (*beginnings.locals(), *(local for each in beginnings.shared() for local in each))
-        roles = [type(local) for local in starts if local.id == label.process]
-        return next(h for h in named if any(belongs(role, h.roles) for role in roles))
+        self.names.append(name)
+        return (*shared, len(self.is_strong) - 1)
 
     def _validated(self, conditions: object) -> tuple[Condition, ...]:
         where = place(self._model.protocol.fairness)

@@ -252,10 +252,10 @@ class ModelCache:
         else:
             effects = self._reports[kind](local) if kind in self._reports else ()
         if kind != "disk-failed" and any(effect.sends for effect in effects):
-            (method,) = (h.name for _, h, run in self._takers if run is self._taker(kind, local))
-            raise misused(
-                getattr(self.protocol, method), "sends a message, but the process is down"
-            )
+            handler = self.handler_of(kind, local)
+            assert handler is not None
+            method = getattr(self.protocol, handler.name)
+            raise misused(method, "sends a message, but the process is down")
         return tuple(effect for effect in effects if no_ops or effect.changes(local))
 
     def restart(self, local: Any, *shared: Any) -> tuple[Effect, ...]:
@@ -337,6 +337,11 @@ class ModelCache:
         """The components that the handler of this message class or report takes."""
         run = self._taker(event, local)
         return run.shares if run else ()
+
+    def handler_of(self, event: type | str, local: Any) -> Handler | None:
+        """The handler of this message class or report for this role."""
+        chosen = self._taker(event, local)
+        return next((handler for _, handler, run in self._takers if run is chosen), None)
 
     def _taker(self, event: type | str, local: Any) -> HandlerCall | None:
         """The handler of this event for this role."""

@@ -240,10 +240,11 @@ class System:
         """
         moves = self.arrivals(state)
         waits = bool(moves) and self.environment.timing == "synchronous"
-        moves += self._spontaneous(state, limited, timers=not waits)
+        moves += self.spontaneous(state, limited, timers=not waits)
         return moves + _leaving(state, self._steps.restarts(state) if restarts else ())
 
-    def _spontaneous(self, state: ClusterState, limited: bool, timers: bool = True) -> list[Move]:
+    def spontaneous(self, state: ClusterState, limited: bool, timers: bool = True) -> list[Move]:
+        """The unaided steps other than deliveries, whatever the timing."""
         moves: list[Move] = []
         if timers:
             moves += self._steps.timeouts(state, limited)
@@ -253,14 +254,6 @@ class System:
         return _leaving(
             state, chain(moves, self._steps.reports(state), self._steps.expiries(state))
         )
-
-    def enabled(self, state: ClusterState) -> tuple[list[Action], bool]:
-        """The steps besides deliveries that count as enabled for fairness, whatever the limits and the
-        timing; and whether a limit alone keeps one of them from happening."""
-        moves = self._spontaneous(state, limited=False)
-        waits = self.environment.timing == "synchronous" and self.arrivals(state)
-        held = not waits and len(moves) > len(self._spontaneous(state, limited=True))
-        return [action for action, _ in moves], held
 
     def holding(self, state: ClusterState) -> tuple[str, ...]:
         """The handlers that a `limit` alone keeps from taking a step."""

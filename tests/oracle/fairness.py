@@ -1,14 +1,14 @@
 """A naive oracle for liveness on networkx. It takes its steps from the naive interpreter.
 
-A fair cycle is found by trying each set of strong conditions as "those that are never enabled": no
-component is decomposed twice, as the engines do.
+A fair cycle is found by trying each set of conditions as "those that are never enabled": no component
+is decomposed twice, as the engines do. Only strong conditions and waiting timers need to be tried.
 """
 
 from itertools import chain, combinations
 
 import networkx as nx
 
-from tests.oracle.interpreter import TooLargeError
+from tests.oracle.interpreter import TooLargeError, typed
 
 MOST_STRONG = 7
 
@@ -21,7 +21,7 @@ class Liveness:
         self.graph, first = nx.MultiDiGraph(), interpreter.initial()
         self.start = interpreter.key(first)
         self.states, waiting = {self.start: first}, [self.start]
-        self.enabled, self.held = {}, set()
+        self.enabled, self.waiting, self.held = {}, {}, set()
         for key in waiting:
             self.graph.add_node(key)
             for conditions, after in self.steps(key, self.states[key]):
@@ -42,7 +42,10 @@ class Liveness:
         }
         if mine or self.fairness[rule] == "none":
             return mine
-        return {(self.fairness[rule] == "strong", rule, action.process, other)}
+        channel = (self.fairness[rule] == "strong", rule, action.process, other)
+        return (
+            {channel, (*channel, typed(action.message))} if action.kind == "deliver" else {channel}
+        )
 
     def steps(self, key, state):
         """Each step that changes the state, with the conditions that it satisfies."""
@@ -54,18 +57,37 @@ class Liveness:
         arrivals = changing(system.deliveries(state))
         reports = changing(system.suspicions(state, False))
         unlimited = changing(system.timers(state, limited=False))
-        every = arrivals + reports + unlimited
+        waits = arrivals and system.scope["timing"] == "synchronous"
+        limited = [step for step in changing(system.timers(state, limited=True)) if step[0].rule]
+        polls = {action for action, _ in limited if action.kind == "poll"}
+        polls = polls if system.scope["drops"] == "unlimited" else set()
+        timers = [
+            step for step in unlimited if not (step[0] in polls and self.may_fail(state, step[0]))
+        ]
+        every = arrivals + reports + ([] if waits else timers)
         self.enabled[key] = {c for action, _ in every for c in self.conditions(action)}
+        self.waiting[key] = {c for action, _ in unlimited if waits for c in self.conditions(action)}
         if hasattr(system.model, "within") and not system.model.within(state.letters):
             self.held.add(key)
             self.enabled[key] = None
             return
-        limited = [step for step in changing(system.timers(state, limited=True)) if step[0].rule]
-        waits = arrivals and system.scope["timing"] == "synchronous"
         if len(limited) < len(unlimited) and not waits:
             self.held.add(key)
         for action, after in changing(system.steps(state)):
+            if action._replace(rule=action.name) in polls:
+                action = action._replace(rule=action.name)
             yield self.conditions(action) if action.rule else set(), after
+
+    def may_fail(self, state, poll):
+        """Whether losing some replies leaves the state as it is."""
+        system, (rule,) = self.interpreter, self.interpreter.rules("poll")
+        return any(
+            all(
+                system.key(after) == system.key(state)
+                for after in system.run(start, rule, poll.process, *event)
+            )
+            for start, event in system.timer_events(state, rule, poll.process, True)
+        )
 
     def verdict(self, kind, goal, cause=None):
         views = {key: self.interpreter.views(state) for key, state in self.states.items()}
@@ -83,7 +105,9 @@ class Liveness:
         return "vacuous" if cause and not any(map(cause, views.values())) else "holds"
 
     def has_fair_cycle(self, region, lacking):
-        strong = sorted({c for key in region for c in self.enabled[key] if c[0]}, key=repr)
+        waiting = {c for key in region for c in self.waiting[key]}
+        possible = {c for key in region for c in self.enabled[key]}
+        strong = sorted((c for c in possible if c[0] or c in waiting), key=repr)
         if len(strong) > MOST_STRONG:
             raise TooLargeError
         for absent in chain(*(combinations(strong, size) for size in range(len(strong) + 1))):
@@ -91,8 +115,9 @@ class Liveness:
             for component in nx.strongly_connected_components(graph):
                 inner = graph.subgraph(component).edges(data="conditions")
                 taken = set().union(*(conditions for _, _, conditions in inner))
-                enabled = [self.enabled[key] for key in component]
-                needed = set.intersection(*enabled) | {c for each in enabled for c in each if c[0]}
+                enabled = {c for key in component for c in self.enabled[key]}
+                always = set.intersection(*(self.enabled[k] | self.waiting[k] for k in component))
+                needed = {c for c in enabled if c[0] or c in always}
                 if needed <= taken and component & lacking:
                     return True
         return False

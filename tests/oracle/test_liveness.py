@@ -6,6 +6,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from attrs import evolve
 
 import splitbrain as sb
 from splitbrain.checks.check import check
@@ -14,7 +15,7 @@ from splitbrain.checks.registry import Model
 from splitbrain.search.request import SearchRequest
 from tests.oracle import fairness
 from tests.oracle.interpreter import Interpreter, TooLargeError
-from tests.oracle.random_models import RandomModel, signed
+from tests.oracle.random_models import RandomModel, Rule, signed
 
 MOST_STATES = 120
 KINDS = ("eventually", "leads_to", "infinitely_often", "eventually_always")
@@ -26,6 +27,7 @@ class FairModel(RandomModel):
     def __init__(self, seed):
         self.chance = Random(f"fair {seed}")
         self.fairness, self.groups = {}, []
+        self.has_loops, self.loses_replies = seed % 3 == 1, seed % 5 == 2
         super().__init__(seed)
         for name in UNLIMITED if self.chance.random() < 0.4 else ():
             self.scope[name] = self.scope[name] and "unlimited"
@@ -39,6 +41,26 @@ class FairModel(RandomModel):
         )
         type(self.model).fairness = lambda _: conditions
         self.goals = [self._goal(kind) for kind in KINDS]
+
+    def _scope(self):
+        scope = super()._scope()
+        if self.has_loops:
+            scope |= {"timing": self.chance.choice(("synchronous", "synchronous", "asynchronous"))}
+        if self.loses_replies:
+            scope |= {"network": "bag", "drops": "unlimited"}
+        return scope
+
+    def extended(self, rules, timing):
+        if not self.loses_replies or any(rule.kind == "poll" for rule in rules):
+            return rules
+        return [*rules, Rule("poll", "on_poll", **timing)]
+
+    def _outcome(self, rule, s, *event):
+        """In a model with loops, most deliveries pass a message on."""
+        outcome = super()._outcome(rule, s, *event)
+        if not (self.has_loops and rule.kind == "deliver" and self.draw("loop", s, event) % 5):
+            return outcome
+        return evolve(outcome, sends=sb.Send(self.pick(self.ids, "next", s, event), event[0]))
 
     def fairness_of(self, rule):
         fairness = self.chance.choice(("weak",) * 4 + ("strong", "strong", "none"))

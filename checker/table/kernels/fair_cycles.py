@@ -27,6 +27,8 @@ from splitbrain.table.native.record import (
 #: here.
 #: HELD: some successor is unknown. OPEN: it may still be in a fair component. FAIR: it is in one.
 LACKS, INSIDE, START, HELD, REGION, OPEN, FAIR = 1, 2, 4, 8, 16, 32, 64
+#: The target of a timer that only synchronous timing holds back.
+WAITING = -2
 #: What `write_edges` returns: it is done, something is missing in the tables, the edges need more room.
 DONE, MISSING, CROWDED = range(3)
 #: Columns of `Conditions.tally`: the component that the others are about, the last state that enables
@@ -39,7 +41,7 @@ class Graph(Record):
 
     marks: Int8_1D
     begins: Int32_1D
-    targets: Int32_1D  #: -1 if the step leaves the graph, or is only enabled
+    targets: Int32_1D  #: -1 if the step leaves the graph, or a limit prevents it; or WAITING
     labels: Int16_1D  #: the number of the action; -1 for a fault or request
     has_limits: int
     tests_all: (
@@ -116,14 +118,22 @@ def is_aided(tables: Tables, world: int) -> int:
 
 @device
 def add_edges(
-    scratch: Scratch, met: Met, keys: Keys, graph: Graph, at: int, fair: int, taken: int, end: int
+    scratch: Scratch,
+    met: Met,
+    keys: Keys,
+    graph: Graph,
+    at: int,
+    fair: int,
+    taken: int,
+    end: int,
+    waits: int,
 ) -> None:
     """Add the successors of a state: [0, fair) are labelled, [fair, taken) are all of them, and
-    [taken, end) are only enabled."""
+    [taken, end) are prevented by a limit or, if it waits, by the timing."""
     first = graph.begins[at]
     edge = first
     for k in range(end):
-        is_new, target = True, -1
+        is_new, target = True, WAITING if waits else -1
         if k < taken:
             target = find_target(met, keys, k, graph.is_partial)
             if target < 0:
@@ -181,7 +191,7 @@ def write_edges(
             return CROWDED
         if last - taken > fair - arrivals and not waits:
             graph.marks[at] |= HELD
-        add_edges(scratch, met, keys, graph, at, fair, taken, last)
+        add_edges(scratch, met, keys, graph, at, fair, taken, last, waits)
     return DONE
 
 
@@ -246,34 +256,30 @@ def count_conditions(
 def judge(
     graph: Graph, conditions: Conditions, stacks: Stacks, begin: int, end: int, name: int
 ) -> int:
-    """Mark a component as fair, or close it, or close the states that enable a strong condition which
-    it never takes. Returns whether it has done the last."""
+    """Close the states that enable a condition which the component neglects. If there are none, mark
+    it as fair. Returns whether some of its states stay open."""
     count_conditions(graph, conditions, stacks, begin, end, name)
-    marks, tally, is_unfair, removed = graph.marks, conditions.tally, False, 0
+    marks, tally, removed = graph.marks, conditions.tally, 0
     for x in range(begin, end):
         at = stacks.states[x]
-        for edge in range(
-            graph.begins[at], graph.begins[at] if is_unfair else graph.begins[at + 1]
-        ):
+        edge = graph.begins[at]
+        while edge < graph.begins[at + 1] and marks[at] & OPEN:
             label = graph.labels[edge]
-            if label < 0:
-                continue
-            for y in range(conditions.begins[label], conditions.begins[label + 1]):
-                c = conditions.numbers[y]
-                if tally[c, TAKEN] == 0:
-                    is_unfair |= tally[c, ENABLING] == end - begin
-                    if conditions.is_strong[c]:
+            if label >= 0 and graph.targets[edge] != WAITING:
+                for y in range(conditions.begins[label], conditions.begins[label + 1]):
+                    c = conditions.numbers[y]
+                    is_due = conditions.is_strong[c] or tally[c, ENABLING] == end - begin
+                    if is_due and tally[c, TAKEN] == 0:
                         marks[at] &= ~OPEN
-                        removed = 1
+            edge += 1
+        removed += marks[at] & OPEN == 0
     for x in range(begin, end):
         at = stacks.states[x]
-        if is_unfair:
-            marks[at] &= ~OPEN
-        elif removed == 0:
+        if removed == 0:
             marks[at] = marks[at] & ~OPEN | FAIR
-        if marks[at] & (OPEN | FAIR) == 0:
+        elif marks[at] & OPEN == 0:
             stacks.low[at] = 0
-    return 0 if is_unfair else removed
+    return removed > 0 and removed < end - begin
 
 
 @kernel

@@ -212,7 +212,7 @@ class Checkpoint:
             log.extend(part.numbers("log").flat)
         self._replay(log)
         names = list(tables.interners.action_names)
-        if tables.interners.counts() != meta["counts"] or names != meta["names"]:
+        if tables.interners.counts() != meta["counts"] or {*names} != {*meta["names"]}:
             raise UsageError(
                 f"{self._policy.directory}: the model behaves differently although its code is"
                 " unchanged; a library or data file may have changed. Search again without --resume"
@@ -224,7 +224,9 @@ class Checkpoint:
             raise ValueError("bits")
         workspace.set_layout(layout)
         self._restore_states(parts, layout)
-        workspace.coverage.flat[: len(meta["coverage"])] = array("q", meta["coverage"])
+        # Several actions can have one name, and how many depends on the release.
+        for name, times in zip(meta["names"], meta["coverage"], strict=False):
+            workspace.coverage.flat[names.index(name)] += times
         workspace.counts.transitions = _whole(meta["transitions"])
         workspace.counts.depth = _whole(meta["depth"])
         workspace.clock.add_elapsed(float(meta["seconds"]))

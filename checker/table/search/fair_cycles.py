@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from itertools import accumulate, chain
 
 from splitbrain.errors import CallError
-from splitbrain.search.fair_lassos import Edge, fair_lasso, undecided
+from splitbrain.search.fair_lassos import Demand, Edge, fair_lasso, undecided
 from splitbrain.search.lasso import Recovery
 from splitbrain.semantics.fair_steps import Fairness, Label
 from splitbrain.semantics.state import ClusterState
@@ -62,6 +62,12 @@ class CycleSearch(IndexedStates):
         named = [None if x < 0 else labels[x] for x in graph.labels.flat[edges]]
         return list(zip(graph.targets.flat[edges], named, strict=True))
 
+    def demand(self, at: int) -> Demand:
+        """See `FairGraph`."""
+        edges = self.edges(at)
+        enabled = [label for target, label in edges if target != k.WAITING]
+        return Demand.of(self.fairness, enabled, [label for _, label in edges])
+
     def are_connected(self, first: int, second: int) -> bool:
         """Whether a state is in the fair component of the first."""
         return bool(self._stacks.low.flat[first] == self._stacks.low.flat[second])
@@ -70,10 +76,13 @@ class CycleSearch(IndexedStates):
     def _labels(self) -> list[Label]:
         return self._workspace.tables.interners.names.items
 
-    def find(self) -> Recovery:
-        """Decide the property."""
+    def find(self) -> Recovery | None:
+        """Decide the property. None if the steps have too many labels."""
         self._mark()
-        if not self._write_edges() or len(self._labels) > MOST_LABELS:
+        fits = self._write_edges()
+        if len(self._labels) > MOST_LABELS:
+            return None
+        if not fits:
             return Recovery(stopped=StopReason("memory"))
         del self._met
         graph, stacks, conditions, passes = self._graph, self._stacks, self._conditions(), 1

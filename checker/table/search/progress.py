@@ -2,8 +2,10 @@
 
 from functools import cache
 
+from splitbrain.search.fair_cycles import PlainGraph
 from splitbrain.search.lasso import Recovery
-from splitbrain.search.recovery import is_bounded, judge
+from splitbrain.search.recovery import Explored, is_bounded, judge
+from splitbrain.semantics.fair_steps import loses_replies_forever
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.spec.properties import Property
 from splitbrain.table.search.base import TableSearch
@@ -22,7 +24,21 @@ def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
         # Imported late: only this needs it.
         from splitbrain.table.search.fair_cycles import CycleSearch
 
-        return CycleSearch(search, prop, stopped is None).find()
+        system = workspace.system
+        if not loses_replies_forever(system):  # noqa: SIM102
+            if found := CycleSearch(search, prop, stopped is None).find():
+                return found
+        # The kernels label neither lost replies nor any number of messages.
+        return PlainGraph(system, workspace.monitor, prop, _decoded(search)).find()
 
     bounded = is_bounded(workspace.system, stopped, workspace.counts)
     judge(workspace.monitor, stopped, find, bounded, workspace.limits.depth)
+
+
+def _decoded(search: BreadthFirst) -> Explored:
+    """The stored states as Python objects."""
+    workspace = search.workspace
+    store, runs = workspace.store, workspace.run_finder
+    states = [workspace.tables.decode(store.rows.row(at)) for at in range(store.size)]
+    numbers = {runs.key(state): at for at, state in enumerate(states)}
+    return Explored(states, search.head, numbers, runs.key, runs.run_to)

@@ -163,7 +163,7 @@ class HandlerTables:
                 numbers += -1 - j, self._locals[j](local)
         if not numbers[0]:
             return 0
-        numbers[1] = interners.action(kind, name, self._ids[i], subject)
+        numbers[1] = interners.action(kind, name, self._ids[i], subject, before)
         return self._storage.lists.intern(numbers)
 
     def _number(self, event: Event) -> int:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from operator import le
 from typing import Any
 
-from splitbrain.semantics.fair_steps import Label
+from splitbrain.semantics.fair_steps import label_of
 from splitbrain.semantics.handlers import UNSEEN
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.reductions import Observes
@@ -29,7 +29,7 @@ class Interners:
     def __init__(self, system: System, tells_events: bool = False) -> None:
         """tells_events: whether actions have a number for each event that a property may see, and not
         only for each name."""
-        self.ids = system.ids
+        self.ids, self._model = system.ids, system.model_cache
         n = self.n = len(system.ids)
         self.tells_events = tells_events
         #: Whether they have one for each `Label` instead. No search needs both.
@@ -65,12 +65,18 @@ class Interners:
         self.in_fields = [items for axis in "lwyq" for items in self._on_axes[axis]]
         self._sized = [items for each in self._on_axes.values() for items in each]
 
-    def action(self, kind: str, name: str, process: Id | None = None, subject: Any = None) -> int:
-        """The number of an action. subject: the envelope that it delivers, or the peer of a report."""
-        is_delivery = isinstance(subject, Envelope)
+    def action(
+        self,
+        kind: str,
+        name: str,
+        process: Id | None = None,
+        subject: Any = None,
+        local: Any = None,
+    ) -> int:
+        """The number of an action. subject, local: see `label_of`."""
         if self._tells_labels:
-            return self.names(Label(kind, name, process, subject.src if is_delivery else subject))
-        message = subject.message if is_delivery else None
+            return self.names(label_of(self._model, kind, name, process, subject, local))
+        message = subject.message if isinstance(subject, Envelope) else None
         if not self.tells_events:
             return self.names(name)
         # Messages belong to interned envelopes, so their `id()` is stable.
