@@ -17,7 +17,7 @@ from splitbrain.semantics.invoke import Effect
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.reductions import Observes
-from splitbrain.spec.protocol import Envelope
+from splitbrain.spec.protocol import Envelope, Handler
 
 #: Kinds of local events that need no budget, and so decide whether a state is quiescent.
 _SPONTANEOUS = ("timeout", "poll", "meet", "suspect", "trust", "expire")
@@ -103,7 +103,7 @@ class DeadMessages:
             for *args, effects in results:
                 if type(effects) is tuple and effects and type(effects[0]) is Effect:
                     for effect in effects:
-                        yield from _transitions(args, effect)
+                        yield from _transitions(call.handler, args, effect)
                         if self._would_vanish(call, args, effect):
                             self._pinned_classes |= {type(e.message) for e in effect.sends}
         # A process that cannot restart receives nothing after a crash.
@@ -125,10 +125,14 @@ class DeadMessages:
         return consumes or not self._model.within_limit(handler, args[0])
 
 
-def _transitions(args: list[Any], effect: Effect) -> Iterator[tuple[Any, Any]]:
+def _transitions(
+    handler: Handler | None, args: list[Any], effect: Effect
+) -> Iterator[tuple[Any, Any]]:
     """The local states that an effect changes, before and after. args: those of the call."""
     yield args[0], effect.local
     if effect.others:
-        polled = [local for arg in args[1:] if type(arg) is tuple for _, local in arg]
+        # Only a poll without `reply` gets its peers' local states, as pairs. A reply can be any value.
+        is_joint = handler and handler.kind == "poll" and not handler.reply
+        polled = [local for _, local in args[1]] if is_joint else []
         given = {local.id: local for local in (*args[1:], *polled) if hasattr(local, "id")}
         yield from ((given[id], local) for id, local in effect.others)

@@ -5,7 +5,9 @@ from itertools import count
 
 import attrs
 import pytest
+from attrs import evolve, frozen
 
+import splitbrain as sb
 from splitbrain import check, invariant
 from splitbrain.checks import catalogue, registry, regression
 from splitbrain.checks.check import check as check_plan
@@ -21,6 +23,7 @@ from splitbrain.search.api import Counts, Limits
 from splitbrain.semantics.dead_messages import DeadMessages
 from splitbrain.traces.schedule import dump, load
 from tests.support.counting import engines, variant
+from tests.support.one_property import stated
 
 EVERYTHING = ["symmetry", "dead-messages", "deferred-replies"]
 
@@ -180,3 +183,46 @@ def test_a_catalogue_row_keeps_its_verdicts(found, row):
         if report.exploration.stopped and report.exploration.stopped.kind == "states":
             pytest.skip("too large")
         assert report.verdict == verdict
+
+
+@pytest.mark.parametrize("reply", [(True, 2), ((1, 2, 3),), ()], ids=str)
+def test_the_reply_of_a_joint_step_may_be_any_value(reply):
+    @frozen
+    class Store:
+        id: sb.Id
+        written: bool = False
+
+    @frozen
+    class Node:
+        id: sb.Id
+        sent: bool = False
+
+    @frozen
+    class Records(sb.Protocol):
+        environment = sb.Environment(network="set")
+        properties = (sb.invariant()(stated(lambda views: True)),)
+
+        def initial(self, id):
+            return Node(id)
+
+        @sb.shared()
+        def store(self, id) -> Store:
+            return Store(id)
+
+        @sb.timeout()
+        def announce(self, s: Node):
+            return sb.Outcome(evolve(s, sent=True), sb.to(self.others(s), "note"))
+
+        @sb.upon(str)
+        def note(self, s: Node, msg):
+            return sb.Outcome(s)
+
+        def status(self, s: Node):
+            return reply
+
+        @sb.meet(reply=status)
+        def record(self, s: Node, peer, store: Store):
+            return sb.Outcome(s, store=evolve(store, written=True))
+
+    report = sb.check(Records(2), reduce=True).report
+    assert (report.verdict, report.reductions) == ("holds", ["dead-messages"])
