@@ -108,7 +108,7 @@ def _generate(adapter: Any) -> type[Protocol]:
     body |= {name: _default(adapter, name) for name in types}
     body |= {e.name: event_handler(e, getattr(adapter, e.name).__doc__) for e in events}
     body |= {"__qualname__": adapter.__qualname__, "__annotations__": types, "_runtime": runtime}
-    return attrs.frozen(slots=False)(type(adapter.__name__, (Replayed,), body))
+    return attrs.frozen(type(adapter.__name__, (Replayed,), body))
 
 
 def _parameter_types(adapter: Any, where: str) -> dict[str, Any]:

@@ -1,12 +1,17 @@
-"""Gives the code under test a frozen clock and fixed random numbers, and refuses threads."""
+"""Gives the code under test a frozen clock and fixed random numbers, and refuses threads.
 
+It also detects coroutines that the code creates and never runs.
+"""
+
+import gc
 import random
 import sys
 import threading
 import time
+import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from functools import lru_cache
+from functools import cache, lru_cache
 from typing import Any
 
 #: The time at which every clock starts, in seconds.
@@ -62,6 +67,39 @@ class Isolation:
             _current.isolation = None
             for names, name, real in uses:
                 names[name] = real
+
+
+class NeverRunError(Exception):
+    """The code has created a coroutine or generator that nothing runs. place: where, if known."""
+
+    def __init__(self, what: str, place: str = "") -> None:
+        super().__init__(what)
+        self.place = place
+
+
+@contextmanager
+def refusing_dropped_coroutines() -> Iterator[None]:
+    """Raise NeverRunError after a block that discards a coroutine which has not started."""
+    collects = gc.isenabled()
+    # A collection would finalise the coroutines of discarded nodes in the middle of this block.
+    gc.disable()
+    try:
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.filterwarnings("always", "coroutine .* was never awaited")
+            yield
+    finally:
+        if collects:
+            gc.enable()
+    for warning in caught:
+        if str(warning.message).startswith("coroutine "):
+            what = str(warning.message).splitlines()[0]
+            raise NeverRunError(what, f"{warning.filename}:{warning.lineno}")
+        _show_once(str(warning.message), warning.category, warning.filename, warning.lineno)
+
+
+@cache
+def _show_once(message: str, category: type[Warning], filename: str, lineno: int) -> None:
+    warnings.showwarning(message, category, filename, lineno)
 
 
 class _Current(threading.local):

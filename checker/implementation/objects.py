@@ -6,7 +6,14 @@ import traceback
 from collections.abc import Callable, Mapping, Sequence
 from copy import deepcopy
 from functools import partial
-from inspect import iscoroutinefunction, isgeneratorfunction
+from inspect import (
+    isasyncgen,
+    isasyncgenfunction,
+    iscoroutine,
+    iscoroutinefunction,
+    isgenerator,
+    isgeneratorfunction,
+)
 from typing import Any, ClassVar
 
 import attrs
@@ -14,7 +21,12 @@ import attrs
 from splitbrain.errors import CallError, ModelError
 from splitbrain.implementation.adapter import Adapter, Setup
 from splitbrain.implementation.fingerprint import Fingerprint, OpaqueError
-from splitbrain.implementation.isolation import Clock, Isolation
+from splitbrain.implementation.isolation import (
+    Clock,
+    Isolation,
+    NeverRunError,
+    refusing_dropped_coroutines,
+)
 from splitbrain.implementation.labels import label_of
 from splitbrain.implementation.node import (
     History,
@@ -69,7 +81,10 @@ class Implementation(Adapter):
         check_signature(cls.receive, f"{cls.__name__}.receive", "self, src, message")
         for name in ("receive", *(event.name for event in setup.events)):
             method = getattr(cls, name)
-            if iscoroutinefunction(method) or isgeneratorfunction(method):
+            if any(
+                test(method)
+                for test in (iscoroutinefunction, isgeneratorfunction, isasyncgenfunction)
+            ):
                 raise ModelError(
                     f"{place_of(method)}: {cls.__name__}.{name} would never run: write an ordinary"
                     " method that runs the coroutine or generator to its end"
@@ -148,6 +163,11 @@ class _Node:
                 f"the state of {f'the attribute {path[1:]}' if path else 'a value'} cannot be read: it"
                 f" holds a {error.cls.__name__}. Replace it, or list it in `ignore` if it is not state",
             ) from error
+        except NeverRunError as error:
+            raise ModelError(
+                f"{error.place or place_of(adapter)}: {error}, so that code never runs: run it to"
+                " its end, or as a task of an event loop that the method drives"
+            ) from error
         except (Exception, SystemExit) as error:
             if not isolation.threaded:
                 what = f"{adapter.__name__} raised {type(error).__name__}: {error}"
@@ -159,16 +179,26 @@ class _Node:
         )
 
     def _apply(self, input: Input) -> None:
-        if input.kind == "message":
-            self.instance.receive(input.name, input.payload())
-        elif input.kind == "start":
-            name = str(self._id)
+        if input.kind == "start":
+            # This discards the previous instance, which may hold coroutines that have not started.
             self.instance = self._setup.blank(self._id)
             self.instance.clock = self._isolation.clock
-            peers = [peer for peer in self._setup.ids if peer != name]
-            self.instance.__init__(name, peers, self._disk, self._send)
-        else:
-            getattr(self.instance, input.name)()
+        with refusing_dropped_coroutines():
+            result = self._call(input)
+        # A future or task is awaitable too, but something else runs it.
+        if iscoroutine(result) or isgenerator(result) or isasyncgen(result):
+            if iscoroutine(result):
+                result.close()
+            method = "receive" if input.kind == "message" else input.name
+            raise NeverRunError(f"{method} returned a {type(result).__name__}")
+
+    def _call(self, input: Input) -> Any:
+        if input.kind == "message":
+            return self.instance.receive(input.name, input.payload())
+        if input.kind == "start":
+            peers = [peer for peer in self._setup.ids if peer != str(self._id)]
+            return self.instance.__init__(str(self._id), peers, self._disk, self._send)
+        return getattr(self.instance, input.name)()
 
     def _send(self, dst: str, message: Any) -> None:
         """The payload is a function that returns a new copy of the message as it is now."""

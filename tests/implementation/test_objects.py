@@ -586,3 +586,34 @@ def test_the_tutorial_is_small():
     assert len(library.splitlines()) == 60
     assert "splitbrain" not in library
     assert len(TUTORIAL.read_text().splitlines()) < 40
+
+
+async def campaign(self):
+    self.send(self.peers[0], "vote")
+
+
+def campaigns(self):
+    yield self.send(self.peers[0], "vote")
+
+
+@pytest.mark.parametrize(
+    ("event", "message"),
+    [
+        (lambda self: [campaign(self)].clear(), "coroutine 'campaign' was never awaited"),
+        (lambda self: campaign(self), "start returned a coroutine"),
+        (lambda self: campaigns(self), "start returned a generator"),
+    ],
+    ids=["dropped", "returned", "generator"],
+)
+def test_code_that_never_runs_is_an_error(event, message):
+    adapter = type("Lazy", (Voter,), {"start": timeout(times=1)(lambda self: event(self))})
+    with pytest.raises(ModelError, match=message):
+        check(adapter, nodes=2)
+
+
+def test_an_adapter_may_set_the_default_number_of_nodes():
+    class Two(Voter):
+        nodes: int = 2
+
+    assert len(Simulation(Two.model()).processes) == 2
+    assert len(Simulation(Two.model(nodes=4)).processes) == 4
