@@ -1,7 +1,7 @@
 """Reads recorded events from JSON lines, and compares them with a model's values."""
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
 from pathlib import Path
 from typing import Any
@@ -12,6 +12,8 @@ from splitbrain.checks.report import allowed_faults
 from splitbrain.checks.simulation import Simulation
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.semantics.fair_steps import action_name
+from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.stateful import Stateful
 from splitbrain.spec.values import Id
 
@@ -48,16 +50,21 @@ class Line:
         return f"{self.file}:{self.number}"
 
 
-def read_logs(files: Sequence[str], start: Simulation) -> list[list[Line]]:
-    """The lines of each file. Raises UsageError, with the line, for all that the model cannot mean."""
+def read_logs(
+    files: Sequence[str], start: Simulation, watchdog: Watchdog | None = None
+) -> list[list[Line]]:
+    """The lines of each file. Raises UsageError, with the line, for all that the model cannot mean.
+
+    Raises Stopped at a limit of the watchdog.
+    """
     reader, logs = _Reader(start), []
     owners: dict[Id, int] = {}
     for at, file in enumerate(files):
-        try:
-            rows = Path(file).read_bytes().split(b"\n")
-        except OSError as error:
-            raise UsageError(f"{file}: {error.strerror or error}") from error
-        logs.append([reader.line(file, n, row) for n, row in enumerate(rows, 1) if row.strip()])
+        logs.append([])
+        for number, row in _rows(file):
+            if watchdog and (reason := watchdog.stop_reason()):
+                raise Stopped(attrs.evolve(reason, during=f"reading {file}:{number}"))
+            logs[-1].append(reader.line(file, number, row))
         if not logs[-1]:
             raise UsageError(f"{file}: contains no events")
         for line in logs[-1]:
@@ -67,6 +74,14 @@ def read_logs(files: Sequence[str], start: Simulation) -> list[list[Line]]:
                     " their order is unknown: put each node's lines in one file"
                 )
     return logs
+
+
+def _rows(file: str) -> Iterator[tuple[int, bytes]]:
+    try:
+        with Path(file).open("rb") as rows:
+            yield from ((number, row) for number, row in enumerate(rows, 1) if row.strip())
+    except OSError as error:
+        raise UsageError(f"{file}: {error.strerror or error}") from error
 
 
 class _Reader:
@@ -141,6 +156,9 @@ def matches(value: Any, data: Any) -> bool:
         return str(data).lower() == str(value.name).lower() or matches(value.value, data)
     if isinstance(value, Id):
         return bool(data == str(value))
+    if isinstance(value, Epoch):
+        # A number gives the round alone. A string is as in traces, such as "2.n1".
+        return data == str(value) if isinstance(data, str) else matches(value._round, data)
     if isinstance(data, dict):
         names = _names(type(value))
         return bool(names or not data) and all(
@@ -154,3 +172,40 @@ def matches(value: Any, data: Any) -> bool:
         return all(map(matches, value, data))
     table = [[matches(member, item) for item in data] for member in value]
     return all(map(any, table)) and all(map(any, zip(*table, strict=True)))
+
+
+def wrong_type(name: str, values: Sequence[Any], data: Any) -> str:
+    """Why JSON data cannot describe a field, given the values that it is known to take; "" if it may.
+
+    null fits every field, and any data fits a field that has only been None.
+    """
+    values = [value for value in values if value is not None]
+    if data is None or not values:
+        return ""
+    kinds = dict.fromkeys(kind for value in values for kind in _json_kinds(value))
+    if _json_kinds(data)[0] not in kinds:
+        given = f"{json.dumps(data, ensure_ascii=False)} is {_json_kinds(data)[0]}"
+        return f"{name} has the wrong type: {given}, but the model has {' or '.join(kinds)}"
+    parts: list[tuple[str, list[Any], Any]] = []
+    if isinstance(data, dict):
+        parts = [(f"{name}.{n}", [getattr(v, n, None) for v in values], d) for n, d in data.items()]
+    elif isinstance(data, list):
+        items = [item for value in values if isinstance(value, tuple | frozenset) for item in value]
+        parts = [(f"{name}[{at}]", items, item) for at, item in enumerate(data)]
+    return next(filter(None, (wrong_type(*part) for part in parts)), "")
+
+
+def _json_kinds(value: Any) -> tuple[str, ...]:
+    """The kinds of JSON data that can describe a value."""
+    if isinstance(value, Enum):
+        return ("a string", *_json_kinds(value.value))
+    if isinstance(value, Epoch):
+        return ("a number", "a string")
+    if isinstance(value, bool):
+        return ("a boolean",)
+    if isinstance(value, int | float):
+        return ("a number",)
+    if isinstance(value, Id | str):
+        return ("a string",)
+    array = ("an array",) if isinstance(value, list | tuple | frozenset) else ()
+    return array if array and not _names(type(value)) else (*array, "an object")

@@ -14,14 +14,15 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.event_log import Line
+from splitbrain.checks.event_log import Line, read_logs, wrong_type
 from splitbrain.checks.log_matching import Cursor, Matcher
 from splitbrain.checks.positions import Position, Step
 from splitbrain.checks.recording import Recorder
 from splitbrain.checks.simulation import Simulation
+from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
 from splitbrain.semantics.environment import Budget
-from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.stateful import Stateful
@@ -70,25 +71,35 @@ class _Node(NamedTuple):
 
 
 def validate(
-    start: Simulation, logs: Sequence[Sequence[Line]], limits: Limits, gaps: bool = False
+    start: Simulation, files: Sequence[str], limits: Limits, gaps: bool = False
 ) -> Validation:
-    """Search for a run from any initial state. Raises ModelError if the model fails."""
-    search = _Search(start, Matcher(start.system, logs, gaps), limits)
-    model, stopped = start.plan.protocol, None
-    with search.watchdog:
+    """Read the logs, and search for a run from any initial state.
+
+    Raises UsageError for an invalid line, and ModelError if the model fails.
+    """
+    model, search, stopped = start.plan.protocol, None, None
+    with Watchdog(limits.seconds, limits.memory) as watchdog:
         try:
-            window = WINDOW
+            matcher = Matcher(start.system, read_logs(files, start, watchdog), gaps)
+            search, window = _Search(start, matcher, limits, watchdog), WINDOW
             while not search.run(window) and search.forgot:
                 window *= GROWTH
             if isinstance(model, Stateful):
                 model.confirm([search.best[0].position.run()], not search.accepted)
+            if not search.accepted:
+                search.find_scope_limit()
         except Stopped as stop:
             stopped = stop.reason
+    if search is None:
+        assert stopped is not None
+        return Validation(0, 0, 0, 0, (), (), str(stopped), stopped.kind == "interrupted")
     return search.result(stopped)
 
 
 class _Search:
-    def __init__(self, start: Simulation, matcher: Matcher, limits: Limits) -> None:
+    def __init__(
+        self, start: Simulation, matcher: Matcher, limits: Limits, watchdog: Watchdog
+    ) -> None:
         self._system = system = start.system
         self._matcher, self._limits = matcher, limits
         self._starts = [*Position.initial(Recorder(system, ()))]
@@ -100,7 +111,10 @@ class _Search:
             and environment.timing == "asynchronous"
             and not any("messages" in bound.words for bound in system.bounds)
         )
-        self.watchdog = Watchdog(limits.seconds, limits.memory)
+        self._watchdog = watchdog
+        #: The runs of the current pass, and the bound of the scope that cuts one of them short.
+        self._searched: list[_Node] = []
+        self._scope_limit = ""
         self.states, self.forgot = 0, False
         self._roots = [_Node(p, (0,) * len(matcher.logs), {}) for p in self._starts]
         #: The runs that match the most lines.
@@ -112,18 +126,18 @@ class _Search:
 
     def run(self, window: int) -> bool:
         """One pass. Returns whether it accepts the log. Raises Stopped."""
-        self.forgot, order = False, count()
+        self.forgot, self._searched, order = False, [], count()
         visited: dict[Any, list[Any]] = defaultdict(list)
         waiting: list[tuple[Any, int, _Node]] = [((), next(order), root) for root in self._roots]
         while waiting:
             node = heappop(waiting)[-1]
             if not self._is_new(node, visited):
                 continue
-            if reason := self.watchdog.stop_reason():
-                raise Stopped(reason)
+            self._poll()
             if self.states == self._limits.states:
                 raise Stopped(StopReason("states", self.states))
             self.states += 1
+            self._searched.append(node)
             if sum(node.cursor) > sum(self.best[0].cursor):
                 self.best = [node]
             elif sum(node.cursor) == sum(self.best[0].cursor):
@@ -135,6 +149,10 @@ class _Search:
                 rank = (-matched, after.unobserved) if window == WINDOW else (matched, -len(flight))
                 heappush(waiting, (rank, next(order), after))
         return False
+
+    def _poll(self) -> None:
+        if reason := self._watchdog.stop_reason():
+            raise Stopped(reason)
 
     def _is_new(self, node: _Node, visited: dict[Any, list[Any]]) -> bool:
         """Whether no visited state has all steps of this one. Messages and locals are interned."""
@@ -179,6 +197,8 @@ class _Search:
         if len({isinstance(line.time, str) for line in heads}) == 1:
             heads.sort(key=lambda line: (line.time is None, line.time))
         ends = [other for other in self.best if other.cursor == node.cursor]
+        for line in heads:
+            self._check_types(line, ends[:1] if stopped else ends)
         matched, run = sum(node.cursor), []
         lines: list[Line] = []
         while node.parent:
@@ -196,10 +216,7 @@ class _Search:
             self._starts.index(node.position),
             tuple(reversed(run)),
             tuple(self._blocked(line, ends[:1] if stopped else ends) for line in heads),
-            str(
-                stopped
-                or next(filter(None, map(self._scope_limit, self.best if heads else ())), "")
-            ),
+            str(stopped or self._scope_limit),
             stopped is not None and stopped.kind == "interrupted",
         )
 
@@ -218,22 +235,63 @@ class _Search:
         values = dict.fromkeys(text(end.position.state) for end in ends)
         return Blocked(line, tuple(filter(None, values)), tuple(steps))
 
-    def _scope_limit(self, node: _Node) -> str:
-        """The limit or budget, if any, without which this run could match another line."""
+    def _check_types(self, line: Line, ends: Sequence[_Node]) -> None:
+        """Raise UsageError if a value of a line has a type that the model never gives that field."""
+        states = [end.position.state for end in ends]
+        states += (step.state for end in ends for step in end.position.steps)
+        held = [self._matcher.values(state, id) for state in states for id in self._system.ids]
+        sent = [
+            e.message for s in states for e in s.flight if type(e.message).__name__ == line.event
+        ]
+        problems = [wrong_type("message", sent, dict(line.message))] + [
+            wrong_type(".".join(field), [values.get(field) for values in held], data)
+            for field, data in line.fields.items()
+        ]
+        for problem in filter(None, problems):
+            raise UsageError(f"{line.place}: {problem}")
+
+    def find_scope_limit(self) -> None:
+        """Look for a step that the log allows and only the scope excludes. Raises Stopped.
+
+        A run with that step might match more lines, so the log is then not rejected.
+        """
+        for node in (*self.best, *reversed(self._searched)):
+            self._poll()
+            self._scope_limit = self._excluding(node)
+            if self._scope_limit:
+                return
+
+    def _excluding(self, node: _Node) -> str:
         system, position = self._system, node.position
-        if not system.is_within(position.state):
-            return "a bound of the model ends the run: raise it with --set"
-        for action, state in system.unaided(position.state, limited=False):
-            cursors = self._matcher.cursors(node.cursor, Step(action, state, position))
-            if any(cursor != node.cursor for cursor in cursors):
-                return f"the limit of {action.name} excludes the next line: raise it with --set"
+        state, first = position.state, system.environment.budget
+
+        def is_allowed(move: Move) -> bool:
+            step = Step(*move, position)
+            return next(self._matcher.cursors(node.cursor, step), None) is not None
+
+        if not system.is_within(state):
+            return "a bound of the model ends a run: raise it with --set"
+        if system.held(state):
+            within = system.unaided(state)
+            for move in system.unaided(state, limited=False):
+                if move not in within and is_allowed(move):
+                    return f"the limit of {move[0].name} cuts a run short: raise it with --set"
         budgets = {field.metadata["action"]: field.name for field in attrs.fields(Budget)}
         budgets |= {handler.name: "requests" for handler in system.model_cache.of("request")}
-        for line, _ in self._matcher.heads(node.cursor):
-            name = budgets.get(line.event) if line.event else None
-            if name and not getattr(position.state.world.budget, name):
-                return f"the budget is spent: raise --{name.replace('_', '-')}"
-        return ""
+        needed = [budgets.get(line.event or "") for line, _ in self._matcher.heads(node.cursor)]
+        spent = [name for name in needed if name and not getattr(state.world.budget, name)]
+        # A budget of 0 states that the fault does not occur. One that is used up is a bound.
+        if not spent and state.world.budget != first:
+            refilled = attrs.evolve(state, world=attrs.evolve(state.world, budget=first))
+            possible = {step.action for step in _steps(position)}
+            spent = [
+                name
+                for action, after in system.successors(refilled)
+                if action not in possible and is_allowed((action, after))
+                for name in attrs.fields_dict(Budget)
+                if getattr(after.world.budget, name) != getattr(first, name)
+            ]
+        return f"the budget is spent: raise --{spent[0].replace('_', '-')}" if spent else ""
 
 
 def _steps(position: Position) -> Iterator[Step]:

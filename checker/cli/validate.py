@@ -8,7 +8,6 @@ from typing import Any
 import attrs
 import click
 
-from splitbrain.checks.event_log import read_logs
 from splitbrain.checks.simulation import Simulation
 from splitbrain.checks.validation import Validation, validate
 from splitbrain.cli.commands import Command
@@ -75,7 +74,7 @@ def validate_command(
     with redirect_stdout(sys.stderr):
         plan = attrs.evolve(choose(**options, **_UNUSED).plan, properties=())
         start = Simulation.from_plan(plan)
-        found = validate(start, read_logs(logs, start), limits, gaps)
+        found = validate(start, logs, limits, gaps)
         written = _write(start, found, out)
     verdict = "undetermined" if found.limit else "rejected" if found.blocked else "accepted"
     code = 130 if found.interrupted else EXIT[verdict]
@@ -89,8 +88,6 @@ def validate_command(
         )
         return code
     lines = [f"{plan.model.name}  {scope_line(plan)}", "", *_text(found, verdict)]
-    if cut_short:
-        lines.append(f"runs beyond the limit of {', '.join(cut_short)} were not tried")
     for line in (*lines, *(f"written: {name}" for name in written)):
         click.echo(printable(line))
     return code

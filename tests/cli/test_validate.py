@@ -8,7 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from splitbrain import ids
 from splitbrain.checks import validation
+from splitbrain.checks.event_log import wrong_type
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT
 
@@ -154,11 +156,15 @@ def test_events_match_by_name_sender_and_fields(validate, network):
         {"node": "n1", "event": "election_timeout"},
         ("--network", network, "--requests", 0, "--set", "terms=1"),
     )
-    assert validate([start, ask | {"view": {"voted": "n1", "log": [], "match": []}}], *options) == 0
-    assert validate([start, ask | {"from": "n2"}], *options) == 12
-    assert validate([start, ask | {"message": {"term": 0}}], *options) == 12
-    assert validate([start, ask | {"view": {"leads": 0}}], *options) == 12
-    assert validate([start, ask, ask], *options) == (0 if network == "set" else 12)
+    # An unobserved n3 would reach the limit of terms, which leaves a mismatch undetermined.
+    begin = [{"node": "n3", "view": {"id": "n3"}}, start]
+    assert (
+        validate([*begin, ask | {"view": {"voted": "n1", "log": [], "match": []}}], *options) == 0
+    )
+    assert validate([*begin, ask | {"from": "n2"}], *options) == 12
+    assert validate([*begin, ask | {"message": {"term": 0}}], *options) == 12
+    assert validate([*begin, ask | {"view": {"leads": True}}], *options) == 12
+    assert validate([*begin, ask, ask], *options) == (0 if network == "set" else 12)
 
 
 @pytest.mark.extended
@@ -235,4 +241,101 @@ def test_a_log_is_validated_against_real_code(validate):
 
     events = [view("n1", False), view("n2", False), view("n3", False), view("n1", True)]
     assert validate(events, model=TUTORIAL) == 0
-    assert validate([*events, view("n2", True)], model=TUTORIAL) == 12
+    # Unobserved heartbeats reach their limit. A log that has any must have all of them.
+    assert validate([*events, view("n2", True)], model=TUTORIAL) == 20
+    beat = {"node": "n1", "event": "heartbeat"}
+    assert validate([*events, beat, view("n2", True)], model=TUTORIAL) == 12
+
+
+@pytest.mark.parametrize(
+    ("line", "problem"),
+    [
+        ({"state": {"term": "1"}}, 'state.term has the wrong type: "1" is a string'),
+        ({"view": {"leads": 0}}, "0 is a number, but the model has a boolean"),
+        ({"state": {"voted": 1}}, "state.voted has the wrong type"),
+        ({"state": {"votes": "n1"}}, "but the model has an array"),
+        ({"event": "RequestVote", "message": {"term": "1"}}, "message.term has the wrong type"),
+    ],
+)
+def test_a_value_of_the_wrong_type_is_named(validate, command, line, problem):
+    assert validate([{"node": "n1"} | line], "--requests", 0, "--set", "terms=1") == 2
+    assert "log:1: " in command.err
+    assert problem in command.err
+
+
+def test_an_epoch_is_logged_as_its_number(validate):
+    def terms(*numbers):
+        known = [{"node": node, "state": {"term": 0}} for node in ("n2", "n3")]
+        return known + [{"node": "n1", "state": {"term": term}} for term in numbers]
+
+    assert validate(terms(1, 2), "--timing", "asynchronous", model="raft-election") == 0
+    assert validate(terms(2), model="raft-election") == 12
+
+
+BEATS = """
+from attrs import evolve, frozen
+from splitbrain import *
+
+@frozen
+class Node:
+    id: Id
+    sent: int = 0
+    heard: int = 0
+
+@frozen
+class Beats(Protocol):
+    nodes: int = 2
+    most: int = 2
+
+    def initial(self, id):
+        return Node(id)
+
+    @{decorator}
+    def beat(self, s):
+        return Outcome(evolve(s, sent=s.sent + 1), to(self.others(s), s.sent + 1))
+
+    @upon(int)
+    def hear(self, s, msg):
+        return Outcome(evolve(s, heard=msg))
+{more}
+"""
+
+
+@pytest.mark.parametrize(
+    ("decorator", "more", "code", "why"),
+    [
+        ("timeout({when}, limit=lambda self, s: s.sent < self.most)", "", 20, "limit of beat"),
+        (
+            "request({when})",
+            "    environment = Environment(budget=Budget(requests=2))",
+            20,
+            "--requests",
+        ),
+        (
+            "timeout({when})",
+            "    @bound()\n    def few(self, views): return views[0].sent < 2",
+            20,
+            "a bound",
+        ),
+        ("timeout(lambda s: s.id.number == 1 and s.sent < 2)", "", 12, "rejected"),
+    ],
+    ids=["limit", "budget", "constraint", "guard"],
+)
+def test_only_the_model_itself_rejects_a_log(
+    validate, command, tmp_path, decorator, more, code, why
+):
+    model = tmp_path / "beats.py"
+    decorator = decorator.format(when="lambda s: s.id.number == 1")
+    model.write_text(BEATS.format(decorator=decorator, more=more))
+    assert validate([{"node": "n2", "state": {"heard": 3}}], model=model) == code
+    assert why in command.out
+
+
+def test_reading_obeys_the_limits(validate, command):
+    assert validate(ELECTION, "--max-memory", "1M") == 20
+    assert "memory limit 1 MB: reading" in command.out
+
+
+def test_a_wrong_type_is_found_inside_an_array():
+    assert "votes[1] has the wrong type" in wrong_type("votes", [frozenset(ids("n", 1))], ["n1", 2])
+    assert wrong_type("votes", [frozenset(), None], ["n1", 2]) == ""
