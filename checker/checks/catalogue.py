@@ -15,7 +15,7 @@ import tomlkit
 
 from splitbrain.checks.entry_points import kebab
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
-from splitbrain.checks.reducing import named_reductions
+from splitbrain.checks.planner import named_reductions
 from splitbrain.checks.registry import Model
 from splitbrain.errors import SplitbrainError, UsageError, did_you_mean
 from splitbrain.search.request import SearchRequest

@@ -1,5 +1,6 @@
 """One check: a model in a world, some properties, a search, and a verdict for each property."""
 
+from collections.abc import Mapping
 from time import monotonic
 
 import attrs
@@ -7,7 +8,7 @@ import attrs
 from splitbrain.checks.engines import SearchResult, search
 from splitbrain.checks.hash_seeds import HashSeeds
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.reducing import searches
+from splitbrain.checks.planner import PlannedSearch, plan_searches
 from splitbrain.checks.report import (
     EXIT,
     STUCK,
@@ -44,54 +45,45 @@ from splitbrain.spec.views import check_fields
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
-#: Why a search leaves open whether something is recoverable.
-ONLY_WHOLE = "only a breadth-first search without a limit on depth can decide recoverability"
-NO_WALKS = "random walks cannot decide liveness"
-
 
 def check(plan: Plan, progress: Progress | None = None, begun: float | None = None) -> Report:
     """Search, and report a verdict on each property and any error in the model.
 
     begun: the `time.monotonic` value from which the time limit counts.
 
-    Raises UnsoundError if symmetry reduction was requested for an asymmetric model, or if this kind
-    of search cannot decide any of the properties.
+    Raises UsageError or UnsoundError if the planner refuses the options, and UnsoundError if symmetry
+    reduction was requested for an asymmetric model.
     """
-    _refuse_partial(plan)
-    if plan.request.reduce and isinstance(plan.protocol, Stateful):
-        raise UnsoundError(
-            "an implementation cannot be checked with --reduce, which would give its code messages in"
-            " states in which they never arrive: omit the option"
-        )
+    schedule, begun = plan_searches(plan), monotonic() if begun is None else begun
+    waiting, dropped, reports = schedule.searches, schedule.dropped, list[Report]()
     with HashSeeds() as seeds:
-        return _check_all(plan, progress, begun, seeds)
+        while waiting and not (reports and _ends_check(reports[-1])):
+            try:
+                reports.append(_check(plan, waiting[0], progress, begun, seeds))
+            except NotApplicableError as error:
+                dropped[error.reduction] = str(error)
+            except UnsoundError as error:
+                is_required = (
+                    plan.request.symmetry or plan.request.checkpoints or plan.request.sharding
+                )
+                if is_required or SYMMETRY not in waiting[0].reductions:
+                    raise
+                dropped[SYMMETRY] = str(error)
+            else:
+                del waiting[0]
+                continue
+            rest = tuple(prop for search in waiting for prop in search.properties)
+            waiting = _replanned(plan, rest, dropped)
+    return merged(plan, reports, dropped, schedule.undecidable)
 
 
-def _check_all(
-    plan: Plan, progress: Progress | None, begun: float | None, seeds: HashSeeds
-) -> Report:
-    """Run the searches of a plan. One whose reduction proves unusable is repeated without it."""
-    waiting = searches(plan)
-    if not (waiting[1:] or waiting[0].request.reduce or plan.request.reduce):
-        return _check(waiting[0], progress, begun, seeds)
-    begun = monotonic() if begun is None else begun
-    reports: list[Report] = []
-    dropped: dict[str, str] = {}
-    while waiting and not (reports and _ends_check(reports[-1])):
-        part = waiting.pop(0)
-        try:
-            reports.append(_check(part, progress, begun, seeds))
-        except NotApplicableError as error:
-            dropped[error.reduction] = str(error)
-        except UnsoundError as error:
-            if plan.request.symmetry or not part.request.symmetry:
-                raise
-            dropped[SYMMETRY] = str(error)
-        else:
-            continue
-        rest = tuple(prop for each in (part, *waiting) for prop in each.properties)
-        waiting = searches(attrs.evolve(plan, properties=rest), dropped)
-    return merged(plan, reports, dropped)
+def _replanned(
+    plan: Plan, rest: tuple[Property, ...], unusable: Mapping[str, str]
+) -> list[PlannedSearch]:
+    """The searches for the remaining properties, without the reductions that proved unusable."""
+    searches = plan_searches(plan, unusable=unusable).searches
+    parts = (s._replace(properties=tuple(p for p in s.properties if p in rest)) for s in searches)
+    return [search for search in parts if search.properties]
 
 
 def _ends_check(report: Report) -> bool:
@@ -100,10 +92,13 @@ def _ends_check(report: Report) -> bool:
     return violated or report.exploration.halted or report.exploration.failure is not None
 
 
-def _check(plan: Plan, progress: Progress | None, begun: float | None, seeds: HashSeeds) -> Report:
-    """One search, with exactly the reductions of its request."""
+def _check(
+    plan: Plan, search: PlannedSearch, progress: Progress | None, begun: float, seeds: HashSeeds
+) -> Report:
+    """Run and confirm one search of a plan."""
+    plan = search.narrow(plan)
     system, request = plan.system(), plan.request
-    spread = spread_of(plan.protocol) if EPOCH_SHIFT in request.reduce else None
+    spread = spread_of(plan.protocol) if EPOCH_SHIFT in search.reductions else None
     if spread:
         system.bound_spread(*spread)
     # Who wants to know what a cluster comes to at rest wants to know whether it does.
@@ -115,6 +110,7 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None, seeds: Ha
         plan.properties,
         attrs.evolve(request, livelocks=resting and request.until != "explored"),
         Watchdog(request.limits.seconds, request.limits.memory, begun),
+        reductions=search.reductions,
         symmetry=Symmetry(system, request.symmetry) if request.symmetry or spread else None,
         progress=progress,
         coverage=(*map(action_name, system.model_cache.table), *allowed_faults(system)),
@@ -157,7 +153,7 @@ def _check(plan: Plan, progress: Progress | None, begun: float | None, seeds: Ha
         Seconds(found.compiling, exploration.seconds, monotonic() - searched),
         confirmed.symmetry_checked,
         limits if exploration.complete else (),
-        (Search.of(plan, exploration, found.passes, confirmed.rests_on_catalogue),),
+        (Search.of(search, exploration, found.passes, confirmed.rests_on_catalogue),),
         notes=notes,
     )
 
@@ -185,24 +181,9 @@ def _without_lost_replies(result: Result, poll: str) -> Result:
     return Result(result.property, Verdict.UNDETERMINED, reason, None)
 
 
-def _refuse_partial(plan: Plan) -> None:
-    """Raise UnsoundError if this kind of search can decide none of the properties."""
-    reasons = [_why_undecidable(plan, prop) for prop in plan.properties]
-    if reasons and all(reasons):
-        names = ", ".join(prop.name for prop in plan.properties)
-        raise UnsoundError(f"{names}: {reasons[0]}: omit --search and --depth")
-
-
-def _why_undecidable(plan: Plan, prop: Property) -> str:
-    request = plan.request
-    if prop.kind == "recoverable" and (request.search != "bfs" or request.limits.depth is not None):
-        return ONLY_WHOLE
-    return NO_WALKS if prop.is_liveness and request.search == "random" else ""
-
-
 def _search(task: Task) -> SearchResult:
     try:
-        if not task.request.reduce - {SYMMETRY}:
+        if not task.reductions - {SYMMETRY}:
             return search(task)
         # Imported late: a plain check does without.
         from splitbrain.checks.passes import search_in_passes
@@ -216,7 +197,7 @@ def _search(task: Task) -> SearchResult:
             ask_again(task.system, task.monitor())
             if task.symmetry:
                 task.symmetry.verify(task.monitor())
-            if EPOCH_SHIFT in task.request.reduce:
+            if EPOCH_SHIFT in task.reductions:
                 verify_shifts(task.system, task.monitor())
         raise
 
@@ -257,13 +238,13 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
                     raise SplitbrainError(f"the lasso of {prop.name} is wrong: {why}")
             elif run := exploration.runs.get(prop.name):
                 walk_again(plan.system(), prop, run)
-                reduced = plan.request.reduce - {SYMMETRY}
+                reduced = task.reductions - {SYMMETRY}
                 if plan.request.search != "bfs" or prop.name in exploration.walked or reduced:
                     confirmed.lengths[prop.name] = len(run) - 1
                     if prop.kind != "reachable" or witnesses_shown:
                         exploration.runs[prop.name] = shorten(task.system, prop, run)
         stuck = any(recovery.lasso for recovery in found.monitor.recoveries.values())
-        if EPOCH_SHIFT in plan.request.reduce and (exploration.complete or stuck):
+        if EPOCH_SHIFT in task.reductions and (exploration.complete or stuck):
             verify_shifts(task.system, found.monitor)
         # The run to a failure is a real one, whatever the processes are called.
         if (
@@ -278,7 +259,8 @@ def _confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> _
                 task.progress(counts)
             # A counterexample is a real run. Only claims about all runs depend on the symmetry.
             exhaustive = exploration.complete or stuck
-            trusted = exhaustive and is_verified(task.system, plan.properties, plan.request)
+            trusted = exhaustive and plan.request.trusts_catalogue
+            trusted = trusted and is_verified(task.system, plan.properties, task.reductions)
             confirmed.symmetry_checked, confirmed.rests_on_catalogue = 0.0, trusted
             confirmed.symmetry_checked = task.symmetry.verify(
                 found.monitor, exhaustive and not trusted
@@ -348,9 +330,8 @@ def _recovery_result(
                 prop, verdict, reason if found.met else "no reachable state satisfies it", None
             )
         case Verdict.UNDETERMINED:
-            reason = str(found.stopped or exploration.stopped or ONLY_WHOLE)
-            if prop.is_liveness:
-                reason = _why_undecidable(plan, prop) or str(exploration.stopped or found.stopped)
+            reasons = found.stopped, exploration.stopped
+            reason = str(next(filter(None, reasons[:: -1 if prop.is_liveness else 1]), ""))
             if found.suspect:
                 reason = (
                     f"suspected at the bound of {', '.join(found.bounds)}: no execution recovers"

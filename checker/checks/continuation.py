@@ -7,6 +7,7 @@ import attrs
 
 from splitbrain.checks.check import Report, Result, check
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import options_of, refuse
 from splitbrain.checks.positions import Position, retrace
 from splitbrain.checks.recording import Recorder
 from splitbrain.errors import ModelError, UnsoundError
@@ -72,12 +73,7 @@ def check_from(
 
     Raises UnsoundError for an option that assumes the model's own initial states.
     """
-    request = plan.request
-    if request.symmetry or request.reduce or request.checkpoints or request.sharding:
-        raise UnsoundError(
-            "a search from the end of a run cannot use symmetry, --reduce, checkpoints, --spill or"
-            " --cluster, because they assume the model's initial states: omit them"
-        )
+    refuse({"--from", *options_of(plan.request)})
     whole, prefix = _most_reduced(plan, run)
     # The key of the table cache does not include the initial states.
     fields = attrs.asdict(plan.searched(cache=False), recurse=False)
@@ -149,6 +145,7 @@ def _prefixed(prefix: Run, result: Result) -> Result:
         return result
     return attrs.evolve(
         result,
+        system=None,
         run=(*prefix, *result.run[1:]),
         found=None if result.found is None else result.found + len(prefix) - 1,
         lasso=result.lasso and _lasso(prefix, result.lasso),

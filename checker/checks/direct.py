@@ -9,15 +9,15 @@ from typing import Any, get_args
 import attrs
 
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.long_search import checkpoint_policy, sharding_of
+from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import (
     Plan,
     requested_environment,
     select_properties,
     with_implied_faults,
 )
+from splitbrain.checks.planner import named_reductions
 from splitbrain.checks.recording import record
-from splitbrain.checks.reducing import named_reductions, with_symmetry_only
 from splitbrain.checks.registry import Model
 from splitbrain.errors import UsageError
 from splitbrain.search.api import WALKS, Limits, Search
@@ -157,13 +157,8 @@ def check_model(
         select_properties(model, properties, "all" if all_properties else "promised"),
         request,
     )
-    if spill or cluster or checkpoint or resume:
-        plan = with_symmetry_only(plan)
-    sharding = sharding_of(plan, _directory("spill", spill), cluster)
-    policy = checkpoint_policy(
-        plan, _directory("checkpoint", checkpoint), _directory("resume", resume), None
-    )
-    return CheckReport(check(plan.searched(sharding=sharding, checkpoints=policy)))
+    folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
+    return CheckReport(check(with_storage(plan, _directory("spill", spill), cluster, *folders)))
 
 
 def _directory(name: str, value: str | Path | None) -> Path | None:
@@ -188,5 +183,3 @@ def _validate(request: SearchRequest) -> None:
     ):
         if type(value) is not int or value < least:
             raise UsageError(f"{name}: {value!r} is not an integer of at least {least}")
-    if request.search != "random" and (request.seed or limits.walks != WALKS):
-        raise UsageError('seed and walks apply to random walks only: add search="random"')

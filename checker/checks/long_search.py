@@ -8,29 +8,48 @@ from typing import Any
 
 from attrs import evolve
 
+from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.plan import Plan
-from splitbrain.errors import AssumptionError, UnsoundError, UsageError
+from splitbrain.checks.planner import plan_searches
+from splitbrain.errors import AssumptionError, UsageError
 from splitbrain.search.checkpoint import EVERY, CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
+from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sharding import Sharding
-from splitbrain.spec.stateful import Stateful
 
 
-def sharding_of(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding | None:
-    """Where the search continues when it leaves memory. Raises UsageError."""
-    if spill is None and cluster is None:
-        return None
-    _refuse_stateful(plan, "--spill or --cluster")
-    if spill is not None and cluster is not None:
-        raise UsageError("--spill and --cluster cannot be combined: choose one")
-    if plan.request.engine == "reference" or plan.request.search != "bfs":
-        raise UsageError(
-            f"{'--spill' if spill else '--cluster'} requires a breadth-first search on the table"
-            " engine: remove --engine reference and --search"
-        )
-    if spill is None:
-        _validate_cluster(str(cluster))
+def with_storage(
+    plan: Plan,
+    spill: Path | None,
+    cluster: str | None,
+    checkpoint: Path | None,
+    resume: Path | None,
+    every: float | None = None,
+) -> Plan:
+    """The plan with the options of a long search, and their directories. Raises UsageError.
+
+    The planner refuses a combination before anything is created.
+    """
+    given = {SPILL: spill, CLUSTER: cluster, CHECKPOINT: checkpoint or resume}
+    options = [name for name, value in given.items() if value is not None]
+    if every is not None and CHECKPOINT not in options:
+        raise UsageError("--checkpoint-every needs a directory: add --checkpoint DIR")
+    if not options:
+        return plan
+    (search,) = plan_searches(plan, options).searches
+    stored = plan.searched(symmetry=plan.request.symmetry or SYMMETRY in search.reductions)
+    return plan.searched(
+        sharding=_sharding(stored, spill, cluster),
+        checkpoints=_checkpoints(stored, checkpoint, resume, every),
+    )
+
+
+def _sharding(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding | None:
+    if cluster is not None:
+        _validate_cluster(cluster)
         return Sharding(cluster=cluster)
+    if spill is None:
+        return None
     _prepare_spill(spill)
     try:
         code = ModelCode(type(plan.protocol))
@@ -39,14 +58,6 @@ def sharding_of(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding
         return Sharding(spill)
     code.digests()
     return Sharding(spill, fallback=CheckpointPolicy(spill, identity(plan), code))
-
-
-def _refuse_stateful(plan: Plan, options: str) -> None:
-    if isinstance(plan.protocol, Stateful):
-        raise UnsoundError(
-            f"an implementation cannot be checked with {options}, because its states refer to"
-            " inputs that only this process has recorded: omit the option"
-        )
 
 
 def _prepare_spill(directory: Path) -> None:
@@ -75,24 +86,14 @@ def _validate_cluster(address: str) -> None:
         )
 
 
-def checkpoint_policy(
+def _checkpoints(
     plan: Plan, checkpoint: Path | None, resume: Path | None, every: float | None
 ) -> CheckpointPolicy | None:
-    """What the search is to keep, how often, and where it goes on from. Raises UsageError."""
-    if checkpoint is None and resume is None:
-        if every is not None:
-            raise UsageError("--checkpoint-every needs a directory: add --checkpoint DIR")
+    directory = resume or checkpoint
+    if directory is None:
         return None
-    _refuse_stateful(plan, "--checkpoint or --resume")
-    if plan.request.engine == "reference" or plan.request.search != "bfs":
-        raise UsageError(
-            "checkpoints need a breadth-first search with the table engine: omit --engine reference"
-            " and --search, or --checkpoint and --resume"
-        )
     if checkpoint and resume and checkpoint.resolve() != resume.resolve():
         raise UsageError(f"--resume also writes checkpoints to {resume}: omit --checkpoint")
-    directory = resume or checkpoint
-    assert directory is not None
     code = ModelCode(type(plan.protocol))
     code.digests()
     policy = CheckpointPolicy(directory, identity(plan), code, every or EVERY, resume is not None)

@@ -28,7 +28,7 @@ def search_in_passes(task: Task) -> SearchResult:
 
     Raises NotApplicableError if the search must be repeated without one of the reductions.
     """
-    system, reduce = task.system, task.request.reduce
+    system, reduce = task.system, task.reductions
     renamings = task.symmetry.renamings if task.symmetry else ()
     if DEAD_MESSAGES in reduce:
         removal = DeadMessages if system.spread is None else DeadEpochs
@@ -52,9 +52,9 @@ def search_in_passes(task: Task) -> SearchResult:
 
 
 def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExplorer | None]:
-    if DEFERRED_REPLIES not in task.request.reduce:
+    if DEFERRED_REPLIES not in task.reductions:
         found = search(task)
-        if found.exploration.failure and DEAD_MESSAGES in task.request.reduce:
+        if found.exploration.failure and DEAD_MESSAGES in task.reductions:
             raise NotApplicableError(DEAD_MESSAGES, "the model fails")
         return found, None
     monitor = task.monitor()

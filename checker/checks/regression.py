@@ -9,9 +9,9 @@ import attrs
 from splitbrain.checks import recording
 from splitbrain.checks.catalogue import Bug, Catalogue, Scope, plan_of_bug, plan_of_scope, read
 from splitbrain.checks.check import Report, check
+from splitbrain.checks.planner import plan_searches
 from splitbrain.checks.pool import worker_pool
 from splitbrain.checks.recording import record
-from splitbrain.checks.reducing import searches
 from splitbrain.checks.registry import find
 from splitbrain.checks.rerun import rerun
 from splitbrain.checks.stored import plan_of
@@ -94,10 +94,13 @@ def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
         "depth": counts.depth,
     }
     wrong = []
+    schedule = plan_searches(plan)
     if row.verified:
-        parts = searches(plan)
-        found["verified"] = tuple(digest(p.system(), p.properties, p.request) for p in parts)
-    wrong += [f"{name} does not apply: {why}" for name, why in report.dropped.items()]
+        found["verified"] = tuple(
+            digest(s.narrow(plan).system(), s.properties, s.reductions) for s in schedule.searches
+        )
+    given_up = (item for item in report.dropped.items() if item[0] not in schedule.dropped)
+    wrong += [f"{name} does not apply: {why}" for name, why in given_up]
     if report.verdict != row.verdict:
         wrong.append(f"the verdict is {report.verdict}, expected {row.verdict}")
     if not report.exploration.complete:

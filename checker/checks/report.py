@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 import attrs
 
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import PlannedSearch
 from splitbrain.checks.scope import faults, without_effect
 from splitbrain.errors import ModelError
 from splitbrain.search.api import Exploration
@@ -13,7 +14,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.livelock import COMING_TO_REST, Livelock
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS, SYMMETRY, Engine
+from splitbrain.search.request import EPOCH_SHIFT, REDUCTIONS, Engine
 from splitbrain.search.runs import Run
 from splitbrain.semantics.fair_steps import action_name
 from splitbrain.semantics.stop_reason import StopReason
@@ -62,12 +63,13 @@ class Search:
     rests_on_catalogue: bool
 
     @classmethod
-    def of(cls, plan: Plan, exploration: Exploration, passes: int, trusted: bool) -> "Search":
-        """Summarise the search of a plan."""
-        applied = plan.request.reduce | ({SYMMETRY} if plan.request.symmetry else set())
+    def of(
+        cls, search: PlannedSearch, exploration: Exploration, passes: int, trusted: bool
+    ) -> "Search":
+        """Summarise a search that has run."""
         return cls(
-            tuple(prop.name for prop in plan.properties),
-            tuple(name for name in _NAMES if name in applied),
+            tuple(prop.name for prop in search.properties),
+            tuple(name for name in _NAMES if name in search.reductions),
             exploration.counts.distinct,
             exploration.complete,
             passes,
@@ -107,7 +109,7 @@ class Report:
     #: Of a complete search, the handlers whose `limit` cut some run short.
     limits: tuple[str, ...] = ()
     searches: tuple[Search, ...] = ()
-    #: The reductions that were given up during the check, each with the reason.
+    #: The wanted reductions that were not applied, each with the reason.
     dropped: Mapping[str, str] = attrs.field(factory=dict)
     #: What the check of an implementation has confirmed, and what it has left unexplored.
     notes: tuple[str, ...] = ()
@@ -194,8 +196,16 @@ class Report:
         return STUCK if violated == {True} else EXIT[self.verdict]
 
 
-def merged(plan: Plan, reports: Sequence[Report], dropped: Mapping[str, str]) -> Report:
-    """The report on a plan whose properties these searches have divided. Their counts are added."""
+def merged(
+    plan: Plan,
+    reports: Sequence[Report],
+    dropped: Mapping[str, str],
+    undecidable: Mapping[str, str],
+) -> Report:
+    """The report on a plan whose properties these searches have divided. Their counts are added.
+
+    dropped, undecidable: why a reduction is not applied, and why a property cannot be decided.
+    """
     explorations, last = [report.exploration for report in reports], reports[-1]
     results = {
         result.property: attrs.evolve(result, system=report.system)
@@ -231,9 +241,11 @@ def merged(plan: Plan, reports: Sequence[Report], dropped: Mapping[str, str]) ->
     resting = next((report for report in reports if report.exploration.livelock), last)
     unsearched = Result(NO_FAILURE, Verdict.UNDETERMINED, str(stopped), None)
     ordered = [results.pop(p, attrs.evolve(unsearched, property=p)) for p in plan.properties]
+    ordered = [attrs.evolve(r, reason=undecidable.get(r.property.name, r.reason)) for r in ordered]
+    strategy = last.plan.request.search if len(reports) == 1 else plan.request.search
     return attrs.evolve(
         last,
-        plan=plan.searched(symmetry=any(report.plan.request.symmetry for report in reports)),
+        plan=plan.searched(search=strategy, symmetry=any(r.plan.request.symmetry for r in reports)),
         system=resting.system,
         exploration=exploration,
         results=(*ordered, *results.values()),

@@ -23,7 +23,7 @@ T = TypeVar("T")
 class Task(NamedTuple):
     """A search, before it is known which engine runs it.
 
-    symmetry: where the request asks for it. coverage: the names of actions that are counted from 0.
+    reductions: those that the planner applies. coverage: the names of actions that are counted from 0.
     watchdog: see `splitbrain.search.reference.Explorer`. unsaved: gets what writes tables to a file, to
     be called once their answers are confirmed; None where no tables are kept.
     """
@@ -32,6 +32,7 @@ class Task(NamedTuple):
     properties: tuple[Property, ...]
     request: SearchRequest
     watchdog: Watchdog
+    reductions: frozenset[str] = frozenset()
     symmetry: Symmetry | None = None
     progress: Progress | None = None
     coverage: tuple[str, ...] = ()

@@ -46,7 +46,11 @@ class Walks:
         )  # fmt: skip
         properties = tuple(prop for prop in self._task.properties if prop.name in names)
         return self._task._replace(
-            properties=properties, request=request, symmetry=None, progress=None
+            properties=properties,
+            request=request,
+            reductions=frozenset(),
+            symmetry=None,
+            progress=None,
         )
 
     def announce(self, limits: Limits, seed: int, names: frozenset[str]) -> None:

@@ -12,9 +12,10 @@ import attrs
 import click
 
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.long_search import checkpoint_policy, sharding_of
+from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
+from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.reducing import searches, with_symmetry_only
+from splitbrain.checks.planner import further_reductions, is_allowed, options_of, refuse
 from splitbrain.checks.registry import find_with_settings
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
@@ -33,9 +34,10 @@ from splitbrain.cli.pictures import Pictures, write_pictures
 from splitbrain.cli.progress import Ticker
 from splitbrain.cli.search_options import Seconds, search_options, take_request
 from splitbrain.cli.selection import Selection
-from splitbrain.errors import ModelError, UnsoundError, UsageError
+from splitbrain.errors import ModelError, UsageError
 from splitbrain.search.checkpoint import EVERY
-from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
+from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import SearchRequest
 
 if TYPE_CHECKING:
     from splitbrain.failures.sweeping import Sweep
@@ -121,15 +123,15 @@ def check_command(
     prints the cluster's failure table, unless a fault or property option selects a single search.
     """
     begun: float | None = click.get_current_context().obj
-    request = take_request(options)
+    request, named = take_request(options)
     _refuse_unwritable(out)
     loaded_at = time()
-    is_long = checkpoint or resume or spill or cluster is not None
-    if start and (is_long or request.symmetry or request.reduce or quiescent_faults):
-        raise UnsoundError(
-            "--from cannot be combined with --symmetry, --reduce, --checkpoint, --resume, --spill,"
-            " --cluster or --quiescent-faults, which assume the model's initial states"
-        )
+    stored = {SPILL: spill, CLUSTER: cluster is not None, CHECKPOINT: checkpoint or resume}
+    given = stored | {"--from": start, "--quiescent-faults": quiescent_faults}
+    named |= {name for name, value in given.items() if value}
+    is_long = any(stored.values())
+    if start:
+        refuse(named | options_of(request))
     if not start and _wants_table(options, request) and not (is_long or checkpoint_every):
         if quiescent_faults:
             raise UsageError(
@@ -154,13 +156,11 @@ def check_command(
     _refuse_without_properties(plan)
     if is_long:
         single_plan(selected)
-        plan = with_symmetry_only(plan)
-    sharding = sharding_of(plan, spill, cluster)
-    policy = checkpoint_policy(plan, checkpoint, resume, checkpoint_every)
-    plan = plan.searched(checkpoints=policy, sharding=sharding, loaded_at=loaded_at)
+    plan = with_storage(plan, spill, cluster, checkpoint, resume, checkpoint_every)
+    plan = plan.searched(loaded_at=loaded_at)
     with (
         redirect_stdout(sys.stderr),
-        Ticker(hint=None if start else partial(_reduce_hint, plan)) as ticker,
+        Ticker(hint=partial(_reduce_hint, plan, named)) as ticker,
     ):
         sweep = sweep_cases(selected, plan, ticker.tick, begun) if selected.cases else None
         if sweep:
@@ -176,7 +176,9 @@ def check_command(
         pictures = write_pictures(report, out, with_traces, names)
     code = pictures.exit_code(sweep.exit_code if sweep else report.exit_code)
     _print_result(code, report, selected, pictures, sweep, as_json or with_traces)
-    _suggest_spill(plan.request, report)
+    if not (as_json or with_traces):
+        _suggest_walks(plan, named, report)
+    _suggest_spill(plan, named, report)
     _print_resumption(plan, report)
     return code
 
@@ -261,22 +263,34 @@ def _print_result(
     pictures.report()
 
 
-def _reduce_hint(plan: Plan) -> str:
+def _reduce_hint(plan: Plan, named: set[str]) -> str:
     """The advice to add --reduce, if that would apply a reduction that this search lacks."""
-    unused = frozenset(REDUCTIONS) - ({SYMMETRY} if plan.request.symmetry else set())
-    parts = [] if plan.request.reduce else searches(plan.searched(reduce=unused))
-    names = [name for name in REDUCTIONS if any(name in part.request.reduce for part in parts)]
+    names = further_reductions(plan, named)
     return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
 
 
-def _suggest_spill(request: SearchRequest, report: Report) -> None:
+def _suggest_walks(plan: Plan, named: set[str], report: Report) -> None:
+    """Print how to look beyond a search that ended without a verdict."""
+    is_open = not report.exploration.complete and report.verdict is Verdict.UNDETERMINED
+    if (
+        is_open
+        and plan.request.search != "random"
+        and is_allowed(plan.searched(search="random"), named)
+    ):
+        click.echo(
+            "to search deeper: --search random --depth 100 (finds counterexamples, not always the"
+            " shortest, and never reports holds)"
+        )
+
+
+def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
     """Print how a breadth-first search that ran out of memory can get further."""
-    stopped = report.exploration.stopped
+    request, stopped = plan.request, report.exploration.stopped
     if not stopped or stopped.kind != "memory" or request.search != "bfs":
         return
     if request.sharding and request.sharding.spill:
         click.echo("the model's tables cannot move to disk: raise --max-memory", err=True)
-    elif not request.sharding and report.engine == "table":
+    elif not request.sharding and report.engine == "table" and is_allowed(plan, {*named, SPILL}):
         click.echo("to continue on disk when memory is full, add --spill DIR", err=True)
 
 

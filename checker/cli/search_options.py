@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 import attrs
 import click
 
-from splitbrain.errors import UsageError
+from splitbrain.checks.planner import options_of, refuse
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores
 from splitbrain.search.api import WALK_DEPTH, WALKS, Limits
@@ -157,27 +157,22 @@ def search_options(function: F) -> F:
     return function
 
 
-def take_request(options: dict[str, Any]) -> SearchRequest:
-    """Take the options of the search out of those of a command. Raises UsageError."""
+def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
+    """Take the options of the search out of those of a command. Raises UsageError.
+
+    Also returns the options that the planner cannot see in the request.
+    """
     limits = _take(Limits, options)
     given = _take(SearchRequest, options)
-    search, engine = given["search"], given["engine"]
-    if search != "random":
-        for option, value in (("--seed", given.get("seed")), ("--walks", limits.get("walks"))):
-            if value is not None:
-                raise UsageError(
-                    f"{option} is for random walks: add --search random, or omit {option}"
-                )
-    if given.get("workers", 1) != 1 and (engine == "reference" or search != "bfs"):
-        raise UsageError(
-            "--workers needs a breadth-first search with the table engine: omit --workers, or"
-            " --engine reference and --search"
-        )
+    named = {f"--{name}" for name in ("seed", "walks") if name in given | limits}
+    named |= {"--workers"} if given.get("workers", 1) != 1 else set()
     excluded = {SYMMETRY} if given.get("symmetry") is False else set()
     given["reduce"] = frozenset(REDUCTIONS if given.get("reduce") else ()) - excluded
     given.setdefault("workers", cores())
     limits.setdefault("memory", resident() + int(obtainable() * SHARE))
-    return SearchRequest(**given, limits=Limits(**limits))
+    request = SearchRequest(**given, limits=Limits(**limits))
+    refuse(named | options_of(request))
+    return request, named
 
 
 def _take(record: type[Any], options: dict[str, Any]) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from attrs import evolve
 from splitbrain.checks.check import EXIT, Report, check
 from splitbrain.checks.grid import Grid, Point
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.reducing import named_reductions, searches
+from splitbrain.checks.planner import further_reductions, named_reductions
 from splitbrain.checks.registry import find
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import INTERRUPTED, attempt
@@ -79,7 +79,7 @@ def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options:
         if Path(file).suffix.lower() not in _WRITERS:
             raise UsageError(f"{file}: the extension must be one of {', '.join(_WRITERS)}")
         writable_place(file)
-    request = take_request(options)
+    request, _ = take_request(options)
     if request.limits.seconds is None:
         request = evolve(request, limits=evolve(request.limits, seconds=SECONDS))
     with redirect_stdout(sys.stderr):
@@ -167,11 +167,7 @@ def _run(
 def _checked(plan: Plan, progress: Progress) -> tuple[Plan, Report]:
     """Check a point. One that proves large begins again with --reduce, unless --max-states is given."""
     request, reduced = plan.request, plan.searched(reduce=named_reductions(True))
-    if (
-        request.reduce
-        or request.limits.states
-        or not any(p.request.reduce for p in searches(reduced))
-    ):
+    if request.limits.states or not further_reductions(plan):
         return plan, check(plan, progress)
     begun = monotonic()
     report = check(plan.searched(limits=evolve(request.limits, states=LARGE)), progress, begun)

@@ -64,7 +64,7 @@ def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) 
     stopped = report.exploration.stopped
     # After a violation nothing is said of the others but their names: they would bury it.
     ended = stopped is not None and stopped.kind == "violated"
-    still_open = [r for r in report.results if ended and r.verdict is Verdict.UNDETERMINED]
+    still_open = [r for r in report.results if ended and r.reason == str(stopped)]
     table = Table.grid(padding=(0, 2, 0, 0))
     for result in (r for r in report.results if r not in still_open):
         table.add_row(
@@ -73,9 +73,7 @@ def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) 
             escape(result.property.sentence),
         )
         # A search that ends early does so for all that it leaves open: that is said once, below.
-        if result.reason and (
-            report.exploration.complete or result.verdict is not Verdict.UNDETERMINED
-        ):
+        if result.reason and result.reason != str(stopped):
             table.add_row(
                 "", "", f"[{COLOURS[result.verdict]}]{escape(rename_text(result.reason, names))}[/]"
             )
@@ -323,7 +321,3 @@ def _print_search(console: Console, report: Report) -> None:
                 f"[yellow]{escape(' and '.join(names))}[/] still grew after {STEPS} steps of random"
                 " walks: without a bound the state space is infinite (see limit= of a timeout)"
             )
-        console.print(
-            "to search deeper: --search random --depth 100 (finds counterexamples, not always the"
-            " shortest, and never reports holds)",
-        )

@@ -51,7 +51,7 @@ class SearchRequest:
     cache: bool = True
     #: Lets a breadth-first search by the table engine continue on disk or on a cluster.
     sharding: Sharding | None = None
-    #: The `REDUCTIONS` to apply wherever they are sound.
+    #: The `REDUCTIONS` that are wanted. Only the planner reads this.
     reduce: frozenset[str] = frozenset()
     #: Whether a shipped model's symmetry may rest on its catalogue: see `splitbrain.search.verified`.
     trusts_catalogue: bool = True

@@ -6,13 +6,12 @@ A catalogue row stores a digest of the model's source and of the scope of each o
 
 import ast
 import sys
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from functools import cache
 from pathlib import Path
 
 import attrs
 
-from splitbrain.search.request import SearchRequest
 from splitbrain.search.sources import is_shipped_check
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
@@ -20,16 +19,16 @@ from splitbrain.spec.properties import Property
 _PACKAGES = ("splitbrain.models.", "splitbrain.properties")
 
 
-def is_verified(system: System, properties: Sequence[Property], request: SearchRequest) -> bool:
+def is_verified(system: System, properties: Sequence[Property], reductions: Set[str]) -> bool:
     """Whether the catalogue of a shipped model has the digest of this search."""
-    if not (request.trusts_catalogue and is_shipped_check(system.protocol, properties)):
+    if not is_shipped_check(system.protocol, properties):
         return False
     catalogue = _file(type(system.protocol).__module__).with_name("bugs.toml")
     text = catalogue.read_text("utf-8") if catalogue.exists() else ""
-    return "verified" in text and f'"{digest(system, properties, request)}"' in text
+    return "verified" in text and f'"{digest(system, properties, reductions)}"' in text
 
 
-def digest(system: System, properties: Sequence[Property], request: SearchRequest) -> str:
+def digest(system: System, properties: Sequence[Property], reductions: Set[str]) -> str:
     """Identifies the source of a shipped model, and the calls that a complete search makes to it."""
     # Imported late: it loads OpenSSL, which most checks do without.
     from hashlib import sha256
@@ -37,7 +36,7 @@ def digest(system: System, properties: Sequence[Property], request: SearchReques
     model = type(system.protocol)
     facts = (
         model.__qualname__, attrs.asdict(system.protocol, recurse=False), system.environment,
-        sorted(prop.name for prop in properties), sorted(request.reduce),
+        sorted(prop.name for prop in properties), sorted(reductions),
     )  # fmt: skip
     return sha256(repr(facts).encode() + _source(model.__module__)).hexdigest()[:16]
 

@@ -9,8 +9,8 @@ from attrs import field, frozen
 
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment, select_properties
+from splitbrain.checks.planner import named_reductions
 from splitbrain.checks.recording import record
-from splitbrain.checks.reducing import named_reductions
 from splitbrain.checks.registry import Model, find
 from splitbrain.checks.scope import faults, objection, without_effect
 from splitbrain.errors import ModelError, UsageError

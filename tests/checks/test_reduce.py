@@ -11,8 +11,8 @@ import splitbrain as sb
 from splitbrain import check, invariant
 from splitbrain.checks import catalogue, registry, regression
 from splitbrain.checks.check import check as check_plan
+from splitbrain.checks.planner import named_reductions
 from splitbrain.checks.recording import record
-from splitbrain.checks.reducing import named_reductions
 from splitbrain.checks.rerun import rerun
 from splitbrain.cli import progress, sweep
 from splitbrain.errors import UnsoundError, UsageError

@@ -17,7 +17,7 @@ class Condition(NamedTuple):
         return self.witness() if callable(self.witness) else QuorumModel(self.witness)
 
 
-CHOICE, DEAD, CACHE = "checks.reducing", "semantics.dead_messages", "semantics.handlers"
+CHOICE, DEAD, CACHE = "checks.planner", "semantics.dead_messages", "semantics.handlers"
 STEPS, CLOSURES = "search.deferred.steps", "search.deferred.closures"
 
 CONDITIONS = {

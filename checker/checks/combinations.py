@@ -1,0 +1,127 @@
+"""How the options of a check combine with each other, with the model and with its properties.
+
+`splitbrain.checks.planner` applies these rules, and a reference page is generated from them.
+"""
+
+from enum import StrEnum
+from typing import NamedTuple
+
+from splitbrain.errors import SplitbrainError, UnsoundError, UsageError
+from splitbrain.search.request import (
+    DEAD_MESSAGES,
+    DEFERRED_REPLIES,
+    EPOCH_SHIFT,
+    REDUCTIONS,
+    SYMMETRY,
+)
+
+BFS, DFS, RANDOM = "--search bfs", "--search dfs", "--search random"
+STORED = CHECKPOINT, SPILL, CLUSTER = "--checkpoint", "--spill", "--cluster"
+IMPLEMENTATION, EPOCH = "an implementation", "a model with Epoch"
+LIVENESS, RECOVERABILITY, ACTIONS = "liveness", "recoverability", "a property that reads actions"
+#: Present if the other rules divide the properties among searches.
+SEVERAL = "properties that need several searches"
+
+
+class Effect(StrEnum):
+    """What happens to the subject of a rule."""
+
+    REFUSED = "refused"
+    DROPPED = "not applied"
+    APART = "own search"
+    UNDETERMINED = "undetermined"
+    #: The engine finds out during the search.
+    AT_RISK = "may be undetermined"
+
+
+class Rule(NamedTuple):
+    """If a check has one of the conditions, the effect applies to each subject. error: of a refusal."""
+
+    subjects: tuple[str, ...]
+    conditions: tuple[str, ...]
+    effect: Effect
+    reason: str
+    error: type[SplitbrainError] = UnsoundError
+
+
+REFUSED, DROPPED, APART, UNDETERMINED, AT_RISK = Effect
+_IN_PASSES = DEAD_MESSAGES, DEFERRED_REPLIES
+_UNCOMPILED = "--engine reference", DFS, RANDOM
+
+#: The first rule that applies gives the reason.
+RULES = (
+    Rule(("--seed", "--walks"), (BFS, DFS), REFUSED, "only random walks use it", UsageError),
+    Rule(
+        ("--workers",),
+        _UNCOMPILED,
+        REFUSED,
+        "only the table engine's breadth-first search has threads",
+        UsageError,
+    ),
+    Rule(
+        ("--symmetry", "--reduce", *STORED, "--quiescent-faults"),
+        ("--from",),
+        REFUSED,
+        "it assumes the model's initial states",
+    ),
+    Rule(
+        STORED,
+        (IMPLEMENTATION,),
+        REFUSED,
+        "its states refer to inputs that only this process has recorded",
+    ),
+    Rule((SPILL,), (CLUSTER,), REFUSED, "the states can move to only one place", UsageError),
+    Rule(
+        STORED,
+        _UNCOMPILED,
+        REFUSED,
+        "only the table engine's breadth-first search can be stored",
+        UsageError,
+    ),
+    Rule(
+        ("--reduce",),
+        (IMPLEMENTATION,),
+        REFUSED,
+        "its code would get messages in states in which they never arrive",
+    ),
+    Rule(("--symmetry",), (IMPLEMENTATION,), REFUSED, "the state of real code cannot be renamed"),
+    Rule(
+        STORED, (EPOCH, SEVERAL), REFUSED, "only a single search without epoch shifts can be stored"
+    ),
+    Rule((*REDUCTIONS, EPOCH_SHIFT), (RANDOM,), DROPPED, "random walks do not look states up"),
+    Rule(
+        (SYMMETRY,),
+        (LIVENESS,),
+        DROPPED,
+        "renaming processes would permute the fairness conditions",
+    ),
+    Rule(_IN_PASSES, ("--depth",), DROPPED, "--depth counts the steps of the unreduced model"),
+    Rule(_IN_PASSES, STORED, DROPPED, "a stored search cannot be repeated in passes"),
+    Rule(
+        (DEFERRED_REPLIES,),
+        (DFS, "--engine table"),
+        DROPPED,
+        "it needs its own breadth-first search in Python",
+    ),
+    Rule(
+        (RECOVERABILITY,),
+        (DFS, RANDOM, "--depth"),
+        UNDETERMINED,
+        "only a breadth-first search without a limit on depth can decide recoverability",
+    ),
+    Rule((LIVENESS,), (RANDOM,), UNDETERMINED, "random walks cannot decide liveness"),
+    Rule(
+        (LIVENESS,),
+        ("--symmetry", DFS, ACTIONS),
+        APART,
+        "it needs a breadth-first search that labels each step with its process",
+    ),
+    Rule(
+        (LIVENESS,),
+        ("--depth",),
+        AT_RISK,
+        "a cycle within the depth is found, but it holds only if no run is cut short",
+    ),
+    Rule((LIVENESS, RECOVERABILITY), (SPILL, CLUSTER), AT_RISK, "it needs all states in memory"),
+    Rule((RECOVERABILITY,), (EPOCH,), AT_RISK, "a trap of rising epochs has no end to show"),
+)

@@ -1,0 +1,215 @@
+"""Decides which searches a check runs, and with which reductions. It has no side effects."""
+
+from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
+
+import attrs
+
+from splitbrain.checks import combinations as c
+from splitbrain.checks.plan import Plan
+from splitbrain.errors import UnsoundError, UsageError, did_you_mean
+from splitbrain.search import api
+from splitbrain.search.request import (
+    DEAD_MESSAGES,
+    EPOCH_SHIFT,
+    REDUCTIONS,
+    SYMMETRY,
+    SearchRequest,
+)
+from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.spec.components import components
+from splitbrain.spec.epochs import spread_of
+from splitbrain.spec.properties import Property, bounds_of
+from splitbrain.spec.protocol import handlers
+from splitbrain.spec.stateful import Stateful
+
+#: The budgets of the faults and requests that change one process and leave the others' steps enabled.
+_LOCAL_BUDGETS = {
+    "crashes", "restarts", "lost_disks", "damaged_disks", "failed_disks", "suspicions", "requests",
+}  # fmt: skip
+
+
+class PlannedSearch(NamedTuple):
+    """One search. Its engine, storage and limits are those of the request."""
+
+    properties: tuple[Property, ...]
+    strategy: api.Search
+    reductions: frozenset[str]
+
+    def narrow(self, plan: Plan) -> Plan:
+        """The plan of this search alone, with the options that an engine reads."""
+        options = {"search": self.strategy, "symmetry": SYMMETRY in self.reductions}
+        return attrs.evolve(plan, properties=self.properties).searched(**options)
+
+
+class Schedule(NamedTuple):
+    """The searches, the most reduced first, and why a reduction or a property is left out."""
+
+    searches: list[PlannedSearch]
+    dropped: dict[str, str]
+    undecidable: dict[str, str]
+
+    @property
+    def applied(self) -> set[str]:
+        """The reductions that some search applies."""
+        return {name for search in self.searches for name in search.reductions}
+
+
+def plan_searches(
+    plan: Plan, options: Collection[str] = (), unusable: Mapping[str, str] | None = None
+) -> Schedule:
+    """Apply the rules of `splitbrain.checks.combinations`. Raises the error of a refusal.
+
+    options: those that the request does not show, such as "--from". unusable: the reductions that an
+    earlier search had to give up, with the reasons.
+    """
+    request, present, dropped = plan.request, _features(plan, options), dict(unusable or {})
+    refuse(present)
+    asked = request.reduce | ({EPOCH_SHIFT, DEAD_MESSAGES} if c.EPOCH in present else set())
+    wanted, undecidable = asked - dropped.keys(), dict[str, str]()
+    is_stored, groups = (
+        not present.isdisjoint(c.STORED),
+        dict[tuple[frozenset[str], bool], list[Property]](),
+    )
+    for prop in plan.properties:
+        kind = _kind(prop)
+        if why := _reason(c.UNDETERMINED, kind, present):
+            undecidable[prop.name] = why
+        # A stored search is a single one, so a reduction must suit all its properties.
+        kinds = {*map(_kind, plan.properties)} if is_stored else {kind}
+        names = {name for name in wanted if _is_applicable(name, plan, prop)}
+        off = {name: why for name in names if (why := _reason(c.DROPPED, name, present | kinds))}
+        is_apart = prop.name not in undecidable and bool(_reason(c.APART, kind, present))
+        if request.symmetry and is_apart:
+            off[SYMMETRY] = _reason(c.DROPPED, SYMMETRY, {kind})
+        elif request.symmetry:
+            names.add(SYMMETRY)
+            off.pop(SYMMETRY, None)
+        dropped |= off
+        groups.setdefault((frozenset(names - off.keys()), is_apart), []).append(prop)
+    if undecidable and len(undecidable) == len(plan.properties):
+        why = next(iter(undecidable.values()))
+        raise UnsoundError(f"{', '.join(undecidable)}: {why}: omit --search and --depth")
+    refuse(present | ({c.SEVERAL} if len(groups) > 1 else set()))
+    searches = [
+        PlannedSearch(tuple(groups[names, is_apart]), "bfs" if is_apart else request.search, names)
+        for names, is_apart in sorted(groups, key=lambda key: (-len(key[0] & asked), key[1]))
+    ] or [PlannedSearch((), request.search, frozenset([SYMMETRY] * request.symmetry))]
+    schedule = Schedule(searches, {}, undecidable)
+    return schedule._replace(
+        dropped={n: dropped[n] for n in sorted(dropped.keys() - schedule.applied)}
+    )
+
+
+def is_allowed(plan: Plan, options: Collection[str] = ()) -> bool:
+    """Whether a check would run. A hint asks this before it advises an option."""
+    try:
+        plan_searches(plan, options)
+    except (UnsoundError, UsageError):
+        return False
+    return True
+
+
+def further_reductions(plan: Plan, options: Collection[str] = ()) -> list[str]:
+    """The reductions that adding --reduce would apply; none if it would be refused."""
+    reduced = plan.searched(reduce=frozenset(REDUCTIONS))
+    if plan.request.reduce or not is_allowed(reduced, options):
+        return []
+    now, then = (plan_searches(each, options).applied for each in (plan, reduced))
+    return [name for name in REDUCTIONS if name in then - now]
+
+
+def refuse(present: Collection[str]) -> None:
+    """Raise the error of the first rule that refuses two of these features."""
+    for rule in (rule for rule in c.RULES if rule.effect is c.REFUSED):
+        for subject in (name for name in rule.subjects if name in present):
+            for other in (name for name in rule.conditions if name in present):
+                raise rule.error(
+                    f"{subject} cannot be combined with {other}, because {rule.reason}: omit {subject}"
+                )
+
+
+def options_of(request: SearchRequest) -> set[str]:
+    """The features of a request, by their names in the rules."""
+    sharding, limits = request.sharding, request.limits
+    given = {
+        "--symmetry": request.symmetry,
+        "--reduce": request.reduce,
+        "--depth": limits.depth is not None,
+        "--seed": request.seed,
+        "--walks": limits.walks != api.WALKS,
+        c.CHECKPOINT: request.checkpoints,
+        c.SPILL: sharding and sharding.spill,
+        c.CLUSTER: sharding and sharding.cluster,
+    }
+    chosen = {f"--search {request.search}", f"--engine {request.engine}"}
+    return chosen | {name for name, value in given.items() if value}
+
+
+def named_reductions(reduce: bool | Iterable[str]) -> frozenset[str]:
+    """All reductions, none, or those named. Raises UsageError."""
+    if isinstance(reduce, bool):
+        return frozenset(REDUCTIONS if reduce else ())
+    names = frozenset([reduce] if isinstance(reduce, str) else reduce)
+    for name in sorted(map(str, names - {*REDUCTIONS})):
+        hint = did_you_mean(name, REDUCTIONS)
+        raise UsageError(f"reduce: {name!r} is not one of {', '.join(REDUCTIONS)}{hint}")
+    return names
+
+
+def _features(plan: Plan, options: Collection[str]) -> set[str]:
+    facts = {
+        c.IMPLEMENTATION: isinstance(plan.protocol, Stateful),
+        c.EPOCH: spread_of(plan.protocol),
+        c.ACTIONS: any("action" in prop.words for prop in plan.properties),
+    }
+    return {*options, *options_of(plan.request), *(name for name, fact in facts.items() if fact)}
+
+
+def _kind(prop: Property) -> str:
+    return c.LIVENESS if prop.is_liveness else c.RECOVERABILITY if prop.is_progress else ""
+
+
+def _reason(effect: c.Effect, subject: str, present: set[str]) -> str:
+    """The reason of the first rule that has this effect on a subject; "" if none has."""
+    rules = (rule for rule in c.RULES if rule.effect is effect and subject in rule.subjects)
+    return next((rule.reason for rule in rules if not present.isdisjoint(rule.conditions)), "")
+
+
+def _is_applicable(reduction: str, plan: Plan, prop: Property) -> bool:
+    """Whether a reduction has something to reduce in the model, and the property cannot see it."""
+    if reduction == SYMMETRY:
+        return any(len(group) > 1 for group in plan.protocol.symmetric())
+    if reduction == EPOCH_SHIFT:
+        return True
+    has_messages = any(h.kind == "deliver" for h in handlers(type(plan.protocol)))
+    return has_messages and (may_remove if reduction == DEAD_MESSAGES else may_defer)(plan, prop)
+
+
+def may_remove(plan: Plan, prop: Property) -> bool:
+    """Whether the property cannot tell that dead messages are missing."""
+    bounds = bounds_of(plan.protocol)
+    observed = observed_by((prop, *bounds))
+    # Beyond a bound, dead messages are never consumed.
+    unconsumed = bounds and Observes.PROGRESS in observed
+    # Consuming a dead message satisfies a fairness condition, except in a model with epochs.
+    counted = (
+        prop.is_liveness and plan.environment.network != "set" and not spread_of(plan.protocol)
+    )
+    return not (observed & (Observes.MESSAGES | Observes.STUTTERING) or unconsumed or counted)
+
+
+def may_defer(plan: Plan, prop: Property) -> bool:
+    """Whether deliveries and timeouts stay enabled, and the property sees only views."""
+    model, environment = type(plan.protocol), plan.environment
+    budgets = {name for name, times in environment.budget.plain().items() if times}
+    joint = any(h.kind == "meet" or (h.kind == "poll" and not h.reply) for h in handlers(model))
+    return (
+        environment.network == "set"
+        and environment.timing == "asynchronous"
+        and budgets <= _LOCAL_BUDGETS
+        and not (joint or components(model) or bounds_of(plan.protocol))
+        and not spread_of(plan.protocol)
+        and prop.kind in ("invariant", "step", "reachable")
+        and not (prop.words or (prop.about and prop.about.words))
+    )
