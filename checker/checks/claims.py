@@ -2,11 +2,11 @@
 ends in a trap."""
 
 import re
-from collections import deque
 from collections.abc import Iterable, Sequence
 
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
 from splitbrain.search.fair_lassos import objection
+from splitbrain.search.graphs import Path, breadth_first
 from splitbrain.search.livelock import COMING_TO_REST, may_escape
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import BeyondBounds, Goal
@@ -101,17 +101,12 @@ def _not_trapped(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
             return f"after step {last} the state differs from that after step {trap.loop}"
     elif goal.system.unaided(run[-1], limited=False, restarts=goal.restarts):
         return "an event is still enabled after the last step"
-    waiting, known = deque([run[trap.first]]), {run[trap.first]}
-    while waiting and len(known) < MOST_SEARCHED:
-        for state in _following(goal, waiting.popleft()):
-            if state not in known:
-                if way := _way_out(goal, state):
-                    return (
-                        f"the state after step {trap.first} is recoverable: an execution reaches a"
-                        f" state in which {way}"
-                    )
-                known.add(state)
-                waiting.append(state)
+    for path, is_new in breadth_first([run[trap.first]], goal.moves, limit=MOST_SEARCHED):
+        if is_new and (way := _way_out(goal, path.state)):
+            return (
+                f"the state after step {trap.first} is recoverable: an execution reaches a state in"
+                f" which {way}"
+            )
     return ""
 
 
@@ -127,7 +122,7 @@ def _not_suspect(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
 
 
 def _following(goal: Goal, state: ClusterState) -> list[ClusterState]:
-    return [after for _, after in goal.system.unaided(state, restarts=goal.restarts)]
+    return [after for _, after in goal.moves(Path(state))]
 
 
 def _way_out(goal: Goal, state: ClusterState) -> str:

@@ -18,10 +18,12 @@ from splitbrain.checks.task import Task, with_file
 from splitbrain.checks.walks import Walks
 from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Exploration
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.portfolio import Companion
-from splitbrain.search.reference import Explorer
+from splitbrain.search.reference import ReferenceSearch
 from splitbrain.search.request import Engine
+from splitbrain.search.walks import Walker
 
 if TYPE_CHECKING:
     from splitbrain.table.explorer import TableExplorer
@@ -166,7 +168,10 @@ def _companion(
 def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
     monitor = task.monitor()
     companion = _companion(task, monitor, _walks(task))
-    explorer = Explorer(
+    exhaustive = partial(
+        Explorer, enough=companion.find_end if companion else None, goes_on=goes_on
+    )
+    explorer = (Walker if task.request.search == "random" else exhaustive)(
         task.system,
         monitor,
         task.request,
@@ -175,8 +180,6 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
         views=task.system.views,
         progress=task.progress_of(monitor),
         watchdog=task.watchdog,
-        enough=companion.find_end if companion else None,
-        goes_on=goes_on,
     )
     return SearchResult(_explored(task, explorer, companion), monitor, "reference")
 
@@ -245,7 +248,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
 
 def _explored(
-    task: Task, explorer: "Explorer | TableExplorer", companion: Companion | None
+    task: Task, explorer: "ReferenceSearch | TableExplorer", companion: Companion | None
 ) -> Exploration:
     """Run the search, and add what was found beside it."""
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))

@@ -5,20 +5,20 @@ directly after another input. Such runs are a subset of all runs, so this search
 trace of a violation, and never decides a verdict.
 """
 
-from collections import deque
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from functools import partial
 from itertools import pairwise
-from typing import NamedTuple
 
 from attrs import evolve
 
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.claims import supported_claim
 from splitbrain.errors import CallError
+from splitbrain.search.graphs import Path, breadth_first
 from splitbrain.search.lasso import Lasso
 from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.runs import Run
-from splitbrain.semantics.state import Action, ClusterState
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
@@ -26,23 +26,6 @@ from splitbrain.traces.trace import Claim, Trap
 
 #: The default limit of the search, which runs in Python.
 MAX_STATES = 50_000
-
-
-class _Path(NamedTuple):
-    state: ClusterState
-    action: Action | None = None
-    parent: "_Path | None" = None
-
-    @property
-    def follows_input(self) -> bool:
-        return self.parent is None or self.parent.state.world != self.state.world
-
-    def run(self) -> Run:
-        steps, path = [(self.action, self.state)], self
-        while path.parent:
-            path = path.parent
-            steps.append((path.action, path.state))
-        return tuple(reversed(steps))
 
 
 def racing_steps(system: System, states: Sequence[ClusterState]) -> list[int]:
@@ -53,22 +36,13 @@ def racing_steps(system: System, states: Sequence[ClusterState]) -> list[int]:
     ]
 
 
-def _paths(system: System, limit: int) -> Iterator[tuple[_Path, bool]]:
-    """Yield each transition breadth first, and whether its target is new."""
-    queue = deque(map(_Path, system.initial_states()))
-    seen = {(path.state, True) for path in queue}
-    yield from ((path, True) for path in queue)
-    while queue:
-        path = queue.popleft()
-        busy = not path.follows_input and system.is_within(path.state)
-        for action, state in (busy and system.unaided(path.state)) or system.successors(path.state):
-            longer, known = _Path(state, action, path), len(seen)
-            if known >= limit:
-                return
-            seen.add((state, longer.follows_input))
-            if len(seen) > known:
-                queue.append(longer)
-            yield longer, len(seen) > known
+def _follows_input(path: Path) -> bool:
+    return path.parent is None or path.parent.state.world != path.state.world
+
+
+def _moves(system: System, path: Path) -> Sequence[Move]:
+    busy = not _follows_input(path) and system.is_within(path.state)
+    return (busy and system.unaided(path.state)) or system.successors(path.state)
 
 
 def find_violation(
@@ -76,7 +50,8 @@ def find_violation(
 ) -> tuple[Run, Claim] | None:
     """Return a shortest such counterexample within `limit` states. A trap must be a final state."""
     monitor = Monitor(system, [prop], system.folds)
-    for path, new in _paths(system, limit):
+    starts, moves = system.initial_states(), partial(_moves, system)
+    for path, new in breadth_first(starts, moves, lambda p: (p.state, _follows_input(p)), limit):
         if watchdog and watchdog.stop_reason():
             break
         if prop.kind == "step" and path.parent:

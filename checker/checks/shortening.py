@@ -12,8 +12,8 @@ from itertools import pairwise
 from typing import Any
 
 from splitbrain.search.api import Limits
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move

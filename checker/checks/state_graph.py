@@ -1,7 +1,6 @@
 """The state graph of a model: every reachable state and transition, as a networkx graph."""
 
-from collections import deque
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from itertools import pairwise
 from typing import Any, TypeAlias
 
@@ -10,10 +9,11 @@ import networkx as nx
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.recording import Recorder
+from splitbrain.search.graphs import Path, breadth_first
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.state import Action as Label
-from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.spec.properties import Property
 from splitbrain.traces.story import action_text
 from splitbrain.traces.trace import Action, Envelope, State
@@ -49,7 +49,6 @@ class _Builder:
         self._steps = [p for p in plan.properties if p.kind == "step"]
         self._recorder = Recorder(system, system.folds)
         self._numbers: dict[Hashable, int] = {}
-        self._frontier: deque[ClusterState] = deque()
         self._graph: Graph = nx.MultiDiGraph(
             model=plan.model.name,
             knobs=plan.knobs(),
@@ -61,53 +60,45 @@ class _Builder:
 
     def build(self) -> Graph:
         """Explore, and check the symmetry."""
-        for state in self._system.initial_states():
-            self._enter(state, 0)
-        for number, before in enumerate(iter(self._next, None)):
-            node = self._graph.nodes[number]
-            if node["depth"] == self._deepest:
-                node["expanded"] = False
-                continue
-            for action, after in self._system.successors(before):
-                written = self._recorder.action(action)
-                self._graph.add_edge(
-                    number,
-                    self._enter(after, node["depth"] + 1),
-                    label=action_text(written, self._recorder.lanes, after.world.blocked),
-                    **{
-                        name: value
-                        for name, value in _data(written).items()
-                        if value not in (None, (), [], "")
-                    },
-                    violates=self._broken(self._steps, after, before, action),
-                )
+        for path, is_new in breadth_first(self._system.initial_states(), self._moves, self._number):
+            if is_new:
+                self._add_node(path)
+            if path.parent:
+                self._add_edge(path.parent, path)
         if self._symmetry:
             self._symmetry.verify(self._monitor)
         return self._graph
 
-    def _next(self) -> ClusterState | None:
-        return self._frontier.popleft() if self._frontier else None
+    def _number(self, path: Path) -> int:
+        key = self._symmetry.key(path.state) if self._symmetry else path.state
+        return self._numbers.setdefault(key, len(self._numbers))
 
-    def _enter(self, state: ClusterState, depth: int) -> int:
-        """The number of the state's node, which is made if there is none yet."""
-        key = self._symmetry.key(state) if self._symmetry else state
-        number = self._numbers.setdefault(key, len(self._numbers))
-        if number == len(self._graph):
-            self._frontier.append(state)
-            resting = self._system.at_rest(state)
-            asked = [
-                p for p in self._states if p.kind == "invariant" or self._asked(p, state, resting)
-            ]
-            self._graph.add_node(
-                number,
-                initial=depth == 0,
-                depth=depth,
-                expanded=True,
-                at_rest=resting,
-                violates=self._broken(asked, state),
-                **_data(self._recorder.state(state)),
-            )
-        return number
+    def _moves(self, path: Path) -> Sequence[Move]:
+        is_expanded = self._graph.nodes[self._number(path)]["expanded"]
+        return self._system.successors(path.state) if is_expanded else ()
+
+    def _add_node(self, path: Path) -> None:
+        state, depth, resting = path.state, len(path.run()) - 1, self._system.at_rest(path.state)
+        asked = [p for p in self._states if p.kind == "invariant" or self._asked(p, state, resting)]
+        self._graph.add_node(
+            self._number(path),
+            initial=depth == 0,
+            depth=depth,
+            expanded=depth != self._deepest,
+            at_rest=resting,
+            violates=self._broken(asked, state),
+            **_data(self._recorder.state(state)),
+        )
+
+    def _add_edge(self, before: Path, after: Path) -> None:
+        written = self._recorder.action(after.action)
+        self._graph.add_edge(
+            self._number(before),
+            self._number(after),
+            label=action_text(written, self._recorder.lanes, after.state.world.blocked),
+            **{name: v for name, v in _data(written).items() if v not in (None, (), [], "")},
+            violates=self._broken(self._steps, after.state, before.state, after.action),
+        )
 
     def _asked(self, prop: Property, state: ClusterState, resting: bool) -> bool:
         return resting and (not prop.healed or self._system.undisturbed(state))

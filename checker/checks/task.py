@@ -24,8 +24,8 @@ class Task(NamedTuple):
     """A search, before it is known which engine runs it.
 
     reductions: those that the planner applies. coverage: the names of actions that are counted from 0.
-    watchdog: see `splitbrain.search.reference.Explorer`. unsaved: gets what writes tables to a file, to
-    be called once their answers are confirmed; None where no tables are kept.
+    watchdog: see `splitbrain.search.exhaustive.Explorer`. unsaved: gets what writes tables to a file,
+    to be called once their answers are confirmed; None where no tables are kept.
     """
 
     system: System

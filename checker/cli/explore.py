@@ -57,7 +57,7 @@ def explore(
     """
     from werkzeug.serving import make_server
 
-    from splitbrain.explore.server import Explorer
+    from splitbrain.explore.server import ExplorerApp
 
     if model.lower().endswith((".trace", ".json")):
         selected, runs, first = _open_trace(model, trace_model, options)
@@ -72,7 +72,7 @@ def explore(
     # An error in the model's first state belongs in the terminal.
     runs.drawn(first)
     limits = Limits(memory=resident() + int(obtainable() * SHARE))
-    explorer = Explorer(runs, first, _scope(selected), limits)
+    explorer = ExplorerApp(runs, first, _scope(selected), limits)
     try:
         listener = socket.create_server((LOOPBACK, port))
     except OSError as error:

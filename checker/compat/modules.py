@@ -32,7 +32,7 @@ MODULES = {
     "checker.properties": ".spec.properties .search.monitor",
     "checker.protocol": ".spec.protocol",
     "checker.recording": ".checks.recording",
-    "checker.reference": ".search.api .search.reference",
+    "checker.reference": ".search.api .search.exhaustive",
     "checker.registry": ".checks.registry",
     "checker.system": ".semantics.system .semantics.state",
     "checker.values": ".spec.values",

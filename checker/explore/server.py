@@ -32,7 +32,7 @@ SPARE_ROWS = 15
 MOST_AT_ONCE = 200
 
 
-class Explorer:
+class ExplorerApp:
     """The pages and actions for the runs of one model.
 
     first: the path that the page opens. scope: the fault model in words. limits: of searches.

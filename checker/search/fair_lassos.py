@@ -5,6 +5,7 @@ from itertools import pairwise
 from typing import Any, NamedTuple, Protocol
 
 from splitbrain.errors import CallError, SplitbrainError
+from splitbrain.search.graphs import Path, breadth_first
 from splitbrain.search.lasso import Lasso, Recovery
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
@@ -138,21 +139,14 @@ def _fair_cycle(graph: FairGraph, start: int) -> list[Edge]:
 
 def _nearest(graph: FairGraph, start: int, is_end: Callable[[Edge], bool]) -> list[Edge]:
     """The shortest walk within a component whose last edge is an end."""
-    came: dict[int, tuple[int, Edge]] = {}
-    waiting = [start]
-    for at in waiting:
-        for edge in graph.edges(at):
-            if edge[0] < 0 or not graph.are_connected(start, edge[0]):
-                continue
-            if is_end(edge):
-                walk = [edge]
-                while at != start:
-                    at, edge = came[at]
-                    walk.append(edge)
-                return walk[::-1]
-            if edge[0] != start and edge[0] not in came:
-                came[edge[0]] = at, edge
-                waiting.append(edge[0])
+
+    def moves(path: Path) -> Iterable[tuple[Edge, int]]:
+        edges = graph.edges(path.state)
+        return ((e, e[0]) for e in edges if e[0] >= 0 and graph.are_connected(start, e[0]))
+
+    for path, _ in breadth_first([start], moves):
+        if path.parent and is_end(path.action):
+            return [edge for edge, _ in path.run()[1:]]
     raise SplitbrainError("a fair component has no fair cycle")
 
 

@@ -1,9 +1,8 @@
 """Lassos: runs that miss a goal, and end in a quiescent state or a cycle."""
 
-from collections import deque
-
 import attrs
 
+from splitbrain.search.graphs import Path, breadth_first
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
@@ -78,26 +77,17 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
 def _near(system: System, start: ClusterState, restarts: bool) -> tuple[Run | None, Run]:
     """The shortest path to a quiescent state, or None, and the shortest cycle through the start, or
     (), within the limit on states."""
-    came: dict[ClusterState, tuple[Move, ClusterState]] = {}
+    resting: list[Path] = []
+
+    def moves(path: Path) -> list[Move]:
+        if not (found := system.unaided(path.state, restarts=restarts)):
+            resting.append(path)
+        return found
+
     cycle: Run = ()
-
-    def way(state: ClusterState) -> Run:
-        steps = []
-        while state != start:
-            move, state = came[state]
-            steps.append(move)
-        return tuple(reversed(steps))
-
-    waiting = deque([start])
-    while waiting and len(came) < PATIENCE:
-        state = waiting.popleft()
-        moves = system.unaided(state, restarts=restarts)
-        if not moves:
-            return way(state), cycle
-        for move in moves:
-            if move[1] == start:
-                cycle = cycle or (*way(state), move)
-            elif move[1] not in came:
-                came[move[1]] = move, state
-                waiting.append(move[1])
-    return None, cycle
+    for path, _ in breadth_first([start], moves, limit=PATIENCE + 1):
+        if resting:
+            break
+        if path.state == start and not cycle:
+            cycle = path.run()[1:]
+    return resting[0].run()[1:] if resting else None, cycle

@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 
 import attrs
 
+from splitbrain.search.graphs import leading_to
 from splitbrain.search.lasso import Lasso, close
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import ClusterState
@@ -56,7 +57,7 @@ def find_livelock(
     """
     if len(states) > MOST_STATES:
         return Unsought(StopReason("states", MOST_STATES))
-    before: list[list[int]] = [[] for _ in states]
+    before: dict[int, list[int]] = {at: [] for at in range(len(states))}
     escapes = []
     for at, state in enumerate(states):
         after = [] if may_escape(system, state) else [s for _, s in system.unaided(state)]
@@ -64,17 +65,8 @@ def find_livelock(
             before[number(successor)].append(at)
         if not after:
             escapes.append(at)
-    free = bytearray(len(states))
-    for at in escapes:
-        free[at] = 1
-    for at in escapes:
-        for earlier in before[at]:
-            if not free[earlier]:
-                free[earlier] = 1
-                escapes.append(earlier)
-    if 0 not in free:
-        return None
-    return Livelock(free.count(0), close(system, path(free.index(0))))
+    stuck = before.keys() - leading_to(escapes, before)
+    return Livelock(len(stuck), close(system, path(min(stuck)))) if stuck else None
 
 
 def may_escape(system: System, state: ClusterState) -> bool:

@@ -16,8 +16,7 @@ For an undecided state, `BeyondBounds` looks for a run to the goal that ignores 
 version.
 """
 
-from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import attrs
@@ -25,11 +24,12 @@ import attrs
 from splitbrain.errors import CallError
 from splitbrain.search.api import Counts
 from splitbrain.search.effort import BOUNDED, DELIVERED, OF, STEPS, STUBBORN, TRIES
+from splitbrain.search.graphs import Path, breadth_first, leading_to
 from splitbrain.search.lasso import Recovery, close
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.search.splitmix import Draws
-from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
@@ -62,6 +62,10 @@ class Goal:
     def is_spent(self, world: World) -> bool:
         """Whether a process stays down only because the restart budget is spent."""
         return self.restarts and bool(world.dead())
+
+    def moves(self, path: Path) -> list[Move]:
+        """The steps that recovery may take after a path."""
+        return self.system.unaided(path.state, restarts=self.restarts)
 
     def is_held(self, state: ClusterState) -> bool:
         """Whether only a bound disables some step in a state."""
@@ -104,13 +108,13 @@ def find_recovery(goal: Goal, explored: Explored) -> Recovery:
         after[at] = [explored.number(state) for _, state in moves]
         for successor in after[at]:
             before[successor].append(at)
-    good = _leading_to(good, before)
+    good = leading_to(good, before)
     held = {
         at
         for at in asked
         if at not in good and (at >= explored.expanded or goal.is_held(states[at]))
     }
-    doubtful = _leading_to(held, before) - good
+    doubtful = leading_to(held, before) - good
     trapped = [at for at in asked if at not in good and at not in doubtful]
     if trapped:
         lasso = close(goal.system, explored.path(trapped[0]), restarts=goal.restarts)
@@ -125,18 +129,6 @@ def find_recovery(goal: Goal, explored: Explored) -> Recovery:
                 )
             good.add(at)
     return Recovery(met, bool(asked))
-
-
-def _leading_to(places: Iterable[int], before: dict[int, list[int]]) -> set[int]:
-    """These states, and all states that can reach them."""
-    found = set(places)
-    waiting = list(found)
-    while waiting:
-        for earlier in before[waiting.pop()]:
-            if earlier not in found:
-                found.add(earlier)
-                waiting.append(earlier)
-    return found
 
 
 class BeyondBounds:
@@ -172,17 +164,11 @@ class BeyondBounds:
     def bounds(self, state: ClusterState) -> tuple[str, ...]:
         """The limits that are reached in the nearest state that has any."""
         goal = self._goal
-        waiting, known = deque([state]), {state}
-        while waiting:
-            state = waiting.popleft()
-            if goal.is_spent(state.world):
+        for path, is_new in breadth_first([state], goal.moves):
+            if goal.is_spent(path.state.world):
                 return ("restarts",)
-            if names := goal.system.holding(state):
+            if is_new and (names := goal.system.holding(path.state)):
                 return names
-            for _, after in goal.system.unaided(state, restarts=goal.restarts):
-                if after not in known:
-                    known.add(after)
-                    waiting.append(after)
         return ()
 
 

@@ -63,7 +63,7 @@ class TableExplorer:
         side_job: SideJob | None = None,
     ) -> None:
         """symmetry: states that it says are renamings of each other count as one. watchdog, enough: see
-        `splitbrain.search.reference.Explorer`. file: where its tables are kept, if they are.
+        `splitbrain.search.exhaustive.Explorer`. file: where its tables are kept, if they are.
         side_job: see `SideJob`."""
         limits = request.limits
         self.monitor = monitor

@@ -12,7 +12,7 @@ from splitbrain.checks.registry import find
 from splitbrain.checks.rerun import rerun
 from splitbrain.cli.main import run
 from splitbrain.explore.runs import Runs
-from splitbrain.explore.server import Explorer
+from splitbrain.explore.server import ExplorerApp
 from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
@@ -28,7 +28,7 @@ ROUTES = [
 
 class Client:
     def __init__(self, simulation):
-        self.explorer = Explorer(Runs(simulation, {}), (0,), "", Limits(states=150))
+        self.explorer = ExplorerApp(Runs(simulation, {}), (0,), "", Limits(states=150))
         self.http = self.explorer.app.test_client()
 
     def __call__(self, route, method="GET", **query):

@@ -19,7 +19,7 @@ from splitbrain import Implementation, Outcome, Protocol, Simulation, bound, req
 from splitbrain.checks import hash_seeds
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.explore.runs import Runs
-from splitbrain.explore.server import Explorer
+from splitbrain.explore.server import ExplorerApp
 from splitbrain.implementation import key_test, model
 from splitbrain.implementation.fingerprint import Fingerprint
 from splitbrain.properties.election import election_safety, terms_never_fall
@@ -558,7 +558,7 @@ def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
 @pytest.mark.extended
 def test_the_explorer_steps_and_searches():
     simulation = Simulation(Forgetful.model(), crashes=1, restarts=1)
-    explorer = Explorer(Runs(simulation, {}), (0,), "", Limits())
+    explorer = ExplorerApp(Runs(simulation, {}), (0,), "", Limits())
 
     def ask(route, run, method="GET"):
         query = {"run": run, "token": explorer.token}

@@ -13,7 +13,7 @@ from typing import Any
 import attrs
 
 from splitbrain.search.api import Limits
-from splitbrain.search.reference import Explorer
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol

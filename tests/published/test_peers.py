@@ -8,8 +8,8 @@ from benchmarks.models.raft_election import RaftElection
 from benchmarks.models.two_phase import TwoPhase
 from splitbrain import Protocol
 from splitbrain.search.api import Exploration
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor, Verdict
-from splitbrain.search.reference import Explorer
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.system import System
 

@@ -7,8 +7,9 @@ from typing import Any
 import pytest
 
 from splitbrain.search.api import Counts, Exploration, Limits, Search, TransitionSystem
-from splitbrain.search.reference import Explorer
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.request import SearchRequest, Until
+from splitbrain.search.walks import Walker
 from splitbrain.semantics.stop_reason import StopReason
 from tests.support.clock import Clock
 from tests.support.toys import Counter, Graph, Jugs, Looking, Toggles, TokenRing
@@ -22,7 +23,9 @@ def explored(
     """Options of the search belong to its request, all else to the explorer."""
     options = {name: more.pop(name) for name in ("limits", "seed", "until") if name in more}
     request = SearchRequest(search, **options)
-    return Explorer(system, monitor or Looking(), request, **more).explore()
+    return (Walker if search == "random" else Explorer)(
+        system, monitor or Looking(), request, **more
+    ).explore()
 
 
 def numbers(exploration: Exploration) -> tuple[int, int, int]:

@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from splitbrain import Budget, Environment
 from splitbrain.search.api import Limits
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import Until
 from splitbrain.table.encoding.capacities import NORMAL, TINY, Capacities
 from splitbrain.table.explorer import TableExplorer

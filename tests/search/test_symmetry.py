@@ -12,8 +12,8 @@ from benchmarks.models.two_phase import TwoPhase
 from splitbrain import Environment, Id, Outcome, Outcomes, Protocol, Send, poll, timeout, upon
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.api import Exploration, Search
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.symmetry import InternedPermutation, Symmetry
 from splitbrain.semantics.state import ClusterState

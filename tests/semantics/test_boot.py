@@ -10,8 +10,8 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.registry import Model
 from splitbrain.errors import ModelError, UnsoundError
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import at_rest, invariant

@@ -18,8 +18,8 @@ from splitbrain import (
     upon,
 )
 from splitbrain.errors import CallError, ModelError
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import invariant
 from splitbrain.spec.protocol import handlers

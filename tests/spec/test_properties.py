@@ -9,8 +9,8 @@ from splitbrain import Environment, Id, Outcome, Outcomes, timeout
 from splitbrain.errors import ModelError
 from splitbrain.properties.views.processes import ProcessView
 from splitbrain.search.api import Exploration, Limits
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor, Verdict
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import (

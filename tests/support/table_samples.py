@@ -33,11 +33,12 @@ from splitbrain import (
 )
 from splitbrain.search.api import Exploration, Limits, Search
 from splitbrain.search.checkpoint import CheckpointPolicy
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest, Until
 from splitbrain.search.sharding import Sharding
 from splitbrain.search.symmetry import Symmetry
+from splitbrain.search.walks import Walker
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import (
     Fold,
@@ -95,7 +96,7 @@ class Question:
     def reference(self) -> tuple[Exploration, Monitor]:
         """The answer of the reference explorer."""
         system, monitor, symmetry = self.begin()
-        explorer = Explorer(
+        explorer = (Walker if self.request.search == "random" else Explorer)(
             system,
             monitor,
             self.request,

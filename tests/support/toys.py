@@ -23,9 +23,10 @@ from splitbrain import (
     upon,
 )
 from splitbrain.search.api import Exploration, Limits, Search
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest
+from splitbrain.search.walks import Walker
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec import values
@@ -181,7 +182,9 @@ def explored(
     system = System(protocol, environment or Environment(), folds, resting)
     monitor = Monitor(system, properties, folds)
     request = SearchRequest(search, limits=limits, until="explored")
-    explorer = Explorer(system, monitor, request, label=lambda action: action.name)
+    explorer = (Walker if search == "random" else Explorer)(
+        system, monitor, request, label=lambda action: action.name
+    )
     return explorer.explore(), monitor
 
 

@@ -12,6 +12,7 @@ from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
 from splitbrain.search.deferred.expansion import Expansion, Finding
 from splitbrain.search.deferred.steps import LoudChanges
+from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import DEFERRED_REPLIES, SearchRequest
 from splitbrain.search.runs import Run
@@ -191,16 +192,10 @@ class DeferringExplorer:
         self, start: ClusterState, process: int, is_end: Callable[[Any, Any], bool]
     ) -> list[Move]:
         """The fewest steps of one process to a move that is an end."""
-        if is_end(None, (None, start)):
-            return []
-        id, paths = self._system.ids[process], {start: list[Move]()}
-        waiting = [start]
-        for state in waiting:
-            for move in self._system.successors(state):
-                if move[0].process == id:
-                    if is_end(state, move):
-                        return [*paths[state], move]
-                    if move[1] not in paths:
-                        paths[move[1]] = [*paths[state], move]
-                        waiting.append(move[1])
+        id, successors = self._system.ids[process], self._system.successors
+        for path, _ in breadth_first(
+            [start], lambda path: (move for move in successors(path.state) if move[0].process == id)
+        ):
+            if is_end(path.parent and path.parent.state, (path.action, path.state)):
+                return [*path.run()[1:]]
         raise SplitbrainError(f"the deferred steps of {id} are not steps of the model")

@@ -1,4 +1,4 @@
-"""Compiled: random walks over rows, as `Explorer._walks` takes them.
+"""Compiled: random walks over rows, as `splitbrain.search.walks` takes them.
 
 A walk stands in one state at a time. There the kernel does four things: `meet`, `look`, `end` and
 `move`. It notes in status[DOING] which is next, so that after a missing entry was filled in it goes

@@ -12,8 +12,8 @@ from splitbrain.models.zab.model import Commit, Inform, Propose, UpToDate, Zab
 from splitbrain.models.zab.server import Role, Server, last, zxid
 from splitbrain.models.zab.synchronization import Ack, AckNewLeader
 from splitbrain.properties import broadcast as promised
+from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.reference import Explorer
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.environment import Budget, Environment
