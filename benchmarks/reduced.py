@@ -16,7 +16,7 @@ from benchmarks.report import MB
 from benchmarks.running import Ran, run
 from benchmarks.sizes import MODELS, raft, two_phase
 from benchmarks.tools import COMMAND, ROOT, SPIN_DEPTH
-from splitbrain.checks.registry import installed
+from splitbrain.loading.registry import installed
 
 Lines = Iterator[tuple[str, ...]]
 

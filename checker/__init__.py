@@ -54,10 +54,10 @@ from splitbrain.spec.protocol import (
 from splitbrain.spec.values import Id, durable, ids
 
 if TYPE_CHECKING:
-    from splitbrain.checks.direct import check_model as check
-    from splitbrain.checks.simulation import Simulation
+    from splitbrain.api import check_model as check
     from splitbrain.implementation.objects import Implementation
     from splitbrain.implementation.subprocesses import Subprocess
+    from splitbrain.runs.simulation import Simulation
 
 __all__ = [
     "UNLIMITED",
@@ -117,9 +117,9 @@ __all__ = [
 #: Imported on first use, because most models and commands do not need them.
 _LATER = {
     "Implementation": ("implementation.objects", "Implementation"),
-    "Simulation": ("checks.simulation", "Simulation"),
+    "Simulation": ("runs.simulation", "Simulation"),
     "Subprocess": ("implementation.subprocesses", "Subprocess"),
-    "check": ("checks.direct", "check_model"),
+    "check": ("api", "check_model"),
 }
 
 

@@ -23,9 +23,7 @@ import click
 
 from splitbrain import Protocol
 from splitbrain.audit.rules import RULES
-from splitbrain.checks.catalogue import KINDS, Scope, read
-from splitbrain.checks.events import Event, describe_events
-from splitbrain.checks.registry import Model, find, installed
+from splitbrain.catalogue.catalogue import KINDS, Scope, read
 from splitbrain.cli.bugs import bug_facts
 from splitbrain.cli.main import cli, run
 from splitbrain.cli.text_report import text
@@ -33,6 +31,8 @@ from splitbrain.configuration.guesses import GUESSES
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC
 from splitbrain.configuration.schema import SettingSpec
 from splitbrain.failures.systems import GROUP, installed_systems
+from splitbrain.loading.events import Event, describe_events
+from splitbrain.loading.registry import Model, find, installed
 from splitbrain.properties import views as families
 from splitbrain.traces.render import render
 

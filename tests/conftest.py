@@ -12,7 +12,8 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
-from splitbrain.checks import fallback, hash_seeds
+from splitbrain.checks import fallback
+from splitbrain.checks.confirmation import hash_seeds
 from splitbrain.failures import result_cache
 from tests.support.cli_samples import Command, write_catalogue, write_model
 

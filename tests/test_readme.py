@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from splitbrain.checks.check import EXIT, STUCK
-from splitbrain.checks.registry import installed
 from splitbrain.cli.failure import KINDS
 from splitbrain.cli.lint import FOUND
 from splitbrain.cli.main import READER_GONE
+from splitbrain.loading.registry import installed
 from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 from tests.support.systems import SYSTEMS

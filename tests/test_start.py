@@ -25,7 +25,7 @@ print(*sys.modules, file=sys.stderr)
 #: What computes with arrays, what draws, what finds installed models, what is asked where the kernel
 #: tells nothing of memory, what writes counterexamples, what compiles and links.
 SPARED = {
-    "numpy", "rich", "importlib.metadata", "psutil", "splitbrain.checks.recording",
+    "numpy", "rich", "importlib.metadata", "psutil", "splitbrain.runs.recording",
     "splitbrain.traces.trace", "numba", "llvmlite.binding", "hashlib", "subprocess", "tempfile", "yaml",
     "networkx", "graphviz",
 }  # fmt: skip

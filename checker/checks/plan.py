@@ -6,9 +6,9 @@ from typing import Any, Literal
 
 import attrs
 
-from splitbrain.checks.registry import Model
-from splitbrain.checks.scope import objection, without_effect
 from splitbrain.errors import ModelError, UsageError, did_you_mean
+from splitbrain.loading.registry import Model
+from splitbrain.loading.scope import objection, without_effect
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Budget, Environment

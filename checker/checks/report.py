@@ -7,8 +7,8 @@ import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch
-from splitbrain.checks.scope import faults, without_effect
 from splitbrain.errors import ModelError
+from splitbrain.loading.scope import faults, without_effect
 from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.lasso import Lasso

@@ -11,11 +11,11 @@ from rich.markup import escape
 from rich.padding import Padding
 from rich.table import Table
 
-from splitbrain.checks.catalogue import KINDS, Bug, Catalogue, find_row, model_of_bug, read
-from splitbrain.checks.registry import find, installed
+from splitbrain.catalogue.catalogue import KINDS, Bug, Catalogue, find_row, model_of_bug, read
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.output import counted, json_option, print_json
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import find, installed
 from splitbrain.traces.console import open_console
 
 model_option = click.option(

@@ -16,7 +16,6 @@ from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, is_allowed, options_of, refuse
-from splitbrain.checks.registry import find_with_settings
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
 from splitbrain.cli.commands import WORDS, Command
@@ -35,6 +34,7 @@ from splitbrain.cli.progress import Ticker
 from splitbrain.cli.search_options import Seconds, search_options, take_request
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError, UsageError
+from splitbrain.loading.registry import find_with_settings
 from splitbrain.search.checkpoint import EVERY
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
@@ -185,15 +185,15 @@ def check_command(
 
 def _continued(file: str, options: dict[str, Any]) -> tuple[Selection, Callable[..., Report]]:
     """The selection of a stored run, and the search from its end."""
-    from splitbrain.checks.continuation import check_from
     from splitbrain.cli.stored_run import stored_run
+    from splitbrain.runs.continuation import check_from
 
     selected, simulation = stored_run(file, **options)
     return selected, partial(check_from, simulation.run)
 
 
 def _without_races(report: Report) -> Report:
-    from splitbrain.checks.quiescent import with_quiescent_faults
+    from splitbrain.runs.quiescent import with_quiescent_faults
 
     report, racy = with_quiescent_faults(report)
     for name in racy:

@@ -3,7 +3,7 @@
 import click
 from click.shell_completion import CompletionItem
 
-from splitbrain.checks.registry import installed
+from splitbrain.loading.registry import installed
 
 
 def complete_model(

@@ -15,7 +15,6 @@ from splitbrain.audit.judgement import Judgement
 from splitbrain.audit.plain import table_data
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.registry import Model, find_with_settings
 from splitbrain.cli.answers import unspecified
 from splitbrain.cli.json_report import summary
 from splitbrain.cli.output import mask_errors, print_json
@@ -32,6 +31,7 @@ from splitbrain.failures.searcher import SECONDS, Searcher
 from splitbrain.failures.single_search import configuration_of, reason_for
 from splitbrain.failures.sweeping import cases_of
 from splitbrain.failures.table import FailureTable, Finding
+from splitbrain.loading.registry import Model, find_with_settings
 from splitbrain.search.request import SearchRequest
 
 Planner = Callable[[Model, Mapping[str, Any]], Plan]

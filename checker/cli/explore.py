@@ -11,9 +11,6 @@ from typing import Any
 
 import click
 
-from splitbrain.checks.recording import replayed, upgraded
-from splitbrain.checks.rerun import rerun
-from splitbrain.checks.simulation import Simulation
 from splitbrain.cli.commands import Command
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.options import GROUPS, choose, model_options, single_plan
@@ -24,6 +21,9 @@ from splitbrain.cli.text_report import scope_line, text
 from splitbrain.errors import UsageError
 from splitbrain.explore.runs import Path, Runs
 from splitbrain.host.memory import obtainable, resident
+from splitbrain.runs.recording import replayed, upgraded
+from splitbrain.runs.rerun import rerun
+from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Limits
 from splitbrain.traces.schedule import Schedule, read
 

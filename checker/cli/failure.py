@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 import click
 
-from splitbrain.checks.registry import blamed
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.host.files import portable
+from splitbrain.loading.registry import blamed
 from splitbrain.traces.errors import TraceError
 
 INTERRUPTED = 130

@@ -71,8 +71,8 @@ def graph(
     plan = single_plan(choose(**options)).searched(symmetry=symmetry, limits=Limits(depth=depth))
     _refuse_larger(plan, max_states or (LARGEST_PICTURE if ending in PICTURES else LARGEST))
     # Imported late: networkx takes longer to load than many a graph to be refused.
-    from splitbrain.checks.graph_files import WRITERS
-    from splitbrain.checks.state_graph import state_graph
+    from splitbrain.runs.graph_files import WRITERS
+    from splitbrain.runs.state_graph import state_graph
 
     made = state_graph(plan)
     write_whole(out, WRITERS[ending](made, ending))

@@ -6,10 +6,10 @@ from contextlib import redirect_stdout
 import attrs
 import click
 
-from splitbrain.checks.lint import lint as findings_in
-from splitbrain.checks.registry import find_all
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.loading.lint import lint as findings_in
+from splitbrain.loading.registry import find_all
 
 #: The exit code where something was found, which is ruff's.
 FOUND = 1

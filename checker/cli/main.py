@@ -9,11 +9,11 @@ from time import monotonic
 
 import click
 
-from splitbrain.checks.registry import blamed
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.failure import Failure, failure_of
 from splitbrain.cli.output import failure, guard_streams, masked, print_json, reader_left
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import blamed
 
 #: The exit code where nobody reads on while there is more to come, as of a process that SIGPIPE ends.
 READER_GONE = 141

@@ -9,16 +9,16 @@ from rich.markdown import Markdown
 from rich.markup import escape
 from rich.table import Table
 
-from splitbrain.checks.catalogue import read
-from splitbrain.checks.events import describe_events
+from splitbrain.catalogue.catalogue import read
 from splitbrain.checks.plan import Plan, change_environment, select_properties
-from splitbrain.checks.registry import Model, find, installed
-from splitbrain.checks.scope import has_fixed_processes
 from splitbrain.cli.bugs import bug_facts
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.json_report import plain_value
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.cli.text_report import scope_line, text
+from splitbrain.loading.events import describe_events
+from splitbrain.loading.registry import Model, find, installed
+from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.console import open_console

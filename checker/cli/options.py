@@ -14,12 +14,12 @@ from splitbrain.checks.plan import (
     select_properties,
     with_implied_faults,
 )
-from splitbrain.checks.registry import Model, find_with_settings
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.search_options import SEARCH_GROUPS
 from splitbrain.cli.selection import Selection, split_assignments
 from splitbrain.configuration.scenarios import QUESTIONS
 from splitbrain.errors import ConfigurationError, UsageError
+from splitbrain.loading.registry import Model, find_with_settings
 from splitbrain.semantics.environment import CUTS, Budget
 
 F = TypeVar("F", bound=Callable[..., Any])

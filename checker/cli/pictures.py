@@ -53,7 +53,7 @@ def write_pictures(
     if not out and not inline:
         return pictures
     # Imported late: what writes and draws is needed only where it is asked for.
-    from splitbrain.checks.recording import record
+    from splitbrain.runs.recording import record
     from splitbrain.traces.itf import dump
     from splitbrain.traces.naming import rename
     from splitbrain.traces.render import render

@@ -8,9 +8,9 @@ import click
 from rich.console import Console
 from rich.markup import escape
 
-from splitbrain.checks.catalogue import Bug, Row, Scope, find_row, is_called, rewrite
-from splitbrain.checks.junit import Case, junit_xml
-from splitbrain.checks.regression import RowResult, run_all
+from splitbrain.catalogue.catalogue import Bug, Row, Scope, find_row, is_called, rewrite
+from splitbrain.catalogue.junit import Case, junit_xml
+from splitbrain.catalogue.regression import RowResult, run_all
 from splitbrain.cli.bugs import catalogues, model_option
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place

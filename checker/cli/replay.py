@@ -6,14 +6,14 @@ import click
 from attrs import evolve
 from rich.markup import escape
 
-from splitbrain.checks.recording import replayed, upgraded
-from splitbrain.checks.registry import find, find_named_by_trace
-from splitbrain.checks.rerun import rerun
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place
 from splitbrain.cli.output import counted, json_option, print_json
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import find, find_named_by_trace
+from splitbrain.runs.recording import replayed, upgraded
+from splitbrain.runs.rerun import rerun
 from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.schedule import Schedule, read

@@ -12,8 +12,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from splitbrain.checks.catalogue import Bug, find_row
-from splitbrain.checks.quiescent import racing_steps
+from splitbrain.catalogue.catalogue import Bug, find_row
 from splitbrain.cli.bugs import catalogues
 from splitbrain.cli.options import given_knobs, writable_place
 from splitbrain.cli.output import json_option, json_text, print_json
@@ -21,6 +20,7 @@ from splitbrain.errors import UsageError
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import control_of, prepare, stage
 from splitbrain.reproduce.staging import EXIT_CODES, Outcome, Record
+from splitbrain.runs.quiescent import racing_steps
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
 from splitbrain.traces.schedule import read

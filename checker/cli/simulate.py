@@ -10,12 +10,12 @@ import click
 from rich.markup import escape
 
 from splitbrain.checks.check import EXIT
-from splitbrain.checks.simulation import Simulation
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import attempt, failure_of
 from splitbrain.cli.options import GROUPS, choose, model_options, single_plan, writable_place
 from splitbrain.cli.output import counted, json_option, print_json
 from splitbrain.errors import CallError, UsageError
+from splitbrain.runs.simulation import Simulation
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable

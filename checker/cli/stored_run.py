@@ -6,11 +6,11 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.plan import environment_with, requested_environment, select_properties
-from splitbrain.checks.registry import find_with_settings
-from splitbrain.checks.simulation import Simulation
 from splitbrain.cli.options import given_knobs, given_rules
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import find_with_settings
+from splitbrain.runs.simulation import Simulation
 from splitbrain.traces import schedule
 
 

@@ -14,11 +14,10 @@ from typing import Any
 import click
 from attrs import evolve
 
+from splitbrain.catalogue.grid import Grid, Point
 from splitbrain.checks.check import EXIT, Report, check
-from splitbrain.checks.grid import Grid, Point
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, named_reductions
-from splitbrain.checks.registry import find
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import INTERRUPTED, attempt
 from splitbrain.cli.options import (
@@ -37,6 +36,7 @@ from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
 from splitbrain.errors import AssumptionError, ConfigurationError, ModelError, UsageError
 from splitbrain.failures.jobs import Job
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Progress
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest

@@ -9,11 +9,11 @@ from rich.table import Table
 
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.scope import has_fixed_processes
 from splitbrain.cli.answers import hosts, print_answer
 from splitbrain.cli.json_report import plain_value, settings_of
 from splitbrain.cli.output import counted
 from splitbrain.cli.selection import Selection
+from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
@@ -100,7 +100,7 @@ def _print_runs(
     whole = [run for run in runs if run is runs[0] or run.property.kind == "error"]
     for result in whole:
         # What writes runs is loaded only where there is one to show.
-        from splitbrain.checks.recording import record
+        from splitbrain.runs.recording import record
         from splitbrain.traces.text import Steps
 
         console.print(
@@ -161,7 +161,7 @@ def _print_livelock(console: Console, report: Report, names: Mapping[str, str]) 
     shown = any(run.lasso and run.lasso.loop is not None for run in report.decisive)
     if report.endless and not shown:
         # Imported late: what writes runs is loaded only where there is one to show.
-        from splitbrain.checks.recording import record
+        from splitbrain.runs.recording import record
         from splitbrain.traces.text import Steps
 
         console.print()

@@ -8,8 +8,6 @@ from typing import Any
 import attrs
 import click
 
-from splitbrain.checks.simulation import Simulation
-from splitbrain.checks.validation import Validation, validate
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import GROUPS, choose, model_options, writable_place
@@ -18,6 +16,8 @@ from splitbrain.cli.search_options import SHARE, Seconds, Size
 from splitbrain.cli.text_report import scope_line
 from splitbrain.errors import UsageError
 from splitbrain.host.memory import obtainable, resident
+from splitbrain.runs.simulation import Simulation
+from splitbrain.runs.validation import Validation, validate
 from splitbrain.search.api import Limits
 from splitbrain.traces.characters import printable
 from splitbrain.traces.render import render, writable

@@ -1,5 +1,5 @@
 """Import this module first in a script that imports `checker`, `models`, `properties` or `traces`."""
 
-from splitbrain.checks.source_import import install_finder
+from splitbrain.loading.source_import import install_finder
 
 install_finder()

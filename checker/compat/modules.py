@@ -21,7 +21,7 @@ _TRACES = (
 #: Old module -> the modules under `splitbrain` that now hold its names, in search order.
 MODULES = {
     "checker": ".",
-    "checker.catalogue": ".checks.catalogue",
+    "checker.catalogue": ".catalogue.catalogue",
     "checker.checking": ".checks.check .checks.plan",
     "checker.cli": ".cli",
     "checker.cli.main": ".cli.main",
@@ -31,9 +31,9 @@ MODULES = {
     "checker.network": ".semantics.network .spec.protocol",
     "checker.properties": ".spec.properties .search.monitor",
     "checker.protocol": ".spec.protocol",
-    "checker.recording": ".checks.recording",
+    "checker.recording": ".runs.recording",
     "checker.reference": ".search.api .search.exhaustive",
-    "checker.registry": ".checks.registry",
+    "checker.registry": ".loading.registry",
     "checker.system": ".semantics.system .semantics.state",
     "checker.values": ".spec.values",
     "models": "",

@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from itertools import islice
 from typing import NamedTuple
 
-from splitbrain.checks.positions import Step
-from splitbrain.checks.simulation import Simulation
+from splitbrain.runs.positions import Step
+from splitbrain.runs.simulation import Simulation
 from splitbrain.spec.properties import Property
 from splitbrain.traces.naming import rename_text
 

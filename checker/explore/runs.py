@@ -8,8 +8,8 @@ from itertools import islice
 
 from attrs import evolve
 
-from splitbrain.checks.simulation import Simulation
 from splitbrain.errors import CallError, StepError
+from splitbrain.runs.simulation import Simulation
 from splitbrain.traces.drawing import Diagram
 from splitbrain.traces.naming import rename, role_names
 from splitbrain.traces.story import story

@@ -12,10 +12,10 @@ from typing import NoReturn
 import attrs
 
 from splitbrain.checks.check import Report
-from splitbrain.checks.continuation import check_from
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.recording import record
 from splitbrain.errors import UsageError
+from splitbrain.runs.continuation import check_from
+from splitbrain.runs.recording import record
 from splitbrain.search.api import Counts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.runs import Run

@@ -1,7 +1,7 @@
 """An audit as JUnit XML."""
 
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement
-from splitbrain.checks.junit import Case, junit_xml
+from splitbrain.catalogue.junit import Case, junit_xml
 
 
 def to_junit(audit: Audit) -> str:

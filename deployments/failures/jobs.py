@@ -10,10 +10,10 @@ from attrs import field, frozen
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment, select_properties
 from splitbrain.checks.planner import named_reductions
-from splitbrain.checks.recording import record
-from splitbrain.checks.registry import Model, find
-from splitbrain.checks.scope import faults, objection, without_effect
 from splitbrain.errors import ModelError, UsageError
+from splitbrain.loading.registry import Model, find
+from splitbrain.loading.scope import faults, objection, without_effect
+from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Budget

@@ -6,7 +6,6 @@ from collections.abc import Sequence
 
 from attrs import evolve
 
-from splitbrain.checks.registry import Model
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.discovery.inventory import Inventory
@@ -22,6 +21,7 @@ from splitbrain.failures.preparation import (
     without_secret_parameters,
 )
 from splitbrain.failures.systems import installed_systems, system_of
+from splitbrain.loading.registry import Model
 from splitbrain.traces.characters import printable
 
 

@@ -9,7 +9,6 @@ from typing import Any
 import attrs
 from attrs import evolve, field, frozen
 
-from splitbrain.checks.registry import Model, find_installed
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose, unknown
@@ -23,6 +22,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.failures.gates import rollout_gate
+from splitbrain.loading.registry import Model, find_installed
 from splitbrain.spec.knobs import Knob, parse_value
 from splitbrain.spec.protocol import Protocol
 

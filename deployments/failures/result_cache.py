@@ -9,8 +9,8 @@ from hashlib import sha256
 from importlib import import_module
 from pathlib import Path
 
-from splitbrain.checks.entry_points import find_entry_point
 from splitbrain.failures.jobs import Job, JobResult
+from splitbrain.loading.entry_points import find_entry_point
 from splitbrain.table.native import private_files
 
 #: In an editable install, each of these is a separate folder.

@@ -10,7 +10,7 @@ from typing import Any
 
 from attrs import define, evolve, field
 
-from splitbrain.checks.pool import worker_pool
+from splitbrain.catalogue.pool import worker_pool
 from splitbrain.errors import SplitbrainError
 from splitbrain.failures import result_cache
 from splitbrain.failures.jobs import Job, JobResult, run_job

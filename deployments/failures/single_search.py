@@ -6,7 +6,6 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
-from splitbrain.checks.recording import record
 from splitbrain.configuration.conclusions import Configuration
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.validation import unmodelled
@@ -16,6 +15,7 @@ from splitbrain.failures.preparation import Check
 from splitbrain.failures.sweeping import Finding as CaseResult
 from splitbrain.failures.sweeping import cases_of, sweep
 from splitbrain.failures.table import FailureTable, Finding
+from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 

@@ -3,12 +3,12 @@
 from importlib import metadata
 from inspect import signature
 
-from splitbrain.checks.entry_points import entry_points
-from splitbrain.checks.registry import Model, find_installed
 from splitbrain.configuration.conclusions import Reader
 from splitbrain.configuration.reader_adapter import adapt
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import ModelError, UsageError
+from splitbrain.loading.entry_points import entry_points
+from splitbrain.loading.registry import Model, find_installed
 
 GROUP = "splitbrain.systems"
 

@@ -9,7 +9,7 @@ from typing import Any
 from attrs import field, frozen
 
 from splitbrain.checks.plan import requested_environment
-from splitbrain.checks.registry import find_installed
+from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.cluster import Cluster
 from splitbrain.reproduce.driver import BASE_KEY, Driver
 from splitbrain.reproduce.prediction import Input, Observation, Prediction

@@ -6,10 +6,10 @@ from itertools import pairwise
 from attrs import frozen
 
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.recording import Recorder, plan_of, replayed, upgraded
-from splitbrain.checks.registry import find_installed
-from splitbrain.checks.rerun import rerun
 from splitbrain.errors import SplitbrainError, UsageError
+from splitbrain.loading.registry import find_installed
+from splitbrain.runs.recording import Recorder, plan_of, replayed, upgraded
+from splitbrain.runs.rerun import rerun
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.traces.replay import replay

@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Any
 
-from splitbrain.checks.catalogue import Bug
+from splitbrain.catalogue.catalogue import Bug
 from splitbrain.errors import UsageError
 from splitbrain.reproduce.counterexample import Counterexample
 from splitbrain.reproduce.sandbox import Emit, run_isolated

@@ -2,13 +2,13 @@
 
 from attrs import evolve
 
-from splitbrain.checks.quiescent import find_violation, racing_steps
-from splitbrain.checks.recording import plan_of, trace_of
-from splitbrain.checks.registry import find_installed
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import prepare
 from splitbrain.reproduce.servers import driver_for
+from splitbrain.runs.quiescent import find_violation, racing_steps
+from splitbrain.runs.recording import plan_of, trace_of
 from splitbrain.traces.trace import Trace
 
 #: Limits the search to a few seconds per trace.

@@ -7,9 +7,9 @@ from importlib import import_module
 from importlib.util import find_spec
 from typing import Any
 
-from splitbrain.checks.entry_points import entry_points
-from splitbrain.checks.registry import Model
 from splitbrain.errors import UsageError
+from splitbrain.loading.entry_points import entry_points
+from splitbrain.loading.registry import Model
 from splitbrain.reproduce.driver import Driver, Server
 from splitbrain.reproduce.hosts import MAX_NODES, Hosts
 from splitbrain.reproduce.sandbox import check_platform, search_path

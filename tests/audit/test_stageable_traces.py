@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from splitbrain.checks.quiescent import racing_steps
 from splitbrain.reproduce.counterexample import restore
+from splitbrain.runs.quiescent import racing_steps
 from splitbrain.traces.schedule import read
 from tests.support.places import ROOT
 

@@ -11,9 +11,9 @@ from benchmarks.models.raft_election import RaftElection
 from splitbrain.checks import engines
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import Model
 from splitbrain.cli.main import run
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest

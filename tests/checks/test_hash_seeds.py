@@ -9,8 +9,9 @@ import pytest
 from attrs import evolve
 
 from splitbrain import Id, Outcome, check, invariant
-from splitbrain.checks import hash_seeds, registry
+from splitbrain.checks.confirmation import hash_seeds
 from splitbrain.errors import ModelError
+from splitbrain.loading import registry
 from tests.support.counting import engines, variant
 
 DEPENDS = r"choosing.py:\d+: the result depends on the order"

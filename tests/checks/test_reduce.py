@@ -9,15 +9,16 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import check, invariant
-from splitbrain.checks import catalogue, registry, regression
+from splitbrain.catalogue import catalogue, regression
 from splitbrain.checks.check import check as check_plan
 from splitbrain.checks.planner import named_reductions
-from splitbrain.checks.recording import record
-from splitbrain.checks.rerun import rerun
 from splitbrain.cli import progress, sweep
 from splitbrain.errors import UnsoundError, UsageError
+from splitbrain.loading import registry
 from splitbrain.models.bully.model import Bully
 from splitbrain.models.paxos.model import Paxos
+from splitbrain.runs.recording import record
+from splitbrain.runs.rerun import rerun
 from splitbrain.search import verified
 from splitbrain.search.api import Counts, Limits
 from splitbrain.semantics.dead_messages import DeadMessages

@@ -22,8 +22,8 @@ from splitbrain import (
     to,
     upon,
 )
-from splitbrain.checks.lint import lint
 from splitbrain.errors import ModelError, UnsoundError, UsageError
+from splitbrain.loading.lint import lint
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Interned, rename
 from tests.support.counting import Counting, engines, variant

@@ -8,10 +8,10 @@ from attrs import evolve, frozen
 from splitbrain import Budget, Environment, Id, Outcome, Protocol, Send, durable, timeout, upon
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.recording import record, replayed
-from splitbrain.checks.registry import Model
-from splitbrain.checks.rerun import rerun
 from splitbrain.errors import ModelError
+from splitbrain.loading.registry import Model
+from splitbrain.runs.recording import record, replayed
+from splitbrain.runs.rerun import rerun
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest
 from splitbrain.spec.properties import Property, history, invariant, reachable, step

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import splitbrain.cli.check
-from splitbrain.checks.entry_points import GROUP
+from splitbrain.loading.entry_points import GROUP
 from tests.support.cli_samples import Command, write_model
 
 # -- usage: exit 2 ---------------------------------------------------------------------------------

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.checks.catalogue import read
-from splitbrain.checks.registry import Model, find, installed
+from splitbrain.catalogue.catalogue import read
+from splitbrain.loading.registry import Model, find, installed
 from tests.support.cli_samples import WITH_KEEPER, Command, write_catalogue, write_model
 
 

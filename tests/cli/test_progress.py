@@ -8,8 +8,8 @@ from rich.console import Console
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import find
 from splitbrain.cli.progress import PLAIN, Ticker, short
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Counts, Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Environment

@@ -6,13 +6,13 @@ from random import Random
 import pytest
 
 from splitbrain import Simulation
-from splitbrain.checks.continuation import check_from
-from splitbrain.checks.recording import record
-from splitbrain.checks.registry import find
-from splitbrain.checks.rerun import rerun
 from splitbrain.cli.main import run
 from splitbrain.errors import UnsoundError
+from splitbrain.loading.registry import find
 from splitbrain.models.raft.model import Raft
+from splitbrain.runs.continuation import check_from
+from splitbrain.runs.recording import record
+from splitbrain.runs.rerun import rerun
 from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
 from splitbrain.traces.render import render

@@ -7,13 +7,13 @@ from random import Random
 import pytest
 
 from splitbrain import Simulation
-from splitbrain.checks.entry_points import entry_points
-from splitbrain.checks.registry import find
-from splitbrain.checks.rerun import rerun
 from splitbrain.cli.main import run
 from splitbrain.explore.runs import Runs
 from splitbrain.explore.server import ExplorerApp
+from splitbrain.loading.entry_points import entry_points
+from splitbrain.loading.registry import find
 from splitbrain.models.raft.model import Raft
+from splitbrain.runs.rerun import rerun
 from splitbrain.search.api import Limits
 from splitbrain.traces import schedule
 from tests.support.broken_model import BROKEN

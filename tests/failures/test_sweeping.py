@@ -7,9 +7,9 @@ import pytest
 
 from splitbrain.checks.check import EXIT
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import find
 from splitbrain.failures import sweeping
 from splitbrain.failures.sweeping import Case, Finding, Smaller, sweep
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 

@@ -16,7 +16,7 @@ from attrs import evolve, frozen
 
 import splitbrain
 from splitbrain import Implementation, Outcome, Protocol, Simulation, bound, request, timeout, upon
-from splitbrain.checks import hash_seeds
+from splitbrain.checks.confirmation import hash_seeds
 from splitbrain.errors import ModelError, UnsoundError, UsageError
 from splitbrain.explore.runs import Runs
 from splitbrain.explore.server import ExplorerApp

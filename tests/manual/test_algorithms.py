@@ -5,8 +5,8 @@ import runpy
 
 import pytest
 
-from splitbrain.checks.catalogue import read
-from splitbrain.checks.registry import find, installed
+from splitbrain.catalogue.catalogue import read
+from splitbrain.loading.registry import find, installed
 from splitbrain.traces.render import render
 from tests.support.places import ROOT
 

@@ -3,7 +3,7 @@
 import pytest
 
 from splitbrain import check
-from splitbrain.checks.registry import installed
+from splitbrain.loading.registry import installed
 from splitbrain.models.bully.model import Bully
 from splitbrain.models.bully_election.model import BullyElection
 from splitbrain.models.elasticsearch_zen2.model import ElasticsearchZen2

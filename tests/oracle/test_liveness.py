@@ -11,7 +11,7 @@ from attrs import evolve
 import splitbrain as sb
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.registry import Model
+from splitbrain.loading.registry import Model
 from splitbrain.search.request import SearchRequest
 from tests.oracle import fairness
 from tests.oracle.interpreter import Interpreter, TooLargeError

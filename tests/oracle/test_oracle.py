@@ -9,8 +9,8 @@ import pytest
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.registry import Model
 from splitbrain.errors import ModelError
+from splitbrain.loading.registry import Model
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.reductions import Reductions
 from tests.oracle import interpreter

@@ -9,7 +9,7 @@ import pytest
 
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.registry import Model
+from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel

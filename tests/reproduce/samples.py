@@ -4,8 +4,8 @@ import os
 import socket
 import sys
 
-from splitbrain.checks import catalogue
-from splitbrain.checks.registry import find_installed
+from splitbrain.catalogue import catalogue
+from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.cluster import Cluster
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.hosts import Hosts

@@ -2,9 +2,9 @@
 
 import pytest
 
-from splitbrain.checks.quiescent import find_violation, racing_steps
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.selection import reproducible
+from splitbrain.runs.quiescent import find_violation, racing_steps
 from splitbrain.traces.schedule import read
 from tests.reproduce.samples import bug
 

@@ -4,9 +4,9 @@ from functools import partial
 
 import pytest
 
-from splitbrain.checks.registry import find_installed
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
+from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.conformance import conform
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import prepare, stage

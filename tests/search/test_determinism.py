@@ -16,8 +16,8 @@ from attrs import evolve, frozen
 from splitbrain import Cluster, Id, Outcome, Outcomes, Protocol, Send, durable, poll, timeout, upon
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import Model
 from splitbrain.errors import ModelError
+from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.determinism import walk_again
 from splitbrain.semantics.memoised_call import MemoisedCall

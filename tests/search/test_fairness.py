@@ -5,7 +5,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Outcome
-from splitbrain.checks.continuation import check_from
+from splitbrain.runs.continuation import check_from
 from splitbrain.table.search import fair_cycles
 from tests.support.one_property import checked
 

@@ -6,11 +6,11 @@ import attrs
 import pytest
 
 from splitbrain.checks.check import Report, check
+from splitbrain.checks.confirmation.shortening import shorten
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
-from splitbrain.checks.registry import find
-from splitbrain.checks.shortening import shorten
 from splitbrain.checks.walks import Walks
 from splitbrain.host.memory import resident
+from splitbrain.loading.registry import find
 from splitbrain.search import portfolio
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest

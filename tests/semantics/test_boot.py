@@ -8,8 +8,8 @@ from attrs import evolve, frozen
 from splitbrain import Id, Outcome, Outcomes, Protocol, durable, timeout
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import Model
 from splitbrain.errors import ModelError, UnsoundError
+from splitbrain.loading.registry import Model
 from splitbrain.search.exhaustive import Explorer
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.symmetry import Symmetry

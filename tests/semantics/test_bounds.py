@@ -9,8 +9,8 @@ from attrs import evolve, frozen
 from splitbrain import Id, Outcome, Outcomes, Protocol, bound, invariant, timeout, to, upon
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import Model
 from splitbrain.errors import ModelError, UnsoundError
+from splitbrain.loading.registry import Model
 from splitbrain.search.api import Limits
 from splitbrain.search.request import Engine
 from splitbrain.semantics.system import System

@@ -10,10 +10,10 @@ from attrs import evolve, frozen
 from splitbrain import Budget, Cluster, Envelope, Environment, Id, Outcome, Protocol, to, upon
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.recording import record, replayed
-from splitbrain.checks.registry import Model
-from splitbrain.checks.rerun import rerun
 from splitbrain.errors import ModelError, UnsoundError
+from splitbrain.loading.registry import Model
+from splitbrain.runs.recording import record, replayed
+from splitbrain.runs.rerun import rerun
 from splitbrain.search.request import SearchRequest
 from splitbrain.spec.properties import invariant
 from splitbrain.traces import itf, schedule

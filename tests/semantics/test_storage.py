@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from splitbrain import Envelope, Environment, Id, Outcome, Protocol, Send, durable, timeout, upon
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.recording import Recorder, record, replayed
-from splitbrain.checks.registry import Model
 from splitbrain.errors import ModelError
+from splitbrain.loading.registry import Model
+from splitbrain.runs.recording import Recorder, record, replayed
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest, Until

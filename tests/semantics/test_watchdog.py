@@ -12,7 +12,7 @@ from splitbrain import Id, Outcome, Outcomes, Protocol, timeout
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.growth import growing
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import Model, find
+from splitbrain.loading.registry import Model, find
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest

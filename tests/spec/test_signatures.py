@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from splitbrain import Id, Protocol, poll, shared, timeout, upon
-from splitbrain.checks.registry import installed
 from splitbrain.errors import ModelError
+from splitbrain.loading.registry import installed
 from splitbrain.spec.signatures import check_signatures
 from tests.support.cli_samples import Command, write_model
 from tests.support.toys import Note

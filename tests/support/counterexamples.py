@@ -3,8 +3,8 @@
 from functools import cache
 from pathlib import Path
 
-from splitbrain.checks.registry import find
-from splitbrain.checks.rerun import rerun
+from splitbrain.loading.registry import find
+from splitbrain.runs.rerun import rerun
 from splitbrain.traces.files import read_text
 from splitbrain.traces.schedule import load
 from splitbrain.traces.trace import Trace

@@ -4,8 +4,8 @@ import os
 
 import pytest
 
-from splitbrain.checks.registry import find_installed
 from splitbrain.errors import UsageError
+from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.sandbox import check_platform
 from splitbrain.reproduce.servers import driver_for, locate
 

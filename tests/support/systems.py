@@ -5,7 +5,6 @@ from pathlib import Path
 import pytest
 
 from splitbrain.audit.checking import judge, prepare_all
-from splitbrain.checks.registry import find
 from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.reader_adapter import adapt
 from splitbrain.configuration.secrets import Secrets
@@ -14,6 +13,7 @@ from splitbrain.failures.evaluation import Policy
 from splitbrain.failures.named import prepare_named
 from splitbrain.failures.searcher import Searcher
 from splitbrain.failures.systems import installed_systems
+from splitbrain.loading.registry import find
 from tests.support.places import SHARED
 
 SYSTEMS = installed_systems()

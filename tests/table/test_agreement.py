@@ -9,10 +9,10 @@ from attrs import frozen
 from benchmarks.models.raft_election import RaftElection
 from benchmarks.models.two_phase import TwoPhase
 from splitbrain import Environment, Id, Outcome, Outcomes, Protocol, meet, timeout
-from splitbrain.checks.catalogue import Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.registry import find, installed
 from splitbrain.errors import SplitbrainError
+from splitbrain.loading.registry import find, installed
 from splitbrain.search.api import Limits
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import at_rest, history, invariant

@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 from benchmarks.models.raft_election import RaftElection
-from splitbrain.checks.registry import find
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Limits, Search
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.kernel import Kernel

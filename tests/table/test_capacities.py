@@ -7,7 +7,7 @@ import pytest
 
 from benchmarks.models.raft_election import RaftElection
 from benchmarks.models.two_phase import TwoPhase
-from splitbrain.checks.registry import find
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Limits, Search
 from splitbrain.table.encoding.capacities import TINY, Capacities
 from tests.support.table_samples import Question, assert_agreement, told

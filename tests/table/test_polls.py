@@ -4,7 +4,7 @@ import pytest
 from attrs import evolve
 
 from splitbrain import Budget
-from splitbrain.checks.registry import find
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Limits
 from tests.support.table_samples import Question, assert_agreement, told
 

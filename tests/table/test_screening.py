@@ -4,7 +4,7 @@ import attrs
 import pytest
 
 from splitbrain import Environment, Id, Outcome, Protocol, invariant, step, timeout
-from splitbrain.checks.registry import find
+from splitbrain.loading.registry import find
 from splitbrain.search.api import Limits
 from splitbrain.table.encoding.arena import Arena
 from splitbrain.table.search import chunk_evaluation, expansion

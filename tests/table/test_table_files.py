@@ -16,9 +16,9 @@ from hypothesis import strategies as st
 
 from benchmarks.models.raft_election import RaftElection
 from splitbrain import Budget, Environment, Id, Outcome, invariant, reachable, timeout
-from splitbrain.checks.catalogue import Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
 from splitbrain.checks.engines import Task, search
-from splitbrain.checks.registry import find, installed
+from splitbrain.loading.registry import find, installed
 from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest, Until

@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from benchmarks.models.raft_election import RaftElection
 from benchmarks.models.two_phase import TwoPhase
 from splitbrain import Environment
-from splitbrain.checks.catalogue import plan_of_bug, read
-from splitbrain.checks.registry import installed
+from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.errors import SplitbrainError, UsageError
+from splitbrain.loading.registry import installed
 from splitbrain.search.api import Counts, Exploration, Limits
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Until

@@ -5,7 +5,7 @@ from pathlib import Path
 import attrs
 import pytest
 
-from splitbrain.checks.rerun import rerun
+from splitbrain.runs.rerun import rerun
 from splitbrain.traces.schedule import dump, load
 from tests.support.counterexamples import STORED, model_of, stored_trace
 

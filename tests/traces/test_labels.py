@@ -9,9 +9,9 @@ from rich.console import Console
 from splitbrain import Environment, Id, Outcome, Outcomes, Send, reachable, upon
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.recording import record
-from splitbrain.checks.registry import Model
-from splitbrain.checks.rerun import rerun
+from splitbrain.loading.registry import Model
+from splitbrain.runs.recording import record
+from splitbrain.runs.rerun import rerun
 from splitbrain.traces import itf, schedule
 from splitbrain.traces.naming import rename, role_names
 from splitbrain.traces.story import story

@@ -3,8 +3,8 @@
 import re
 
 from splitbrain.checks.check import check
-from splitbrain.checks.recording import record
 from splitbrain.cli.options import choose
+from splitbrain.runs.recording import record
 from splitbrain.traces.itf import dump
 from splitbrain.traces.naming import rename, rename_text
 

@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 from attrs import evolve
 
-from splitbrain.checks.catalogue import read
-from splitbrain.checks.registry import find
+from splitbrain.catalogue.catalogue import read
+from splitbrain.loading.registry import find
 from splitbrain.models.non_blocking_commit.bugs import DecidesBeforeForwarding
 from splitbrain.models.non_blocking_commit.model import (
     ABORT,

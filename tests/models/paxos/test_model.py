@@ -6,10 +6,10 @@ from typing import Any
 import attrs
 import pytest
 
-from splitbrain.checks.catalogue import plan_of_bug, plan_of_scope, read
+from splitbrain.catalogue.catalogue import plan_of_bug, plan_of_scope, read
 from splitbrain.checks.check import check
-from splitbrain.checks.registry import find
 from splitbrain.errors import UnsoundError, UsageError
+from splitbrain.loading.registry import find
 from splitbrain.models.paxos import bugs
 from splitbrain.models.paxos.model import (
     Accept,

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from splitbrain.checks.catalogue import read
-from splitbrain.checks.registry import find
+from splitbrain.catalogue.catalogue import read
+from splitbrain.loading.registry import find
 from splitbrain.models.two_phase_backup.bugs import AbortsWhatIsCommitted
 from splitbrain.models.two_phase_backup.model import (
     ABORTED,

@@ -4,9 +4,9 @@ from typing import Any
 
 import pytest
 
-from splitbrain.checks.catalogue import plan_of_scope, read
+from splitbrain.catalogue.catalogue import plan_of_scope, read
 from splitbrain.checks.check import check
-from splitbrain.checks.registry import find
+from splitbrain.loading.registry import find
 from splitbrain.models.two_phase_commit.bugs import (
     ForgetsWithoutAcks,
     MajorityCommits,

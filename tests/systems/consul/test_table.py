@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.checks.registry import find
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.jobs import Job, scenario_plan
 from splitbrain.failures.searcher import Searcher
+from splitbrain.loading.registry import find
 from splitbrain.models.systems.consul.scenarios import FAULTS, LOSS, SPLIT, can_split, reduced
 from tests.support.systems import configured
 

@@ -19,8 +19,8 @@ from splitbrain import (
     step,
     timeout,
 )
-from splitbrain.checks.catalogue import Scope, plan_of_bug, plan_of_scope, read
-from splitbrain.checks.registry import find, installed
+from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.loading.registry import find, installed
 from splitbrain.search.api import Limits
 from splitbrain.table.encoding.capacities import NORMAL, TINY
 from splitbrain.table.encoding.packing import RowLayout

@@ -1,0 +1,185 @@
+"""Check a model from Python: `splitbrain.check(Raft(terms=1), crashes=1).assert_holds()`."""
+
+import inspect
+import warnings
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any, get_args
+
+import attrs
+
+from splitbrain.checks.check import Report, check
+from splitbrain.checks.long_search import with_storage
+from splitbrain.checks.plan import (
+    Plan,
+    requested_environment,
+    select_properties,
+    with_implied_faults,
+)
+from splitbrain.checks.planner import named_reductions
+from splitbrain.errors import UsageError
+from splitbrain.loading.registry import Model
+from splitbrain.runs.recording import record
+from splitbrain.search.api import WALKS, Limits, Search
+from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import Engine, SearchRequest, Until
+from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.text import trace_text
+from splitbrain.traces.trace import Trace
+
+
+@attrs.frozen(repr=False)
+class CheckReport:
+    """The result of `check`. `report` has all details of the search."""
+
+    report: Report
+
+    def __repr__(self) -> str:
+        """What an interactive session shows: the verdict, and how much was explored."""
+        told = [
+            f"{self.distinct:,} distinct states",
+            "complete" if self.complete else "not complete",
+        ]
+        broken = [name for name, verdict in self.verdicts.items() if verdict is Verdict.VIOLATED]
+        return f"<{self.verdict}: {', '.join([*broken, *told])}>"
+
+    @property
+    def verdict(self) -> Verdict:
+        """The worst verdict of any property."""
+        return self.report.verdict
+
+    @property
+    def distinct(self) -> int:
+        """The number of distinct states visited."""
+        return self.report.exploration.counts.distinct
+
+    @property
+    def complete(self) -> bool:
+        """Whether every reachable state was explored."""
+        return self.report.exploration.complete
+
+    @property
+    def reductions(self) -> list[str]:
+        """The names of the reductions that were applied."""
+        return self.report.reductions
+
+    @property
+    def limits_reached(self) -> tuple[str, ...]:
+        """The handlers whose `limit` cut some run of a complete search short."""
+        return self.report.limits
+
+    @property
+    def verdicts(self) -> dict[str, Verdict]:
+        """The verdict on each property, by its name."""
+        return {result.property.name: result.verdict for result in self.report.results}
+
+    @property
+    def traces(self) -> dict[str, Trace]:
+        """The counterexamples by property name, shortest first."""
+        return {r.property.name: record(self.report, r) for r in self.report.decisive}
+
+    def assert_holds(self) -> None:
+        """Raise AssertionError unless every property holds: violated, vacuous and undetermined fail."""
+        self._raise_violation()
+        if self.verdict is not Verdict.HOLDS:
+            failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
+            lines = [f"{r.property.name} is {r.verdict}: {r.reason}" for r in failed]
+            raise AssertionError(
+                "\n".join(lines) or f"undetermined: {self.report.exploration.stopped}"
+            )
+        if not self.report.results:
+            raise AssertionError("no property was checked: list some in the model's `properties`")
+
+    def raise_if_violated(self) -> None:
+        """Deprecated in favour of `assert_holds`: this passes on vacuous and undetermined results."""
+        advice = (
+            "raise_if_violated() passes on vacuous and undetermined results: use assert_holds()"
+        )
+        if self.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED):
+            warnings.warn(f"the result is {self.verdict}, but {advice}", stacklevel=2)
+        else:
+            warnings.warn(advice, DeprecationWarning, stacklevel=2)
+        self._raise_violation()
+
+    def _raise_violation(self) -> None:
+        if self.verdict is Verdict.VIOLATED:
+            raise AssertionError(trace_text(next(iter(self.traces.values()))))
+
+
+def check_model(
+    model: Protocol,
+    *,
+    properties: tuple[str, ...] = (),
+    search: Search = "bfs",
+    symmetry: bool = False,
+    max_states: int | None = None,
+    time_limit: float | None = None,
+    go_on: bool = False,
+    all_properties: bool = False,
+    engine: Engine = "auto",
+    workers: int = 1,
+    depth: int | None = None,
+    seed: int = 0,
+    walks: int = WALKS,
+    max_memory: int | None = None,
+    spill: str | Path | None = None,
+    cluster: str | None = None,
+    checkpoint: str | Path | None = None,
+    resume: str | Path | None = None,
+    reduce: bool | Iterable[str] = False,
+    **world: Any,
+) -> CheckReport:
+    """Check every interleaving of a model, as `splitbrain check` does.
+
+    The options are those of the command line. properties: names; the model's defaults if empty.
+    time_limit: seconds. max_memory: bytes. go_on: `--continue`. world: changes to the model's
+    environment, such as crashes=1. spill, checkpoint, resume: directories. cluster: "local", "auto"
+    or "HOST:PORT". reduce: True, or some of "symmetry", "dead-messages" and "deferred-replies".
+    Tables are never cached on disk.
+
+    Raises UsageError for an invalid option and ModelError for an invalid model.
+    """
+    if isinstance(model, type):
+        call = ".model()" if hasattr(model, "__protocol__") else "()"
+        raise UsageError(f"{model.__name__} is a class: write check({model.__name__}{call})")
+    limits = Limits(max_states, depth, time_limit, max_memory, walks)
+    until: Until = "decided" if go_on else "violated"
+    request = SearchRequest(
+        search, engine, symmetry, seed, workers, limits, until, reduce=named_reductions(reduce)
+    )
+    _validate(request)
+    cls = type(model)
+    file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
+    plan = Plan(
+        Model(f"{file}:{cls.__name__}", cls),
+        model,
+        requested_environment(model, with_implied_faults(model, world)),
+        select_properties(model, properties, "all" if all_properties else "promised"),
+        request,
+    )
+    folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
+    return CheckReport(check(with_storage(plan, _directory("spill", spill), cluster, *folders)))
+
+
+def _directory(name: str, value: str | Path | None) -> Path | None:
+    try:
+        return None if value is None else Path(value)
+    except TypeError as error:
+        raise UsageError(f"{name}: {value!r} is not the path of a directory") from error
+
+
+def _validate(request: SearchRequest) -> None:
+    for name, choices in (("search", get_args(Search)), ("engine", get_args(Engine))):
+        if getattr(request, name) not in choices:
+            raise UsageError(
+                f"{name}: {getattr(request, name)!r} is not one of {', '.join(choices)}"
+            )
+    limits = request.limits
+    for name, value, least in (
+        ("workers", request.workers, 1),
+        ("walks", limits.walks, 1),
+        ("depth", limits.depth or 0, 0),
+        ("max_memory", limits.memory or 1, 1),
+    ):
+        if type(value) is not int or value < least:
+            raise UsageError(f"{name}: {value!r} is not an integer of at least {least}")

@@ -1,0 +1,1 @@
+"""The regression suite, and other batches of checks."""

@@ -1,0 +1,320 @@
+"""The catalogue of a model: scopes with exact counts, and bugs as data (`models/NAME/bugs.toml`).
+
+A `[[scope]]` row states what a complete search of the correct model counts; a `[[bug]]` row breaks
+one rule and states which property fails, after how many steps, and that the control holds.
+"""
+
+import re
+import tomllib
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any, TypeVar, get_origin
+
+import attrs
+import tomlkit
+
+from splitbrain.checks.plan import Plan, requested_environment, select_properties
+from splitbrain.checks.planner import named_reductions
+from splitbrain.errors import SplitbrainError, UsageError, did_you_mean
+from splitbrain.loading.entry_points import kebab
+from splitbrain.loading.registry import Model
+from splitbrain.search.request import SearchRequest
+from splitbrain.traces.versions import version_problem
+
+#: The format version. A catalogue without a `version` key has version 1.
+VERSION = 1
+#: The values of a bug's `kind`, and their definitions.
+KINDS = {
+    "reported-bug": "a defect reported in a real implementation or a published algorithm",
+    "misconfiguration": "a correct implementation with unsafe settings",
+    "documented-limit": "behaviour that the design accepts or excludes by assumption",
+    "textbook-mutation": "a rule broken on purpose, with no known incident",
+}
+#: Ids in shipped catalogues that mean nothing outside this project.
+_INTERNAL_ID = re.compile(r"(2PC|BUL|E|ES|K|MPX|PAX|RAFT|RC|RS)-\d.*|[a-z0-9-]+")
+
+R = TypeVar("R", "Scope", "Bug")
+#: Rows of one kind, or of both.
+AnyRow = TypeVar("AnyRow", bound="Scope | Bug")
+
+
+#: What a key holds in TOML, as Python has it and in words, by the type of its field.
+_TOML: dict[Any, tuple[type, str]] = {
+    str: (str, "a string"),
+    int: (int, "an integer"),
+    bool: (bool, "true or false"),
+    tuple: (list, "an array of strings"),
+    Mapping: (dict, "a table"),
+}
+
+
+#: What a name may be: it is also that of a file, and stands behind a slash.
+_NAME = re.compile(r"\w[\w.-]*")
+
+
+class CatalogueError(SplitbrainError):
+    """A catalogue file cannot be read, or a row has an unknown or missing key."""
+
+    exit_code = 30
+
+
+@attrs.frozen(kw_only=True)
+class Scope:
+    """A complete search and its counts.
+
+    ids: other names. set: knobs. variant: the class in `bugs.py` that is explored in place of
+    the model: it has a better rule, or a worse one that does no harm in this scope. world: what differs
+    from the model's default environment. properties: those checked (the promised ones if empty). slow:
+    left out of a run unless it is asked for.
+    """
+
+    name: str
+    story: str
+    ids: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    variant: str = ""
+    set: Mapping[str, Any] = attrs.field(factory=dict)
+    world: Mapping[str, Any] = attrs.field(factory=dict)
+    properties: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    symmetry: bool = False
+    reduce: bool = False
+    #: Of a shipped model: `bless` replaces any entries by digests. See `splitbrain.search.verified`.
+    verified: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    verdict: str = "holds"
+    distinct: int = 0
+    transitions: int = 0
+    depth: int = 0
+    slow: bool = False
+
+
+@attrs.frozen(kw_only=True)
+class Bug:
+    """A documented bug: the rule that is broken, what fails, and the control that holds.
+
+    variant: the class in `bugs.py` that replaces the rule; the control is the model itself. repair: the
+    class there that has the right rule, where the model has the wrong one. set: the knobs of both runs.
+    control: those set otherwise in the control, where settings make the bug. ids: its names
+    elsewhere, such as the numbers of tickets. depth: the least number of steps to the violation.
+    control_distinct, control_transitions: the control's counts. source: where the bug is documented.
+    story: what happens, for people. kind: one of KINDS, or "" if unclassified.
+    """
+
+    name: str
+    title: str
+    property: str
+    source: str
+    story: str
+    variant: str = ""
+    repair: str = ""
+    kind: str = ""
+    ids: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    control: Mapping[str, Any] = attrs.field(factory=dict)
+    set: Mapping[str, Any] = attrs.field(factory=dict)
+    world: Mapping[str, Any] = attrs.field(factory=dict)
+    depth: int = 0
+    control_distinct: int = 0
+    control_transitions: int = 0
+    slow: bool = False
+    #: Whether the control is searched with `--reduce`. The bug never is, so that its trace is shortest.
+    reduce: bool = False
+    #: The servers, with versions, on which `splitbrain reproduce` has shown the bug.
+    reproduced_on: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+
+
+@attrs.frozen
+class Catalogue:
+    """The rows of one model."""
+
+    model: Model
+    path: Path
+    scopes: tuple[Scope, ...]
+    bugs: tuple[Bug, ...]
+
+    @property
+    def rows(self) -> tuple[Scope | Bug, ...]:
+        """All rows, the scopes first."""
+        return (*self.scopes, *self.bugs)
+
+    @property
+    def system(self) -> str:
+        """What full names begin with: the name of the installed model, or of the user's file."""
+        if ".py" not in self.model.name:
+            return self.model.name
+        return self.path.parent.name if self.path.name == "bugs.toml" else self.path.stem
+
+    def full_name(self, row: Scope | Bug) -> str:
+        """The name of a row among those of all models, such as `raft/two-terms`."""
+        return f"{self.system}/{row.name}"
+
+    def references(self, row: Scope | Bug) -> tuple[str, ...]:
+        """The ids of a row that are printed. The others are only accepted as aliases."""
+        if not self.model.protocol.__module__.startswith("splitbrain.models."):
+            return row.ids
+        public = (id for id in row.ids if not _INTERNAL_ID.fullmatch(id))
+        return tuple(dict.fromkeys(id.replace("EUREKA-", "Netflix/eureka#") for id in public))
+
+    def stored_trace(self, bug: Bug) -> Path:
+        """Where the counterexample of a bug is kept."""
+        path = self.path.parent / "counterexamples" / f"{bug.name}.trace"
+        # Release 34e2fff stored ITF files.
+        itf = path.with_suffix(".json")
+        return itf if not path.exists() and itf.exists() else path
+
+
+#: A row, and the catalogue that it belongs to.
+Row = tuple[Catalogue, Scope | Bug]
+
+
+def read(model: Model) -> Catalogue:
+    """The catalogue beside the model's file. Raises CatalogueError."""
+    path = model.catalogue
+    if path is None:
+        raise UsageError(f"{model.name} has no catalogue: expected NAME.toml beside the model")
+    try:
+        document = tomllib.loads(path.read_text(encoding="utf-8"))
+    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
+        raise CatalogueError(f"{path}: {error}") from error
+    if problem := version_problem(document.pop("version", 1), VERSION):
+        raise CatalogueError(f"{path}: {problem}")
+    if unknown := set(document) - {"scope", "bug"}:
+        name = min(unknown)
+        raise CatalogueError(
+            f"{path}: unknown table {name!r}{did_you_mean(name, ['scope', 'bug'])}:"
+            " a catalogue has [[scope]] and [[bug]]"
+        )
+    scopes = tuple(_row(path, Scope, row) for row in _tables(path, document, "scope"))
+    bugs = tuple(_row(path, Bug, row) for row in _tables(path, document, "bug"))
+    found = Catalogue(model, path, scopes, bugs)
+    _check_names(found)
+    return found
+
+
+def _check_names(catalogue: Catalogue) -> None:
+    """Refuse a name that is none, and one that two rows have, as a name or an id."""
+    owners: dict[str, Scope | Bug] = {}
+    for row in catalogue.rows:
+        if _NAME.fullmatch(row.name) is None:
+            raise CatalogueError(
+                f"{catalogue.path}: {row.name!r} is not a valid name: use words and hyphens, such"
+                " as forgotten-vote"
+            )
+        for name in (row.name, *row.ids):
+            if owners.setdefault(_folded(name), row) is not row:
+                raise CatalogueError(
+                    f"{catalogue.path}: two rows are called {name!r}: names and ids must differ"
+                )
+
+
+def _folded(name: str) -> str:
+    """What is compared of a name that a user writes: neither case nor underscores matter."""
+    return kebab(name).lower()
+
+
+def is_called(name: str, *known: str) -> bool:
+    """Whether a user who writes `name` means one of these names."""
+    return _folded(name) in map(_folded, known)
+
+
+def find_row(
+    name: str, rows: Iterable[tuple[Catalogue, AnyRow]], what: str, others: Iterable[str] = ()
+) -> tuple[Catalogue, AnyRow]:
+    """The row of this full name; a name or an id alone will do where only one row has it.
+
+    what: a word for what is looked for; others: names of what else that may be. Raises UsageError.
+    """
+    found, known = [], [*others]
+    for catalogue, row in rows:
+        names = (catalogue.full_name(row), row.name, *row.ids, *catalogue.references(row))
+        known += names
+        # Of owner/project#31801 and KAFKA-10527 the number is enough.
+        numbers = (number for id in row.ids for number in re.findall(r"[#-]([0-9]+)$", id))
+        if is_called(name, *names, *(f"{catalogue.system}/{id}" for id in row.ids), *numbers):
+            found.append((catalogue, row))
+    if len(found) == 1:
+        return found[0]
+    if found:
+        options = " or ".join(catalogue.full_name(row) for catalogue, row in found)
+        raise UsageError(f"{name} matches several rows: write {options}")
+    hint = (
+        did_you_mean(name, known)
+        or ": splitbrain bugs lists the bugs, and splitbrain show lists all rows of a model"
+    )
+    raise UsageError(f"unknown {what} {name!r}{hint}")
+
+
+def _tables(path: Path, document: Mapping[str, Any], name: str) -> list[Mapping[str, Any]]:
+    tables = document.get(name, [])
+    if not (isinstance(tables, list) and all(isinstance(table, dict) for table in tables)):
+        raise CatalogueError(f"{path}: write each {name} as a table of its own, under [[{name}]]")
+    return tables
+
+
+def _row(path: Path, kind: type[R], row: Mapping[str, Any]) -> R:
+    fields = attrs.fields_dict(kind)
+    where = f"{path}: {kind.__name__.lower()} {row.get('name', '(without a name)')}"
+    for key in row:
+        if key not in fields:
+            raise CatalogueError(f"{where}: unknown key {key!r}{did_you_mean(key, fields)}")
+        # bool is an int to Python, but `depth = true` is a slip.
+        kind_of_value, name_of_kind = _TOML[get_origin(fields[key].type) or fields[key].type]
+        value = row[key]
+        strings = not isinstance(value, list) or all(isinstance(item, str) for item in value)
+        if type(value) is not kind_of_value or not strings:
+            raise CatalogueError(f"{where}: {key} must be {name_of_kind}, not {value!r}")
+    for name, field in fields.items():
+        if field.default is attrs.NOTHING and not row.get(name):
+            raise CatalogueError(f"{where}: {name} is missing or empty")
+    if kind is Bug and not (row.get("variant") or row.get("control") or row.get("repair")):
+        raise CatalogueError(
+            f"{where}: specify the defect: variant (a faulty class in bugs.py), control (the"
+            " correct settings) or repair (a corrected class in bugs.py)"
+        )
+    if "kind" in row and row["kind"] not in KINDS:
+        raise CatalogueError(
+            f"{where}: unknown kind {row['kind']!r}; use one of {', '.join(KINDS)}"
+        )
+    return kind(**row)
+
+
+def plan_of_scope(model: Model, scope: Scope) -> Plan:
+    """The search that the row speaks of."""
+    if scope.variant:
+        model = model.variant(scope.variant)
+    protocol = model.build(scope.set)
+    return Plan(
+        model,
+        protocol,
+        requested_environment(protocol, scope.world),
+        select_properties(protocol, scope.properties),
+        SearchRequest(
+            symmetry=scope.symmetry,
+            until="explored",
+            reduce=named_reductions(scope.reduce),
+            trusts_catalogue=False,
+        ),
+    )
+
+
+def model_of_bug(model: Model, bug: Bug, control: bool = False) -> Model:
+    """The model with the broken rule, or with the right one."""
+    variant = bug.repair if control else bug.variant
+    return model.variant(variant) if variant else model
+
+
+def plan_of_bug(model: Model, bug: Bug, control: bool = False) -> Plan:
+    """The broken run of a bug, or its control: the same scope with the correct rule."""
+    model = model_of_bug(model, bug, control)
+    protocol = model.build({**bug.set, **bug.control} if control else bug.set)
+    environment = requested_environment(protocol, bug.world)
+    reduce = named_reductions(control and bug.reduce)
+    request = SearchRequest(until="explored" if control else "decided", reduce=reduce)
+    return Plan(model, protocol, environment, select_properties(protocol, [bug.property]), request)
+
+
+def rewrite(catalogue: Catalogue, numbers: Mapping[str, Mapping[str, Any]]) -> str:
+    """The text of the catalogue file with these keys of these rows set, all else as it stands."""
+    document = tomlkit.parse(catalogue.path.read_text(encoding="utf-8"))
+    for table in ("scope", "bug"):
+        for row in document.get(table, []):
+            for key, value in numbers.get(row["name"], {}).items():
+                row[key] = value
+    return tomlkit.dumps(document)

@@ -1,0 +1,166 @@
+"""Running the rows of a catalogue: what is found, and in what it is not as the row says."""
+
+from collections.abc import Iterable, Iterator
+from time import monotonic
+from typing import Any
+
+import attrs
+
+from splitbrain.catalogue.catalogue import Bug, Catalogue, Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.catalogue.pool import worker_pool
+from splitbrain.checks.check import Report, check
+from splitbrain.checks.planner import plan_searches
+from splitbrain.errors import ModelError, SplitbrainError, UsageError
+from splitbrain.loading.registry import find
+from splitbrain.runs import recording
+from splitbrain.runs.recording import record
+from splitbrain.runs.rerun import rerun
+from splitbrain.runs.stored import plan_of
+from splitbrain.search.monitor import Verdict
+from splitbrain.search.verified import digest
+from splitbrain.traces.errors import TraceError
+from splitbrain.traces.schedule import Schedule, dump
+from splitbrain.traces.schedule import read as read_trace
+
+
+@attrs.frozen
+class RowResult:
+    """How a row turned out.
+
+    name: the row's full name. wrong: what is not as expected and must be mended by hand. stale: what
+    `bless` rewrites: numbers and the stored trace. found: the numbers of this run. trace: the shortest
+    counterexample, as it is stored, or "".
+    """
+
+    name: str
+    model: str
+    row: Scope | Bug
+    seconds: float
+    wrong: tuple[str, ...] = ()
+    stale: tuple[str, ...] = ()
+    found: dict[str, Any] = attrs.field(factory=dict)
+    trace: str = ""
+
+    @property
+    def problems(self) -> tuple[str, ...]:
+        """All that is not as the row says, the gravest first."""
+        return (*self.wrong, *self.stale)
+
+    @property
+    def ok(self) -> bool:
+        """Whether everything is as the row says."""
+        return not self.problems
+
+
+def run(model: str, name: str) -> RowResult:
+    """Run one row of a model's catalogue. An error of ours is a problem of the row."""
+    catalogue = read(find(model))
+    row = next(row for row in catalogue.rows if row.name == name)
+    begun = monotonic()
+    try:
+        parts = _scope(catalogue, row) if isinstance(row, Scope) else _bug(catalogue, row)
+    except (SplitbrainError, TraceError) as error:
+        parts = {"wrong": (str(error),)}
+    return RowResult(catalogue.full_name(row), model, row, monotonic() - begun, **parts)
+
+
+def run_all(rows: Iterable[tuple[str, str]], jobs: int) -> Iterator[RowResult]:
+    """Run (model, row) pairs, several at a time; results come in the order of the rows."""
+    pairs = list(rows)
+    if jobs == 1 or len(pairs) < 2:
+        yield from (run(*pair) for pair in pairs)
+        return
+    with worker_pool(min(jobs, len(pairs))) as pool:
+        for future in [pool.submit(run, *pair) for pair in pairs]:
+            yield future.result()
+
+
+def _searched(report: Report) -> Report:
+    """The report. Ctrl-C ends the whole run of rows. Raises ModelError where the model fails."""
+    if report.exploration.interrupted:
+        raise KeyboardInterrupt
+    if report.exploration.failure is not None:
+        raise ModelError(report.exploration.failure.message)
+    return report
+
+
+def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
+    plan = plan_of_scope(catalogue.model, row)
+    report = _searched(check(plan))
+    counts = report.exploration.counts
+    found: dict[str, Any] = {
+        "distinct": counts.distinct,
+        "transitions": counts.transitions,
+        "depth": counts.depth,
+    }
+    wrong = []
+    schedule = plan_searches(plan)
+    if row.verified:
+        found["verified"] = tuple(
+            digest(s.narrow(plan).system(), s.properties, s.reductions) for s in schedule.searches
+        )
+    given_up = (item for item in report.dropped.items() if item[0] not in schedule.dropped)
+    wrong += [f"{name} does not apply: {why}" for name, why in given_up]
+    if report.verdict != row.verdict:
+        wrong.append(f"the verdict is {report.verdict}, expected {row.verdict}")
+    if not report.exploration.complete:
+        wrong.append(f"the search is not complete: {report.exploration.stopped}")
+    return {"wrong": tuple(wrong), "stale": _differences(row, found), "found": found}
+
+
+def _bug(catalogue: Catalogue, row: Bug) -> dict[str, Any]:
+    broken = _searched(check(plan_of_bug(catalogue.model, row)))
+    control = _searched(check(plan_of_bug(catalogue.model, row, control=True)))
+    found: dict[str, Any] = {}
+    wrong, trace = [], ""
+    (result,), (held,) = broken.results, control.results
+    if result.verdict is Verdict.VIOLATED and result.run is not None:
+        found["depth"] = len(result.run) - 1
+        trace = dump(record(broken, result))
+    else:
+        wrong.append(f"{row.property} is not violated: {result.verdict}")
+    if held.verdict is Verdict.HOLDS:
+        counts = control.exploration.counts
+        found |= {"control_distinct": counts.distinct, "control_transitions": counts.transitions}
+    else:
+        words = filter(None, ("the control does not hold", held.verdict, held.reason))
+        wrong.append(": ".join(words))
+    stale = _differences(row, found) or _stored(catalogue, row)
+    return {"wrong": tuple(wrong), "stale": stale, "found": found, "trace": trace}
+
+
+def _differences(row: Scope | Bug, found: dict[str, Any]) -> tuple[str, ...]:
+    return tuple(
+        f"{key} is {value}, expected {getattr(row, key)}"
+        for key, value in found.items()
+        if value != getattr(row, key)
+    )
+
+
+def _stored(catalogue: Catalogue, row: Bug) -> tuple[str, ...]:
+    """What is wrong with the stored counterexample."""
+    path = catalogue.stored_trace(row)
+    if not path.exists():
+        return (
+            f"no counterexample is stored at {path}: run splitbrain bless {catalogue.full_name(row)}",
+        )
+    try:
+        schedule, plan = read_trace(path), plan_of_bug(catalogue.model, row)
+        # A file may have moved since; its class has the same name.
+        if schedule.model.rpartition(":")[2] != plan.model.name.rpartition(":")[2]:
+            return (f"{path.name} is a trace of {schedule.model}, not of {plan.model.name}",)
+        if isinstance(schedule, Schedule):
+            made, outcome = plan_of(schedule, plan.model), rerun(schedule, plan.model).outcome
+        else:
+            made, outcome = (
+                recording.plan_of(schedule, plan.model),
+                recording.replayed(schedule, plan.model),
+            )
+    except (TraceError, UsageError) as error:
+        return (f"{path.name}: {error}",)
+    if not outcome.ok:
+        return (f"{path.name} departs at step {outcome.departs}: {outcome.why}",)
+    same = (made.protocol, made.environment, schedule.property, schedule.length)
+    if same != (plan.protocol, plan.environment, row.property, row.depth):
+        return (f"{path.name} differs from its row in scope, property or length",)
+    return ()

@@ -1,0 +1,1 @@
+"""Tests the assumptions behind a search after it has run."""

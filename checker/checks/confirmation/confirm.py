@@ -1,0 +1,104 @@
+"""Confirms a search: determinism, symmetry, and each of its runs."""
+
+import attrs
+
+from splitbrain.checks.confirmation.hash_seeds import HashSeeds
+from splitbrain.checks.confirmation.shortening import shorten
+from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.task import Task
+from splitbrain.errors import SplitbrainError
+from splitbrain.search.api import Exploration
+from splitbrain.search.determinism import ask_again, walk_again
+from splitbrain.search.fair_lassos import lasso_objection
+from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
+from splitbrain.search.shift_symmetry import verify_shifts
+from splitbrain.search.verified import is_verified
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.stateful import Stateful
+from splitbrain.spec.views import check_fields
+
+
+@attrs.define
+class Confirmed:
+    """What is left of a search once the model was asked again. lengths: of runs, before they were
+    shortened."""
+
+    exploration: Exploration
+    lengths: dict[str, int] = attrs.field(factory=dict)
+    symmetry_checked: float = 1.0
+    rests_on_catalogue: bool = False
+
+
+def confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> Confirmed:
+    """Check that the model gives the same answers again, shorten runs, and check the symmetry.
+
+    A limit may come first, as in the search itself.
+    """
+    exploration = found.exploration
+    confirmed = Confirmed(exploration)
+    witnesses_shown = all(prop.kind == "reachable" for prop in plan.properties)
+    try:
+        # What a limit has ended rests on the runs it has found, not on all that it was told.
+        if not exploration.halted:
+            ask_again(task.system, found.monitor)
+            seeds.verify(task.system, found.monitor, task.watchdog)
+        if exploration.complete:
+            check_fields(plan.properties, task.system.model_cache.views_seen())
+        for prop in plan.properties:
+            recovery = found.monitor.recoveries.get(prop.name)
+            if recovery and recovery.lasso:
+                walk_again(plan.system(), prop, recovery.lasso.run)
+                if prop.is_liveness and (
+                    why := lasso_objection(plan.system(), prop, recovery.lasso)
+                ):
+                    raise SplitbrainError(f"the lasso of {prop.name} is wrong: {why}")
+            elif run := exploration.runs.get(prop.name):
+                walk_again(plan.system(), prop, run)
+                reduced = task.reductions - {SYMMETRY}
+                if plan.request.search != "bfs" or prop.name in exploration.walked or reduced:
+                    confirmed.lengths[prop.name] = len(run) - 1
+                    if prop.kind != "reachable" or witnesses_shown:
+                        exploration.runs[prop.name] = shorten(task.system, prop, run)
+        stuck = any(recovery.lasso for recovery in found.monitor.recoveries.values())
+        if EPOCH_SHIFT in task.reductions and (exploration.complete or stuck):
+            verify_shifts(task.system, found.monitor)
+        # The run to a failure is a real one, whatever the processes are called.
+        if (
+            task.symmetry
+            and plan.request.symmetry
+            and exploration.failure is None
+            and not exploration.halted
+        ):
+            counts = exploration.counts
+            counts.phase = "checking symmetry"
+            if task.progress is not None:
+                task.progress(counts)
+            # A counterexample is a real run. Only claims about all runs depend on the symmetry.
+            exhaustive = exploration.complete or stuck
+            trusted = exhaustive and plan.request.trusts_catalogue
+            trusted = trusted and is_verified(task.system, plan.properties, task.reductions)
+            confirmed.symmetry_checked, confirmed.rests_on_catalogue = 0.0, trusted
+            confirmed.symmetry_checked = task.symmetry.verify(
+                found.monitor, exhaustive and not trusted
+            )
+    except Stopped as stopped:
+        confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
+    except MemoryError:
+        confirmed.exploration = attrs.evolve(exploration, stopped=StopReason("memory"))
+    return confirmed
+
+
+def confirm_stateful(plan: Plan, found: SearchResult, confirmed: Confirmed) -> tuple[str, ...]:
+    """Let a model that holds its own state confirm the search. Returns its notes."""
+    if not isinstance(plan.protocol, Stateful):
+        return ()
+    exploration = confirmed.exploration
+    lassos = [r.lasso.run for r in found.monitor.recoveries.values() if r.lasso]
+    runs = [plan.from_start(run) for run in (*exploration.runs.values(), *lassos)]
+    try:
+        return plan.protocol.confirm(runs, exploration.complete or bool(lassos))
+    except Stopped as stopped:
+        confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
+        return plan.protocol.confirm(runs, False)

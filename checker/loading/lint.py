@@ -1,0 +1,283 @@
+"""Finds what is probably not meant in a model, from its source. Only loading the model runs code."""
+
+import ast
+import inspect
+from collections.abc import Callable, Iterator
+from functools import cache
+from itertools import chain
+from types import FunctionType
+from typing import Any, Literal
+
+import attrs
+
+from splitbrain.errors import is_engine
+from splitbrain.loading.source import names_used, reachable, tree_of, value_of
+from splitbrain.spec.components import components
+from splitbrain.spec.knobs import knobs_of
+from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
+from splitbrain.spec.roles import belongs, named
+from splitbrain.spec.views import classes_in
+
+Rule = Literal["bound", "handler", "message", "role", "outcome", "component"]
+
+
+@attrs.frozen
+class Finding:
+    """What is probably not meant, and where.
+
+    rule: a bound that stands elsewhere than in `limit`, a method that looks like a handler and has no
+    decorator, a message that nobody receives, a handler for a role that no process has, a component
+    whose change is in no outcome, or one that no handler takes.
+    """
+
+    file: str
+    line: int
+    rule: Rule
+    text: str
+
+
+def lint(protocol: type[Protocol]) -> tuple[Finding, ...]:
+    """What is probably not meant in a model, in the order of its lines."""
+    table = handlers(protocol)
+    found = chain(
+        _bounds(protocol, table),
+        _forgotten(protocol, table),
+        _untaken(protocol, table),
+        _undecorated(protocol),
+        _unreceived(protocol, table),
+        _without_role(protocol, table),
+    )
+    return tuple(sorted(dict.fromkeys(found), key=lambda each: (each.file, each.line, each.text)))
+
+
+def _finding(function: Callable[..., Any], node: Any, rule: Rule, text: str) -> Finding:
+    return Finding(inspect.getfile(function), node.lineno, rule, text)
+
+
+# -- bounds ----------------------------------------------------------------------------------
+
+
+def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+    """Conditions that end what a process does at a bound of the scope, and are taken for rules."""
+    # Most rules ask for the number of processes.
+    bounds = {knob.name for knob in knobs_of(protocol) if knob.bounds} - {"nodes"}
+    for handler in table:
+        if handler.kind == "request":
+            # Clients lead nowhere that progress is judged by.
+            continue
+        function = getattr(protocol, handler.name)
+        for reached, tree in reachable(protocol, function):
+            for condition in _refusals(tree):
+                for knob in _compared(protocol, reached, condition) & bounds:
+                    text = f"{handler.name} does nothing beyond the bound {knob}"
+                    yield _finding(reached, condition, "bound", f"{text}: {_remedy(handler)}")
+        if handler.when is None or (guard := tree_of(handler.when)) is None:
+            continue
+        for knob in _compared(protocol, handler.when, guard) & bounds:
+            text = f"when stops {handler.name} at the bound {knob}"
+            yield _finding(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
+        for field in _counted(tree_of(function)) & _capped(guard):
+            text = f"the guard (when) of {handler.name} bounds the counter {field}"
+            yield _finding(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
+
+
+def _remedy(handler: Handler) -> str:
+    if handler.kind in ("timeout", "poll", "meet"):
+        return "if this is a bound and not a rule, write it as limit=lambda self, s: ..."
+    return "bound the triggering timeout or poll with limit="
+
+
+@cache
+def _refusals(tree: ast.AST) -> tuple[ast.expr, ...]:
+    """The conditions on which a function returns (): the event is not enabled."""
+    found = []
+    for node in ast.walk(tree):
+        match node:
+            case ast.If(test=test, body=[ast.Return(value=ast.Tuple(elts=[]))]):
+                found.append(test)
+            case ast.Return(value=ast.IfExp(test=test, body=body, orelse=other)):
+                if any(isinstance(end, ast.Tuple) and not end.elts for end in (body, other)):
+                    found.append(test)
+    return tuple(found)
+
+
+def _compared(protocol: type[Protocol], function: Any, condition: ast.AST) -> set[str]:
+    """The knobs with which a condition, or a method that it asks, compares a field."""
+    trees = [condition]
+    for part in ast.walk(condition):
+        called = value_of(protocol, function, part.func) if isinstance(part, ast.Call) else None
+        if isinstance(called, FunctionType) and (tree := tree_of(called)) is not None:
+            trees.append(tree)
+    comparisons = [
+        part for tree in trees for part in ast.walk(tree) if isinstance(part, ast.Compare)
+    ]
+    return {
+        knob
+        for comparison in comparisons
+        for knob in _attributes(comparison, "self")
+        if _attributes(comparison, "s")
+    }
+
+
+def _attributes(tree: ast.AST, owner: str) -> set[str]:
+    """The attributes of the variable of this name."""
+    return {
+        part.attr
+        for part in ast.walk(tree)
+        if isinstance(part, ast.Attribute)
+        and isinstance(part.value, ast.Name)
+        and part.value.id == owner
+    }
+
+
+def _counted(tree: ast.AST) -> set[str]:
+    """The fields that a handler raises by a number, as in `evolve(s, term=s.term + 1)`."""
+    return {
+        part.arg
+        for part in ast.walk(tree)
+        if isinstance(part, ast.keyword)
+        and part.arg is not None
+        and isinstance(part.value, ast.BinOp)
+        and isinstance(part.value.op, ast.Add)
+        and part.arg in _attributes(part.value, "s")
+    }
+
+
+def _capped(guard: ast.AST) -> set[str]:
+    """The fields that must be below a number."""
+    return {
+        part.left.attr
+        for part in ast.walk(guard)
+        if isinstance(part, ast.Compare)
+        and isinstance(part.left, ast.Attribute)
+        and isinstance(part.ops[0], ast.Lt | ast.LtE)
+        and isinstance(part.comparators[0], ast.Constant | ast.Name)
+    }
+
+
+# -- what takes part in a step ---------------------------------------------------------------
+
+
+def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+    """What a handler makes of a component or another process, and no outcome gives back."""
+    for handler in table:
+        function = getattr(protocol, handler.name)
+        tree, taken = tree_of(function), {share.name for share in handler.shares}
+        if handler.kind == "meet" and not handler.reply:
+            taken.add(tuple(inspect.signature(function).parameters)[2])
+        if tree is None or not taken:
+            continue
+        given = {part.arg for part in ast.walk(tree) if isinstance(part, ast.keyword)}
+        names = [part for part in ast.walk(tree) if isinstance(part, ast.Name)]
+        for name in names:
+            if isinstance(name.ctx, ast.Store) and name.id in taken - given:
+                text = f"{handler.name} changes {name.id} but returns it in no outcome"
+                remedy = f"write Outcome(..., {name.id}={name.id})"
+                yield _finding(function, name, "outcome", f"{text}: {remedy}")
+
+
+def _untaken(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+    """Components that are part of each state, and that no process ever reads or writes."""
+    taken = {share.name for handler in table for share in handler.shares}
+    for component in components(protocol):
+        if component.name not in taken:
+            function = getattr(protocol, component.name)
+            text = f"no handler takes the component {component.name}: name it in a signature"
+            yield Finding(
+                inspect.getfile(function), function.__code__.co_firstlineno, "component", text
+            )
+
+
+# -- handlers --------------------------------------------------------------------------------
+
+
+def _undecorated(protocol: type[Protocol]) -> Iterator[Finding]:
+    """Methods that nobody calls and that give what a handler gives."""
+    decorated = {handler.name for handler in handlers(protocol)}
+    own = [cls for cls in protocol.__mro__ if not is_engine(cls.__module__) and cls is not object]
+    named = {name for cls in own for name in names_used(cls)}
+    for cls in own:
+        above = cls.__mro__[1:]
+        for name, function in vars(cls).items():
+            # A method that replaces another one is called where that one was.
+            if (
+                not isinstance(function, FunctionType)
+                or name in decorated | named
+                or any(name in vars(base) for base in above)
+            ):
+                continue
+            tree = tree_of(function)
+            if tree is not None and _makes_outcome(protocol, function):
+                text = f"{name} looks like a handler, but is never called"
+                remedy = (
+                    "write @upon(Message), @timeout(), @poll(...), @meet() or @request() above it"
+                )
+                yield _finding(function, tree, "handler", f"{text}: {remedy}")
+
+
+def _makes_outcome(protocol: type[Protocol], function: Any) -> bool:
+    return any(
+        isinstance(part, ast.Call) and value_of(protocol, reached, part.func) is Outcome
+        for reached, tree in reachable(protocol, function)
+        for part in ast.walk(tree)
+    )
+
+
+# -- messages --------------------------------------------------------------------------------
+
+
+def _unreceived(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+    """Messages that are sent and that no method handles."""
+    received = {handler.message for handler in table}
+    for function, tree in reachable(protocol, *(getattr(protocol, h.name) for h in table)):
+        for message, node in _sent(protocol, function, tree):
+            if message not in received:
+                text = f"{message.__name__} is sent, but has no handler"
+                remedy = f"add a method with @upon({message.__name__})"
+                yield _finding(function, node, "message", f"{text}: {remedy}")
+
+
+def _sent(protocol: type[Protocol], function: Any, tree: ast.AST) -> Iterator[tuple[type, ast.AST]]:
+    """The classes of messages that a function gives to `Send` or `to`."""
+    made = {
+        target.id: node.value
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Assign)
+        for target in node.targets
+        if isinstance(target, ast.Name)
+    }
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Call) and value_of(protocol, function, node.func) in (Send, to):
+            given = [
+                *node.args[1:2],
+                *(word.value for word in node.keywords if word.arg == "message"),
+            ]
+            for message in given:
+                if isinstance(message, ast.Name):
+                    message = made.get(message.id, message)
+                if isinstance(message, ast.Call):
+                    kind = value_of(protocol, function, message.func)
+                    if isinstance(kind, type):
+                        yield kind, node
+
+
+# -- roles -----------------------------------------------------------------------------------
+
+
+def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+    """Handlers of local states that neither `initial` nor a shared component returns, as their
+    annotations tell."""
+    begins = classes_in(protocol.initial)
+    shared = [classes_in(getattr(protocol, each.name)) for each in components(protocol)]
+    for handler in table if all(shared) else ():
+        if any(belongs(cls, handler.roles) for classes in shared for cls in classes):
+            continue
+        if begins and handler.roles and not any(belongs(cls, handler.roles) for cls in begins):
+            function = getattr(protocol, handler.name)
+            tree = tree_of(function)
+            if tree is not None:
+                text = (
+                    f"{handler.name} handles a {named(handler.roles)}, but no process has that role"
+                )
+                remedy = f"initial returns a {named(begins)}"
+                yield _finding(function, tree, "role", f"{text}: {remedy}")

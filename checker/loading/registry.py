@@ -1,0 +1,428 @@
+"""Finding models, and making an algorithm of one with the knobs that the user set.
+
+Installed models are found through the entry-point group `splitbrain.models`; a model of the user's
+is named `path/to/file.py:Class`.
+"""
+
+import inspect
+import re
+import shlex
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+from weakref import WeakSet
+
+import attrs
+
+from splitbrain.errors import ModelError, SplitbrainError, UsageError, did_you_mean, is_engine
+from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
+from splitbrain.loading.scope import has_fixed_processes
+from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
+from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
+from splitbrain.spec.protocol import Protocol, handlers
+from splitbrain.spec.signatures import check_signatures
+
+#: What the names of the modules of users' files begin with.
+_USER = "splitbrain_user_"
+#: The classes that were checked already: a run over many bugs asks for the same ones.
+_sound: WeakSet[type[Protocol]] = WeakSet()
+
+
+@attrs.frozen
+class Model:
+    """A model that can be checked. name: as it is named on the command line."""
+
+    name: str
+    protocol: type[Protocol]
+
+    @property
+    def story(self) -> str:
+        """The docstring of the model's file; that of the class where it replaces a rule of another."""
+        cls = self.protocol
+        own = Path(inspect.getfile(cls)).name == "bugs.py" or any(
+            base.__module__ == cls.__module__ for base in cls.__bases__
+        )
+        # A class without a docstring would inherit one.
+        doc = inspect.cleandoc(vars(cls).get("__doc__") or "") if own else ""
+        return doc or inspect.getdoc(sys.modules[cls.__module__]) or ""
+
+    @property
+    def catalogue(self) -> Path | None:
+        """The catalogue beside the file, if there is one: bugs.toml for model.py, else NAME.toml."""
+        file = Path(inspect.getfile(self.protocol))
+        path = file.with_name("bugs.toml") if file.name == "model.py" else file.with_suffix(".toml")
+        return path if path.exists() else None
+
+    def variant(self, name: str) -> "Model":
+        """The subclass of this name, which replaces a rule. Raises UsageError.
+
+        It stands in `bugs.py` beside an installed model, or in the same file as a user's model.
+        """
+        base = self.name.rpartition(":")[0] or self.name
+        return find(f"{base}:{name}")
+
+    def upgrade(self, values: Mapping[str, Any]) -> tuple["Model", Mapping[str, Any]]:
+        """The model and knobs to use: knobs that were removed select variants. Raises UsageError."""
+        if not self.protocol.__module__.startswith("splitbrain.models."):
+            return self, values
+        try:
+            self.values(values)
+        except UsageError:
+            from splitbrain.compat.knobs import translate
+
+            variants, values = translate(self.protocol, values)
+            if variants:
+                return self.variant("+".join([*self.name.split(":")[1:], *variants])), values
+        return self, values
+
+    def knobs(self) -> tuple[Knob, ...]:
+        """The knobs, in the order of definition."""
+        return knobs_of(self.protocol)
+
+    def build(self, values: Mapping[str, Any]) -> Protocol:
+        """The algorithm with these knobs, each by its name, its setting's or the last part of that.
+
+        Values may be texts, as on the command line. Raises UsageError.
+        """
+        chosen = self.values(values)
+        try:
+            protocol = self.protocol(**chosen)
+        except SplitbrainError:
+            raise
+        except (ValueError, TypeError) as error:
+            raise UsageError(f"{self.name}: {error}") from error
+        # Traces tell the default as well.
+        given = chosen.get("nodes") not in (None, self.knob("nodes").default)
+        if given and has_fixed_processes(protocol):
+            names = ", ".join(map(str, protocol.processes()))
+            raise UsageError(f"nodes has no effect: {self.name} always has the processes {names}")
+        return protocol
+
+    def values(self, values: Mapping[str, Any]) -> dict[str, Any]:
+        """The values by the names of their knobs, texts read as the knob's type. Raises UsageError."""
+        for knob in self.knobs():
+            if knob.default is not attrs.NOTHING and not isinstance(knob.default, attrs.Factory):  # type: ignore[arg-type]
+                try:
+                    check_value(knob, knob.default)
+                except UsageError as error:
+                    raise ModelError(f"{_where(self.protocol)}: the default of {error}") from error
+        chosen: dict[str, Any] = {}
+        for name, value in values.items():
+            knob = self.knob(name)
+            chosen[knob.name] = parse_value(knob, value) if isinstance(value, str) else value
+            check_value(knob, chosen[knob.name])
+        return chosen
+
+    def knob(self, name: str) -> Knob:
+        """The knob of this name, of this setting, or of a setting whose last part this is."""
+        knobs = self.knobs()
+        found = [k for k in knobs if name in (k.name, k.setting) and name] or [
+            k for k in knobs if k.setting and k.setting.rpartition(".")[2] == name
+        ]
+        if len(found) == 1:
+            return found[0]
+        if found:
+            settings = " or ".join(k.setting for k in found)
+            raise UsageError(f"{name} matches several settings: write {settings}")
+        names = [n for k in knobs for n in (k.name, k.setting, k.setting.rpartition(".")[2]) if n]
+        raise UsageError(
+            f"{self.name} has no parameter or setting {name!r}{did_you_mean(name, names)}; it has"
+            f" {', '.join(k.name for k in knobs)}"
+        )
+
+
+def installed() -> tuple[Model, ...]:
+    """All installed models, by name. One that cannot be loaded is an error that names it."""
+    return tuple(_load(entry) for entry in entry_points().values())
+
+
+def _load(entry: EntryPoint) -> Model:
+    if not entry.module.startswith("splitbrain."):
+        install_finder()
+    try:
+        return Model(kebab(entry.name), _checked(_generated(entry.load())))
+    except Exception as error:
+        raise ModelError(
+            f"the installed model {entry.name} ({entry.value}) cannot be loaded:"
+            f" {type(error).__name__}: {error}"
+        ) from error
+
+
+def find(name: str) -> Model:
+    """The model of this name: installed, `path/to/file.py:Class`, or a file that has only one class.
+
+    Raises UsageError.
+    """
+    path, colon, cls = name.rpartition(":")
+    if colon and path.endswith(".py"):
+        return Model(name, _from_file(Path(path), cls))
+    if name.endswith(".py"):
+        classes = _protocols_in(_module(Path(name)))
+        if len(classes) == 1:
+            return Model(f"{name}:{classes[0].__name__}", _checked(classes[0]))
+        options = ", ".join(f"{name}:{c.__name__}" for c in classes) or f"{name}:CLASS"
+        raise UsageError(
+            f"{name} contains {len(classes)} models: name the class too, as in {options}"
+            if classes
+            else f"{name} contains no model: a model is a subclass of splitbrain.Protocol,"
+            " Implementation or Subprocess"
+        )
+    return find_installed(name)
+
+
+def find_with_settings(name: str, settings: Sequence[str]) -> tuple[Model, Sequence[str]]:
+    """A model and its `--set NAME=VALUE` arguments, with removed knobs translated and reported."""
+    model = find(name)
+    old = dict(text.split("=", 1) for text in settings if "=" in text)
+    if len(old) < len(settings):
+        return model, settings  # The caller reports malformed and repeated arguments.
+    model, new = model.upgrade(old)
+    if new != old:
+        from splitbrain.compat.knobs import print_notice
+
+        print_notice(old, model.name, new)
+    return model, [f"{knob}={value}" for knob, value in new.items()]
+
+
+def find_all(name: str) -> tuple[Model, ...]:
+    """The model of this name, or all models that a file holds. Raises UsageError."""
+    if name.endswith(".py") and (classes := _protocols_in(_module(Path(name)))):
+        return tuple(Model(f"{name}:{cls.__name__}", _checked(cls)) for cls in classes)
+    return (find(name),)
+
+
+def find_installed(name: str) -> Model:
+    """The installed model of this name, or NAME:CLASS, which is one of its historical bugs.
+
+    No path is followed. Raises UsageError.
+    """
+    name, colon, variant = name.partition(":")
+    name = kebab(name)
+    entry = find_entry_point(name)
+    if entry is None:
+        entries = entry_points()
+        if name not in entries:
+            raise UsageError(
+                f"unknown model {name!r}{did_you_mean(name, entries)}; installed models:"
+                f" {', '.join(entries) or 'none'}; for your own model, use path/to/file.py:Class"
+            )
+        entry = entries[name]
+    model = _load(entry)
+    return _bug(model, entry, variant) if colon else model
+
+
+def find_named_by_trace(file: str, name: str) -> Model:
+    """The installed model that a trace names. Raises UsageError instead of executing a file."""
+    if ".py" in name:
+        raise UsageError(
+            f"{file} is a trace of {name}: replaying it would execute the code in that"
+            f" file. If you trust the file, add --model {shlex.quote(name)}"
+        )
+    return find_installed(name)
+
+
+def model_of(cls: type) -> Model:
+    """The model of a class, under the name by which the command line finds it."""
+    cls = _generated(cls)
+    for entry in entry_points().values():
+        if entry.value == f"{cls.__module__}:{cls.__name__}":
+            return Model(kebab(entry.name), cls)
+        if cls.__module__ == f"{entry.module.rpartition('.')[0]}.bugs":
+            return Model(f"{kebab(entry.name)}:{cls.__name__}", cls)
+    file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
+    return Model(f"{file}:{cls.__name__}", cls)
+
+
+def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
+    """The class of this name in `bugs.py` beside an installed model. Raises UsageError."""
+    module = f"{entry.module.rpartition('.')[0]}.bugs"
+    # Most runs are of correct models.
+    from importlib import import_module
+    from importlib.util import find_spec
+
+    classes = _protocols_in(import_module(module)) if find_spec(module) else []
+    for cls in classes:
+        if cls.__name__ == name:
+            return Model(f"{model.name}:{name}", _checked(cls))
+    from splitbrain.compat.variants import combine
+
+    if combined := combine(model.protocol, name):  # type: ignore[arg-type]
+        return Model(f"{model.name}:{name}", combined)
+    names = [cls.__name__ for cls in classes]
+    raise UsageError(
+        f"{model.name} has no variant {name!r}{did_you_mean(name, names)}; it has"
+        f" {', '.join(names) or 'none'}"
+    )
+
+
+def _from_file(path: Path, name: str) -> type[Protocol]:
+    module = _module(path)
+    found = _generated(getattr(module, name, None))
+    if not (isinstance(found, type) and issubclass(found, Protocol) and found is not Protocol):
+        classes = [c.__name__ for c in _protocols_in(module)]
+        raise UsageError(
+            f"{path} has no model {name!r}{did_you_mean(name, classes)}: a model is a subclass of"
+            f" splitbrain.Protocol; the file has {', '.join(classes) or 'none'}"
+        )
+    return _checked(found)
+
+
+def _checked(cls: type[Protocol]) -> type[Protocol]:
+    """Raise ModelError unless the class is decorated, and its knobs are those that are meant.
+
+    `@attrs.define` is as good as `@attrs.frozen`: a class with a frozen base is frozen.
+    """
+    if cls in _sound:
+        return cls
+    if "__attrs_attrs__" not in vars(cls):
+        raise ModelError(
+            f"{_where(cls)}: {cls.__name__} is not decorated: write @attrs.frozen above the class"
+        )
+    for name in ("properties", "environment"):
+        if any(field.name == name for field in attrs.fields(cls)):
+            raise ModelError(
+                f"{_where(cls)}: {cls.__name__}.{name} has an annotation, which makes it a"
+                f" parameter: write {name} = ... without one"
+            )
+    for field in attrs.fields(cls):
+        if inspect.isfunction(vars(Protocol).get(field.name)):
+            raise ModelError(
+                f"{_where(cls)}: the parameter {cls.__name__}.{field.name} shadows a method of"
+                " Protocol: rename it"
+            )
+        # What cannot be hashed can be changed.
+        if getattr(type(field.default), "__hash__", None) is None:
+            raise ModelError(
+                f"{_where(cls)}: the parameter {cls.__name__}.{field.name} has the mutable default"
+                f" {field.default!r}: use a tuple or a frozenset"
+            )
+    try:
+        handlers(cls)
+    except ModelError as error:
+        raise ModelError(f"{_where(cls)}: {error}") from error
+    check_signatures(cls)
+    for base in cls.__mro__:
+        if not is_engine(base.__module__) and base is not object:
+            _check_names(base)
+    _sound.add(cls)
+    return cls
+
+
+def _check_names(cls: type[Protocol]) -> None:
+    """Raise ModelError for a member that nothing uses and that is named nearly like one that is read.
+
+    Otherwise `enviroment = ...` would be checked in another world than the one that it names.
+    """
+    known = [name for name in vars(Protocol) if not name.startswith("_")]
+    used = {handler.name for handler in handlers(cls)}
+    if attrs.has(cls):
+        used |= {field.name for field in attrs.fields(cls)}
+    for name in vars(cls):
+        if name in known or name in used or name.startswith("_"):
+            continue
+        alike = [each for each in known if each[0] == name[0] and abs(len(each) - len(name)) < 3]
+        if not alike:
+            continue
+        # Most models have no such name.
+        from difflib import get_close_matches
+
+        from splitbrain.loading.source import names_used
+
+        near = get_close_matches(name, alike, n=1, cutoff=0.75)
+        if near and name not in names_used(cls):
+            raise ModelError(
+                f"{_where(cls)}: unused attribute {cls.__name__}.{name}{did_you_mean(name, near)}"
+            )
+
+
+def _where(cls: type[Protocol]) -> str:
+    return f"{inspect.getfile(cls)}:{inspect.getsourcelines(cls)[1]}"
+
+
+def _protocols_in(module: ModuleType) -> list[type[Protocol]]:
+    classes = (c for c in vars(module).values() if isinstance(c, type))
+    own = (_generated(c) for c in classes if c.__module__ == module.__name__)
+    return [c for c in own if issubclass(c, Protocol)]
+
+
+def _generated(cls: Any) -> Any:
+    """The model of an `Implementation` or `Subprocess` class; anything else as it is."""
+    return cls.__protocol__() if isinstance(cls, type) and hasattr(cls, "__protocol__") else cls
+
+
+#: The modules of users' files, by path, each with the text that it was made of.
+_modules: dict[Path, tuple[bytes, ModuleType]] = {}
+
+
+def _module(path: Path) -> ModuleType:
+    """The module of a user's file, made once; what stands beside it can be imported."""
+    try:
+        text = path.read_bytes()
+    except OSError as error:
+        raise UsageError(f"{path}: {error.strerror or error}") from error
+    whole = path.resolve()
+    known = _modules.get(whole)
+    if known is not None and known[0] == text:
+        return known[1]
+    name = f"{_USER}{path.stem}"
+    # Two files of one name are two modules; a file that was edited takes the place of the old one.
+    if any(m.__name__ == name for where, (_, m) in _modules.items() if where != whole):
+        name += f"_{len(_modules)}"
+    module = ModuleType(name)
+    module.__file__ = str(path)
+    sys.modules[name] = module
+    install_finder()
+    sys.path.insert(0, str(whole.parent))
+    try:
+        exec(compile(text, str(path), "exec"), vars(module))
+    except SyntaxError as error:
+        # A file that is no text has no line.
+        where = f"{error.filename}:{error.lineno}" if error.lineno else path
+        raise ModelError(f"{where}: {error.msg}") from error
+    except ModelError as error:
+        # Where a function has the wrong signature, the message names its line already.
+        placed = str(error).startswith(f"{path}:")
+        raise ModelError(str(error) if placed else f"{_place_in(path, error)}: {error}") from error
+    except (Exception, SystemExit) as error:
+        what = f"{type(error).__name__}: {error}"
+        raise ModelError(f"{_place_in(path, error)}: the file cannot be loaded: {what}") from error
+    finally:
+        sys.path.remove(str(whole.parent))
+    if old := re.search(rf"^(?:from|import) ({'|'.join(OLD_PACKAGES)})\b".encode(), text, re.M):
+        from splitbrain.compat.modules import print_import_notice
+
+        print_import_notice(path, old[1].decode())
+    _modules[whole] = (text, module)
+    return module
+
+
+def _place_in(path: Path, error: BaseException) -> str:
+    """File and line of the innermost frame in the file."""
+    # Needed only where something has failed.
+    from traceback import extract_tb
+
+    lines = [f.lineno for f in extract_tb(error.__traceback__) if f.filename == str(path)]
+    return f"{path}:{lines[-1]}" if lines else str(path)
+
+
+def blamed(error: BaseException) -> str:
+    """File and line in a model from which the error comes; "" if it comes from our own code.
+
+    Libraries in between are passed over: they fail on what they were given.
+    """
+    # Needed only where something has failed.
+    from traceback import walk_tb
+
+    # A model's package, for some of its rules stand in other files than the class.
+    models = tuple(
+        entry.module.rpartition(".")[0] or entry.module for entry in entry_points().values()
+    )
+    for frame, line in reversed(list(walk_tb(error.__traceback__))):
+        name = str(frame.f_globals.get("__name__", ""))
+        if is_engine(name):
+            return ""
+        if name.startswith((_USER, *models)):
+            return f"{frame.f_code.co_filename}:{line}"
+    return ""

@@ -1,0 +1,59 @@
+"""Import users' modules from source, never from cached bytecode.
+
+Python validates a `.pyc` file by the source's size and its modification time in whole seconds. After
+a quick edit it can run the old code, and a verdict would describe a model that no longer exists.
+"""
+
+import os
+import sys
+from collections.abc import Sequence
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from types import CodeType, ModuleType
+
+#: The top-level packages of release 34e2fff.
+OLD_PACKAGES = {"checker", "models", "properties", "traces"}
+_STANDARD_LIBRARY = os.path.dirname(os.__file__) + os.sep
+_INSTALLED = {"site-packages", "dist-packages"}
+
+
+class SourceLoader(SourceFileLoader):
+    """Compiles a module from its source."""
+
+    def get_code(self, fullname: str) -> CodeType:
+        return compile(self.get_data(self.path), self.path, "exec", dont_inherit=True)
+
+
+class _SourceFinder:
+    def find_spec(
+        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        if name.partition(".")[0] == "splitbrain":
+            return None
+        # Editable installs have finders of their own, after the standard one.
+        later = sys.meta_path[sys.meta_path.index(self) + 1 :]
+        specs = (f.find_spec(name, path, target) for f in later if hasattr(f, "find_spec"))
+        spec = next(filter(None, specs), None)
+        if name.partition(".")[0] in OLD_PACKAGES:
+            from splitbrain.compat.modules import alias_spec
+
+            spec = alias_spec(name, spec)
+        if spec and type(spec.loader) is SourceFileLoader and not _is_library(spec.loader.path):
+            spec.loader = SourceLoader(name, spec.loader.path)
+        return spec
+
+
+def _is_library(file: str) -> bool:
+    return file.startswith(_STANDARD_LIBRARY) or not _INSTALLED.isdisjoint(file.split(os.sep))
+
+
+_FINDER = _SourceFinder()
+
+
+def install_finder() -> None:
+    """Compile all later imports from source, except libraries and splitbrain itself.
+
+    The names in OLD_PACKAGES also become importable, unless the user has such modules.
+    This stays in effect, because a handler may import a module on its first call.
+    """
+    if _FINDER not in sys.meta_path:
+        sys.meta_path.insert(sys.meta_path.index(PathFinder), _FINDER)

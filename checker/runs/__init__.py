@@ -1,0 +1,1 @@
+"""Runs of a model: recording, replay, stepping, and validation of logs."""

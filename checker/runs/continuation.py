@@ -1,0 +1,159 @@
+"""Searches from the end of a run: `check --from`, and the explorer's search."""
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+
+import attrs
+
+from splitbrain.checks.check import Report, Result, check
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import options_of, refuse
+from splitbrain.errors import ModelError, UnsoundError
+from splitbrain.runs.positions import Position, retrace
+from splitbrain.runs.recording import Recorder
+from splitbrain.search.api import Progress
+from splitbrain.search.fair_lassos import owed_since
+from splitbrain.search.lasso import Lasso
+from splitbrain.search.livelock import Livelock
+from splitbrain.search.monitor import Monitor, Verdict
+from splitbrain.search.runs import Run
+from splitbrain.semantics.reductions import Observes
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+
+
+class _ContinuedSystem(System):
+    """A system whose only initial state is the end of a run."""
+
+    prefix: Run
+
+    def initial_states(self) -> Iterator[ClusterState]:
+        end, dead = self._end, self.dead_messages
+        yield attrs.evolve(end, flight=dead.live(end.locals, end.flight)) if dead else end
+
+    @cached_property
+    def _end(self) -> ClusterState:
+        # The search needs the values that this system interns, so it takes the steps itself.
+        starts = super().initial_states()
+        end = retrace((Position(Recorder(self, ()), state) for state in starts), self.prefix)
+        if end is None:
+            raise ModelError(
+                f"{type(self.protocol).__name__} is not deterministic: it did not repeat the run"
+                " from which the search starts"
+            )
+        return end.state
+
+
+@attrs.frozen(kw_only=True)
+class _ContinuedPlan(Plan):
+    """prefix: a run of `whole`, the system with the usual initial states."""
+
+    whole: System
+    prefix: Run
+
+    def system(self) -> System:
+        whole = self.whole
+        system = _ContinuedSystem(
+            whole.protocol, whole.environment, whole.folds, False, whole.observed
+        )
+        system.prefix = self.prefix
+        # The run is retraced before any reduction is turned on.
+        next(system.initial_states())
+        return system
+
+    def from_start(self, run: Run) -> Run:
+        return (*self.prefix, *run[1:])
+
+
+def check_from(
+    run: Run, plan: Plan, progress: Progress | None = None, begun: float | None = None
+) -> Report:
+    """Like `check`, but only for the continuations of a run. Counterexamples begin with that run.
+
+    Raises UnsoundError for an option that assumes the model's own initial states.
+    """
+    refuse({"--from", *options_of(plan.request)})
+    whole, prefix = _most_reduced(plan, run)
+    # The key of the table cache does not include the initial states.
+    fields = attrs.asdict(plan.searched(cache=False), recurse=False)
+    monitor, states = Monitor(whole, (), whole.folds), [state for _, state in prefix]
+    # The goal of a cause that is still unanswered must be reached from the end of the run.
+    owed = {
+        prop: attrs.evolve(prop, name=f"{prop.name} (pending)", kind="eventually", about=None)
+        for prop in plan.properties
+        if prop.kind == "leads_to" and owed_since(monitor, prop, states) is not None
+    }
+    fields["properties"] += tuple(owed.values())
+    report = check(_ContinuedPlan(**fields, whole=whole, prefix=prefix), progress, begun)
+    exploration = report.exploration
+    if isinstance(found := exploration.livelock, Livelock):
+        livelock = attrs.evolve(found, lasso=_lasso(prefix, found.lasso))
+        exploration = attrs.evolve(exploration, livelock=livelock)
+    found_for = {result.property: _prefixed(prefix, result) for result in report.results}
+    pending = {prop: found_for.pop(goal) for prop, goal in owed.items()}
+    results = [_judged(monitor, states, each, pending.get(p)) for p, each in found_for.items()]
+    names = {prop.name for prop in plan.properties}
+    searches = [
+        attrs.evolve(search, properties=tuple(name for name in search.properties if name in names))
+        for search in report.searches
+    ]
+    return attrs.evolve(
+        report,
+        plan=plan,
+        system=whole,
+        exploration=exploration,
+        results=tuple(results),
+        searches=tuple(searches),
+    )
+
+
+def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
+    """The system with all reductions that hide no step of the run, and the run in that system."""
+    usual = plan.system()
+    messages, stuttering = Observes.MESSAGES, Observes.STUTTERING
+    for more in Observes.NOTHING, messages, stuttering, messages | stuttering:
+        system = System(plan.protocol, plan.environment, usual.folds, False, usual.observed | more)
+        if end := retrace(Position.initial(Recorder(system, ())), run):
+            return system, end.run()
+    raise UnsoundError("the run depends on a reduction that these properties do not allow")
+
+
+def _judged(
+    monitor: Monitor, prefix: Sequence[ClusterState], result: Result, pending: Result | None
+) -> Result:
+    """The result for the whole run. pending: the result for a cause that the prefix left open."""
+    prop = result.property
+
+    def occurred(condition: Property) -> bool:
+        return any(monitor.value(condition, state) is True for state in prefix)
+
+    if prop.kind == "eventually" and occurred(prop):
+        return Result(prop, Verdict.HOLDS, "", None)
+    if prop.is_liveness and result.verdict is Verdict.VACUOUS and occurred(prop.about or prop):
+        result = Result(prop, Verdict.HOLDS, "", None)
+    if pending is None or pending.verdict is Verdict.HOLDS or result.verdict is Verdict.VIOLATED:
+        return result
+    cause = owed_since(monitor, prop, prefix)
+    assert cause is not None
+    lasso = pending.lasso and attrs.evolve(pending.lasso, trapped=cause)
+    return attrs.evolve(pending, property=prop, lasso=lasso)
+
+
+def _prefixed(prefix: Run, result: Result) -> Result:
+    if result.run is None:
+        return result
+    return attrs.evolve(
+        result,
+        system=None,
+        run=(*prefix, *result.run[1:]),
+        found=None if result.found is None else result.found + len(prefix) - 1,
+        lasso=result.lasso and _lasso(prefix, result.lasso),
+    )
+
+
+def _lasso(prefix: Run, lasso: Lasso) -> Lasso:
+    steps = len(prefix) - 1
+    loop = None if lasso.loop is None else lasso.loop + steps
+    run = (*prefix, *lasso.run[1:])
+    return attrs.evolve(lasso, run=run, trapped=lasso.trapped + steps, loop=loop)

@@ -1,0 +1,211 @@
+"""A state graph as a file: data for other tools, or a picture while it is small."""
+
+import json
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from html import escape
+from typing import Any
+
+import graphviz
+import networkx as nx
+
+from splitbrain.errors import UsageError
+from splitbrain.runs.state_graph import Graph
+from splitbrain.traces.characters import printable
+from splitbrain.traces.dot import quoted
+from splitbrain.traces.lines import broken
+from splitbrain.traces.partitions import label as cut_label
+from splitbrain.traces.picture import CODE, GREY, INK, PALE_RED, RED, WHITE
+from splitbrain.traces.plain import NOTHING, short
+from splitbrain.traces.story import envelope_text
+from splitbrain.traces.trace import Envelope
+
+Attributes = Mapping[str, Any]
+#: A fact about a state: whom or what it is about, the name of the field, the value.
+Facts = Mapping[tuple[str, str], str]
+
+_LINE = ",\n"
+_FONT = "Helvetica"
+_LEADS = "#d5efe8"
+_BREAK = '<BR ALIGN="LEFT"/>'
+#: Characters in a line of a box.
+_WIDEST = 64
+
+
+def _json(graph: Graph, _: str) -> bytes:
+    """Nodes and edges as networkx writes them, one a line; values are encoded as in a trace."""
+    parts = []
+    for name, value in nx.node_link_data(graph, edges="edges").items():
+        # Without an indentation json is ten times faster.
+        lines = isinstance(value, list)
+        text = f"[{_LINE.join(map(json.dumps, value))}]" if lines else json.dumps(value)
+        parts.append(f"{json.dumps(name)}: {text}")
+    return f"{{{_LINE.join(parts)}}}\n".encode()
+
+
+# -- GraphML --------------------------------------------------------------------------------------
+
+
+def _graphml(graph: Graph, _: str) -> bytes:
+    """Scalars are attributes with a type; a collection, which GraphML lacks, is text as in JSON."""
+    flat: Graph = nx.MultiDiGraph(**dict(_flat(graph.graph)))
+    for node, attributes in graph.nodes(data=True):
+        flat.add_node(node, **dict(_flat(attributes)))
+    for before, after, attributes in graph.edges(data=True):
+        flat.add_edge(before, after, **dict(_flat(attributes)))
+    return ("\n".join(nx.generate_graphml(flat)) + "\n").encode()
+
+
+def _flat(data: Attributes, prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """The scalars in nested records, by the way to them: `processes.n1.term`."""
+    for key, value in data.items():
+        name = printable(f"{prefix}{key}")
+        if value is None or value == NOTHING:
+            continue
+        if isinstance(value, Mapping) and not any(key.startswith("#") for key in value):
+            yield from _flat(value, f"{name}.")
+        elif isinstance(value, bool | int):
+            yield name, value
+        else:
+            yield name, printable(value if isinstance(value, str) else json.dumps(value))
+
+
+# -- pictures -------------------------------------------------------------------------------------
+
+
+def _dot(graph: Graph, _: str) -> bytes:
+    return str(_drawing(graph).source).encode()
+
+
+def _image(graph: Graph, ending: str) -> bytes:
+    try:
+        image: bytes = _drawing(graph).pipe(format=ending.removeprefix("."), quiet=True)
+    except graphviz.ExecutableNotFound:
+        raise UsageError(
+            f"{ending} needs Graphviz, and its program `dot` is not on the PATH: install Graphviz, or"
+            " write .dot"
+        ) from None
+    return image
+
+
+def _drawing(graph: Graph) -> graphviz.Digraph:
+    """The graph for Graphviz: what all states have in common is left out of their boxes."""
+    lanes = tuple(graph.graph["processes"])
+    facts = {node: _facts(attributes, lanes) for node, attributes in graph.nodes(data=True)}
+    names = {name for known in facts.values() for name in known}
+    varying = {name for name in names if len({known.get(name) for known in facts.values()}) > 1}
+    # Boxes are wide and low: many side by side would make a page of ten metres.
+    depths = Counter(graph.nodes[node]["depth"] for node in graph)
+    direction = "LR" if max(depths.values()) > len(depths) else "TB"
+    drawing = graphviz.Digraph(
+        "states",
+        graph_attr={
+            "label": _caption(graph),
+            "labelloc": "t",
+            "fontname": _FONT,
+            "rankdir": direction,
+        },
+        node_attr={"shape": "box", "style": "filled", "fontname": _FONT, "fontsize": "10"},
+        edge_attr={"fontname": _FONT, "fontsize": "10"},
+    )
+    for node, attributes in graph.nodes(data=True):
+        shown = {name: fact for name, fact in facts[node].items() if name in varying}
+        whole = "\n".join(f"{' '.join(name).strip()}: {fact}" for name, fact in facts[node].items())
+        violates = bool(attributes["violates"])
+        drawing.node(
+            str(node),
+            _box(f"state {node}", attributes, shown),
+            tooltip=quoted(whole),
+            color=RED if attributes["on_counterexample"] or violates else INK,
+            fillcolor=PALE_RED if violates else _LEADS if attributes["leads"] else WHITE,
+            penwidth="3" if attributes["initial"] else "1",
+            peripheries="2" if attributes["at_rest"] else "1",
+        )
+    for before, after, attributes in graph.edges(data=True):
+        broken = [f"violates {name}" for name in attributes["violates"]]
+        label = quoted(printable("; ".join([attributes["label"], *broken])))
+        drawing.edge(
+            str(before),
+            str(after),
+            # Graphviz puts a label right at its edge, and next to that of another one.
+            f"  {label}  ",
+            color=RED if attributes["on_counterexample"] or broken else GREY,
+            fontcolor=RED if broken else CODE,
+            penwidth="2.5" if attributes["on_counterexample"] else "1",
+        )
+    return drawing
+
+
+def _caption(graph: Graph) -> str:
+    """What the marks mean that occur in this graph."""
+    nodes = [attributes for _, attributes in graph.nodes(data=True)]
+    edges = [attributes for *_, attributes in graph.edges(data=True)]
+    marks = {
+        "thick frame: initial": True,
+        "double frame: quiescent": any(node["at_rest"] for node in nodes),
+        "green: has a leader": any(node["leads"] for node in nodes),
+        "red: a violation and a shortest path to it": any(
+            each["violates"] for each in (*nodes, *edges)
+        ),
+        "...: successors omitted": not all(node["expanded"] for node in nodes),
+        "symmetric states are merged": graph.graph["symmetry"],
+    }
+    name = graph.graph["model"].rpartition("/")[2]
+    title = f"{name}, {graph.graph['scope']['nodes']} nodes"
+    words = [title, *(mark for mark, seen in marks.items() if seen)]
+    return quoted(printable("; ".join(words)))
+
+
+def _facts(node: Attributes, lanes: tuple[str, ...]) -> Facts:
+    """All that tells a state from others."""
+    facts = {
+        (lane, name): short(value)
+        for lane, fields in node["processes"].items()
+        for name, value in fields.items()
+    }
+    flying = (envelope_text(Envelope(**envelope)) for envelope in node["network"])
+    facts["in flight", ""] = ", ".join(flying)
+    facts["down", ""] = " ".join(node["down"])
+    facts["paused", ""] = " ".join(node["paused"])
+    facts["partition", ""] = cut_label(lanes, frozenset(node["blocked"])) if node["blocked"] else ""
+    for name, value in node["extra"].items():
+        group, _, budget = name.rpartition(".")
+        facts["left" if group == "budget" else name, budget if group else ""] = short(value)
+    return {name: printable(fact) for name, fact in facts.items() if fact}
+
+
+def _box(title: str, node: Attributes, facts: Facts) -> str:
+    """The label of a state: a line for each process, and for each other thing there is to tell."""
+    marks = [f"violates {name}" for name in node["violates"]]
+    marks += [f"{lane} leads{f' ({term})' if term else ''}" for lane, term in node["leads"].items()]
+    lines = {title: marks}
+    for (about, name), fact in facts.items():
+        lines.setdefault(about, []).append(f"{name} {fact}".strip())
+    if not node["expanded"]:
+        lines["..."] = []
+    texts = []
+    for about, words in lines.items():
+        name = printable(about)
+        text, width = f"{name} {', '.join(words)}", max(_WIDEST, 2 * len(name))
+        first, *rest = broken(text, width)
+        # SVG viewers drop an ordinary space at the start of a text.
+        texts += [f"<B>{_html(name)}</B>&#160;{_html(first[len(name) :].lstrip())}"]
+        texts += [f"    {_html(line)}" for line in rest]
+    return f"<{''.join(f'{text}{_BREAK}' for text in texts)}>"
+
+
+def _html(text: str) -> str:
+    """A text in a label of HTML, where Graphviz still reads `\\N` as the name of the node."""
+    return escape(text).replace("\\", r"\\")
+
+
+#: How a graph is written, by the ending of the file's name.
+WRITERS: dict[str, Callable[[Graph, str], bytes]] = {
+    ".svg": _image,
+    ".png": _image,
+    ".pdf": _image,
+    ".dot": _dot,
+    ".gv": _dot,
+    ".graphml": _graphml,
+    ".json": _json,
+}

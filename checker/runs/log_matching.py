@@ -1,0 +1,100 @@
+"""Which steps of a model the next lines of a log allow, and which lines each step accounts for."""
+
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from splitbrain.runs.event_log import Line, matches
+from splitbrain.runs.positions import Step
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.storage import memory
+from splitbrain.semantics.system import System
+from splitbrain.spec.values import Id, same
+
+#: For each file, the number of its lines that are matched.
+Cursor = tuple[int, ...]
+
+
+class Matcher:
+    """A log is complete in what it mentions: in a node that has lines, every change of a mentioned
+    field and every mentioned event has a line. With `gaps`, any step may be missing."""
+
+    def __init__(self, system: System, logs: Sequence[Sequence[Line]], gaps: bool) -> None:
+        self._system, self.logs, self._gaps = system, logs, gaps
+        lines = [line for log in logs for line in log]
+        self._index = {id: at for at, id in enumerate(system.ids)}
+        self._nodes = [id for id in system.ids if any(line.node == id for line in lines)]
+        self._fields = [*dict.fromkeys(field for line in lines for field in line.fields)]
+        self._events = {line.event for line in lines}
+
+    def heads(self, cursor: Cursor) -> Iterator[tuple[Line, Cursor]]:
+        """The next line of each file, with the cursor after it."""
+        for at, (log, count) in enumerate(zip(self.logs, cursor, strict=True)):
+            if count < len(log):
+                yield log[count], (*cursor[:at], count + 1, *cursor[at + 1 :])
+
+    def observations(self, cursor: Cursor, state: ClusterState) -> Iterator[Cursor]:
+        """The cursors after a line without an event that is true already."""
+        for line, after in self.heads(cursor):
+            if line.event is None and self._is_true(line, state):
+                yield after
+
+    def cursors(self, cursor: Cursor, step: Step) -> Iterator[Cursor]:
+        """The cursors that are possible after a step; none if the log excludes it."""
+        pending = set() if self._gaps else self.changed(step)
+        if step.handler in self._events:
+            for line, after in self.heads(cursor):
+                if self._is_event(line, step):
+                    yield from self._accounted(after, pending - {line.node}, step.state)
+            if not self._gaps and (step.process is None or step.process in self._nodes):
+                return
+        yield from self._accounted(cursor, pending, step.state)
+
+    def _accounted(self, cursor: Cursor, pending: set[Id], state: ClusterState) -> Iterator[Cursor]:
+        """The cursor after one line for each changed node, if the next lines are such."""
+        if not pending:
+            yield cursor
+            return
+        for line, after in self.heads(cursor):
+            if line.event is None and line.node in pending and self._is_true(line, state):
+                yield from self._accounted(after, pending - {line.node}, state)
+                return
+
+    def changed(self, step: Step) -> set[Id]:
+        """The running nodes in which a step changes a mentioned field. A crash writes no line."""
+        before, after, changed = step.origin.state, step.state, set()
+        for id in self._nodes:
+            at = self._index[id]
+            if before.locals[at] is not after.locals[at] and id not in after.world.down:
+                old, new = self.values(before, id), self.values(after, id)
+                if not all(same(old[field], new[field]) for field in old):
+                    changed.add(id)
+        return changed
+
+    def values(self, state: ClusterState, id: Id) -> dict[tuple[str, str], Any]:
+        """The mentioned fields that a node has."""
+        local, cache, values = state.locals[self._index[id]], self._system.model_cache, {}
+        for part, name in self._fields:
+            holder = (
+                memory(local) if part == "state" else cache.view(local, id not in state.world.down)
+            )
+            if hasattr(holder, name):
+                values[part, name] = getattr(holder, name)
+        return values
+
+    def _is_true(self, line: Line, state: ClusterState) -> bool:
+        if line.node is None or not line.fields:
+            return True
+        values = self.values(state, line.node)
+        return all(
+            field in values and matches(values[field], v) for field, v in line.fields.items()
+        )
+
+    def _is_event(self, line: Line, step: Step) -> bool:
+        envelope = step.action.envelope
+        return (
+            line.event == step.handler
+            and line.node in (None, step.process or (envelope and envelope.dst))
+            and line.peer in (None, step.sender or step.peer)
+            and matches(step.message, line.message)
+            and self._is_true(line, step.state)
+        )

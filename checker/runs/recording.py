@@ -1,0 +1,380 @@
+"""From a run of the engine to a trace as plain data, and back: replay on the model of its name."""
+
+import json
+from collections.abc import Iterable, Iterator, Sequence, Sized
+from functools import cache
+from itertools import takewhile, zip_longest
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.check import Report, Result
+from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
+from splitbrain.errors import CallError, UsageError
+from splitbrain.loading.registry import Model
+from splitbrain.runs.claims import (
+    culprits,
+    failure_claim,
+    goal_missed,
+    next_failure,
+    supported_claim,
+)
+from splitbrain.runs.unseen import unseen_fields
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.livelock import COMING_TO_REST
+from splitbrain.search.runs import Run
+from splitbrain.semantics.state import Action, ClusterState, Move
+from splitbrain.semantics.storage import lag, memory
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Fold, Property, folds_of
+from splitbrain.spec.protocol import Envelope, Protocol
+from splitbrain.spec.stateful import Stateful
+from splitbrain.traces import trace as plain_trace
+from splitbrain.traces.matching import IN_FLIGHT
+from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
+from splitbrain.traces.replay import Replay, replay, same_action
+from splitbrain.traces.schedule import choices, differences, event_line
+from splitbrain.traces.story import envelope_text
+from splitbrain.traces.trace import Claim, Trace, Trap
+
+#: How a trace calls what the disk has where it lags behind memory; no field has such a name.
+STILL_ON_DISK = "still on disk"
+
+
+def record(report: Report, result: Result) -> Trace:
+    """The trace of the run that decides a property."""
+    assert result.run is not None
+    system, reason, trap = result.system or report.system, result.reason, None
+    if result.lasso is not None:
+        trap = Trap(
+            result.lasso.trapped, result.lasso.loop, (), result.lasso.fair, result.lasso.shift
+        )
+    elif result.bounds:
+        trap = Trap(len(result.run) - 1, bounds=result.bounds)
+    if trap is not None:
+        reason = goal_missed(system, result.property, result.run[-1][1])
+    return trace_of(report.plan, system, result.property, reason, result.run, trap)
+
+
+def trace_of(
+    plan: Plan,
+    system: System,
+    prop: Property | None,
+    reason: str,
+    run: Run,
+    trap: Trap | None = None,
+) -> Trace:
+    """The trace of a run of the plan's system. trap: where it ends in one."""
+    recorder = Recorder(system, folds_of([prop] if prop else []))
+    trace = attrs.evolve(trace_with(plan, tuple(recorder.steps(run)), prop, reason), trap=trap)
+    if prop is NO_FAILURE and run[-1][0]:
+        # The arguments of a call that failed name processes that have no part in it.
+        return attrs.evolve(trace, culprits=culprits(str(run[-1][0].process), trace.lanes))
+    return trace
+
+
+def trace_with(
+    plan: Plan, steps: tuple[plain_trace.Step, ...], prop: Property | None, reason: str
+) -> Trace:
+    """The trace with these recorded steps. Without a property it claims nothing."""
+    lanes = tuple(steps[0].state.processes)
+    return Trace(
+        model=plan.model.name,
+        knobs=plan.knobs(),
+        scope=plan.scope(),
+        property=prop.name if prop else "",
+        sentence=prop.sentence if prop else "",
+        reason=reason,
+        culprits=culprits(reason, lanes),
+        lanes=lanes,
+        steps=steps,
+        chosen=tuple(
+            knob.name
+            for knob in plan.model.knobs()
+            if knob.name != "nodes" and getattr(plan.protocol, knob.name) != knob.default
+        ),
+        ending="open" if prop is None else "reached" if prop.kind == "reachable" else "violated",
+    )
+
+
+def plan_of(trace: Trace, model: Model) -> Plan:
+    """The plan under which the trace was made. Raises UsageError where the model has changed."""
+    scope = dict(trace.scope)
+    values = {name: None if value == NOTHING else value for name, value in trace.knobs.items()}
+    if "nodes" in scope:
+        values["nodes"] = scope.pop("nodes")
+    protocol = model.build(values)
+    if not scope.get("cuts"):
+        scope.pop("cuts", None)
+    environment = environment_with(protocol, scope)
+    return Plan(model, protocol, environment, _claimed(protocol, trace))
+
+
+def upgraded(trace: Trace, model: Model) -> tuple[Trace, Model]:
+    """The trace and its model, with removed knobs replaced by variants. Raises UsageError."""
+    old = {name: None if value == NOTHING else value for name, value in trace.knobs.items()}
+    model, new = model.upgrade(stored_knobs(old, model))
+    if new == old:
+        return trace, model
+    knobs = {name: plain(value) for name, value in new.items()}
+    chosen = tuple(name for name, value in new.items() if value != model.knob(name).default)
+    return attrs.evolve(trace, model=model.name, knobs=knobs, chosen=chosen), model
+
+
+def claimed(plan: Plan) -> Property:
+    """The property of which a trace with this plan speaks, unless the model itself fails."""
+    return plan.properties[0] if plan.properties else COMING_TO_REST
+
+
+def _claimed(protocol: Protocol, trace: Trace) -> tuple[Property, ...]:
+    """The properties that are needed to see what the trace claims."""
+    if trace.property in ("", COMING_TO_REST.name):
+        return ()
+    last = trace.steps[-1].action
+    if trace.property != MODEL_ERROR or last is None:
+        return select_properties(protocol, [trace.property])
+    if last.kind == "property":
+        return select_properties(protocol, [last.name])
+    if last.kind != "history":
+        return ()
+    # The note begins with the function that failed: "votes_given raised ...".
+    name = last.note.split()[0].rpartition(".")[2]
+    return tuple(
+        prop
+        for prop in select_properties(protocol, (), "all")
+        if name in [fold.name for fold in prop.folds]
+    )[:1]
+
+
+def replayed(trace: Trace, model: Model) -> Replay:
+    """Replay an ITF trace on the current model and check its claim."""
+    try:
+        trace, model = upgraded(trace, model)
+        plan = plan_of(trace, model)
+        systems = list(plan.replay_systems())
+    except UsageError as error:
+        return Replay(0, f"the model has changed: {error}")
+    stored, now = {**trace.knobs, **trace.scope}, {**plan.knobs(), **plan.scope()}
+    for name, value in stored.items():
+        # Compared as text, for Python takes True and 1 for equal.
+        then = json.dumps(value, sort_keys=True)
+        today = json.dumps(now[name], sort_keys=True) if name in now else "nothing"
+        if then != today:
+            return Replay(0, f"{name}: stored {then}, now {today}")
+    outcome = max((_replay_on(system, trace, plan) for system in systems), key=progress)
+    prop = NO_FAILURE if trace.property == MODEL_ERROR else claimed(plan)
+    ending = "reached" if prop.kind == "reachable" else "violated" if trace.property else "open"
+    if outcome.ok and trace.ending != ending:
+        outcome = Replay(trace.length, f"{trace.property} is {ending} here, not {trace.ending}")
+    return attrs.evolve(outcome, assumed=tuple(name for name in now if name not in stored))
+
+
+def progress(outcome: Replay) -> tuple[bool, int]:
+    """A sort key: a replay that gets further is greater."""
+    return outcome.ok, outcome.departs or 0
+
+
+def _replay_on(system: System, trace: Trace, plan: Plan) -> Replay:
+    recorder, last = Recorder(system, ()), trace.steps[-1].action
+    fails = trace.property == MODEL_ERROR
+    claims: list[Claim] = []
+
+    def results(states: Sequence[ClusterState]) -> Iterator[Claim | str]:
+        if not fails:
+            prop = claimed(plan)
+            actions = (
+                recorder.find_actions(last, *states[-2:])
+                if last and prop.kind == "step"
+                else [None]
+            )
+            yield from (supported_claim(system, prop, trace.trap, states, a) for a in actions)
+        elif not (
+            failure := next_failure(system, plan.properties, tuple((None, s) for s in states))
+        ):
+            yield "the model does not fail at this step"
+        elif last and same_action(last, recorder.action(failure.run[-1][0])):
+            yield failure_claim(system, failure)
+        else:
+            yield f"the model fails here, but differently: {failure.what}"
+
+    def objection(_: Claim, states: Sequence[ClusterState]) -> str:
+        if not trace.property:
+            return ""
+        found = list(results(states))
+        claims.extend(result for result in found if isinstance(result, Claim))
+        return "" if claims else str(found[0])
+
+    steps = trace.steps[:-1] if fails else trace.steps
+    outcome = replay(attrs.evolve(trace, steps=steps), recorder, objection)
+    return attrs.evolve(outcome, claim=claims[0] if claims else None)
+
+
+class Recorder:
+    """Writes the states and actions of one system as plain data (`traces.replay.Replayable`)."""
+
+    def __init__(self, system: System, folds: tuple[Fold, ...]) -> None:
+        """folds: the histories that are written down, of those of the system."""
+        self.system = system
+        self._folds = [(fold.name, system.folds.index(fold)) for fold in folds]
+        self.lanes = tuple(map(str, system.ids))
+        #: An envelope as plain data. It recurs in every state until it is delivered.
+        self.envelope = cache(_envelope)
+
+    def starts(self) -> Iterator[ClusterState]:
+        """The initial states."""
+        return self.system.initial_states()
+
+    def moves(self, state: ClusterState) -> Iterator[tuple[plain_trace.Action, ClusterState]]:
+        """The transitions from a state, their actions as plain data."""
+        for action, after in self.system.successors(state):
+            yield self.action(action), after
+
+    def find_actions(
+        self, stored: plain_trace.Action, before: ClusterState, after: ClusterState
+    ) -> list[Action]:
+        """The actions between two states that match a stored one."""
+        moves = self.system.successors(before)
+        return [a for a, end in moves if end == after and same_action(stored, self.action(a))]
+
+    def steps(self, run: Run) -> Iterator[plain_trace.Step]:
+        """The steps of a run, which may be of another system with the same rules."""
+        (_, first), *rest = run
+        # States are followed on this system, which tells its own by identity.
+        choice, state = next(start for start in self.starts_apart() if start[1] == first)
+        yield plain_trace.Step(None, self.state(state), choice)
+        for action, after in rest:
+            choice, before = "", state
+            # An event at which the model fails leads nowhere.
+            if after != state:
+                choice, state = self._taken(state, action, after)
+            yield self.step(before, action, state, choice)
+
+    def step(
+        self, before: ClusterState, action: Action, after: ClusterState, choice: str
+    ) -> plain_trace.Step:
+        """A transition as plain data."""
+        processes = zip(self.system.model_cache.ids, before.locals, after.locals, strict=False)
+        unseen = tuple(
+            (str(id), name)
+            for id, old, new in processes
+            if old is not new
+            for name in unseen_fields(self.system.protocol, memory(old), memory(new))
+        )
+        return plain_trace.Step(self.action(action), self.state(after), choice, unseen)
+
+    def starts_apart(self) -> Iterator[tuple[str, ClusterState]]:
+        """The initial states, each with what tells it from the others; "" if there is only one."""
+        starts = list(self.system.initial_states())
+        told: dict[int, dict[Any, str]] = {}
+        for at, lane in enumerate(self.lanes):
+            options = list(dict.fromkeys(start.locals[at] for start in starts))
+            if len(options) > 1:
+                texts = differences([plain(memory(local)) for local in options])
+                told[at] = {o: f"{lane} {t}" for o, t in zip(options, texts, strict=True)}
+        several = len({start.flight for start in starts}) > 1
+        for start in starts:
+            parts = [texts[start.locals[at]] for at, texts in told.items()]
+            if several:
+                sent = ", ".join(
+                    envelope_text(self.envelope(envelope)) for envelope in start.flight
+                )
+                parts.append(f"{IN_FLIGHT}{sent or 'nothing'}")
+            yield "; ".join(parts), start
+
+    def line(self, action: Action, blocked: Sized = ()) -> str:
+        """The event of an action, as a schedule writes it. blocked: the pairs blocked after it."""
+        return event_line(self.action(action), self.lanes, blocked)
+
+    def outcomes(self, moves: Iterable[Move]) -> list[tuple[str, Move]]:
+        """The different outcomes of one event, each with what tells it from the others.
+
+        "" where there is only one.
+        """
+        found: list[Move] = []
+        for move in moves:
+            if move not in found:
+                found.append(move)
+        if len(found) == 1:
+            return [("", found[0])]
+        written = [(self.action(action), self.state(after)) for action, after in found]
+        return list(zip(choices(written), found, strict=True))
+
+    def _taken(
+        self, before: ClusterState, action: Action, after: ClusterState
+    ) -> tuple[str, ClusterState]:
+        """Which outcome of its event a transition is, and the state that it leads to."""
+        if action.kind in ("cut", "heal", "heartbeats"):
+            return "", attrs.evolve(before, world=after.world)
+        moves: Iterable[Move] = self.system.successors(before)
+        if action.kind not in ("pause", "resume"):
+            # Partitions, of which there may be millions, come after all that handlers do.
+            moves = takewhile(lambda move: move[0].kind != "cut", moves)
+        line = self.line(action)
+        alike = [m for m in moves if m[0].process == action.process and self.line(m[0]) == line]
+        return next((text, m[1]) for text, m in self.outcomes(alike) if m == (action, after))
+
+    def action(self, action: Action) -> plain_trace.Action:
+        """An action as plain data."""
+        return plain_trace.Action(
+            kind=action.kind,
+            name=action.name,
+            process=_name(action.process),
+            peer=_name(action.peer),
+            envelope=self.envelope(action.envelope) if action.envelope else None,
+            sends=tuple(map(self.envelope, action.sends)),
+            reads=tuple(map(str, action.reads)),
+            pairs=tuple((str(a), str(b)) for a, b in action.pairs),
+            note=action.note,
+            label=action.label,
+        )
+
+    def state(self, state: ClusterState) -> plain_trace.State:
+        """A cluster state as plain data."""
+        ids = self.system.ids
+        processes, leads = {}, {}
+        try:
+            views = self.system.views(state)
+        except CallError:
+            # The trace ends here, for this is what it tells of.
+            views = (None,) * len(ids)
+        # Behind the views of processes there are those of components, if any are seen.
+        views = views[: len(self.system.model_cache.ids)]
+        for id, local, view in zip_longest(ids, state.locals, views):
+            if isinstance(self.system.protocol, Stateful):
+                shown = plain(view) if view else {}
+                fields = {name: shown[name] for name in shown if name not in ("type", "id", "up")}
+            else:
+                fields = {**plain(memory(local))}
+                del fields["type"], fields["id"]
+            environment = self.system.environment
+            if environment.storage == "write-back" or environment.budget.failed_disks:
+                older = {name: plain(value) for name, value in lag(local).items()}
+                fields[STILL_ON_DISK] = {"type": "Disk", **older} if older else dict(NOTHING)
+            processes[str(id)] = fields
+            # Whoever is down believes nothing, though its disk may say that it leads.
+            if getattr(view, "leads", False) and id not in state.world.down:
+                term = getattr(view, "term", None)
+                leads[str(id)] = "" if term is None else f"term {term}"
+        world_ = state.world
+        extra = {f"budget.{name}": left for name, left in world_.budget.plain().items()}
+        for name, at in self._folds:
+            extra[name] = plain(state.history[at])
+        return plain_trace.State(
+            processes=processes,
+            network=tuple(map(self.envelope, state.flight)),
+            down=tuple(map(str, sorted(world_.down))),
+            paused=tuple(map(str, sorted(world_.paused))),
+            blocked=tuple((str(a), str(b)) for a, b in sorted(world_.blocked)),
+            leads=leads,
+            extra=extra,
+        )
+
+
+def _name(id: Any) -> str | None:
+    return None if id is None else str(id)
+
+
+def _envelope(envelope: Envelope) -> plain_trace.Envelope:
+    return plain_trace.Envelope(
+        _name(envelope.src) or "", str(envelope.dst), plain(envelope.message)
+    )

@@ -1,0 +1,109 @@
+"""Runs a schedule again: its events in their order, on the model as it is now."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+import attrs
+
+from splitbrain.checks.plan import Plan, stored_knobs
+from splitbrain.errors import UsageError
+from splitbrain.loading.registry import Model
+from splitbrain.runs.claims import failure_claim, next_failure, supported_claim
+from splitbrain.runs.recording import Recorder, claimed, progress, trace_of
+from splitbrain.runs.simulation import Simulation
+from splitbrain.runs.stored import plan_of
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.runs import Run
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+from splitbrain.traces.matching import is_event
+from splitbrain.traces.plain import MODEL_ERROR
+from splitbrain.traces.replay import Replay
+from splitbrain.traces.schedule import Schedule
+from splitbrain.traces.trace import Claim, Trace
+
+
+class Rerun(NamedTuple):
+    """What became of a schedule.
+
+    trace: the run, as far as the schedule could be followed; None where it does not even begin. It has
+    a reason only where everything is as the schedule says.
+    """
+
+    trace: Trace | None
+    outcome: Replay
+
+
+def rerun(schedule: Schedule, model: Model) -> Rerun:
+    """Follow a schedule on a model, and check what it claims."""
+    try:
+        plan = plan_of(schedule, model)
+        systems = list(plan.replay_systems())
+    except UsageError as error:
+        return Rerun(None, Replay(0, f"the model has changed: {error}"))
+    attempts = []
+    for system in systems:
+        attempts.append(_rerun_on(system, schedule, plan))
+        if attempts[-1].outcome.ok:
+            break
+    return max(attempts, key=lambda attempt: progress(attempt.outcome))
+
+
+def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
+    recorder = Recorder(system, ())
+    fails = schedule.property == MODEL_ERROR
+    prop = NO_FAILURE if fails else claimed(plan) if schedule.property else None
+    simulations, why = Simulation.from_plan(plan, system).follow(schedule)
+    runs = [simulation.run for simulation in simulations] or [()]
+    run, departs = runs[0], len(runs[0])
+    if not why:
+        if prop is None:
+            return Rerun(simulations[0].trace(), Replay(assumed=_assumed(schedule, plan)))
+        for run in runs:
+            if fails:
+                run, result = _fail(recorder, plan.properties, run, schedule.steps[-1])
+            else:
+                states = [state for _, state in run]
+                result = supported_claim(system, prop, schedule.trap, states, run[-1][0])
+            if isinstance(result, Claim):
+                trace = trace_of(plan, system, prop, result.reason, run, schedule.trap)
+                return Rerun(trace, Replay(assumed=_assumed(schedule, plan), claim=result))
+            departs, why = schedule.length, result
+    partial = attrs.evolve(trace_of(plan, system, prop, "", run), ending="open") if run else None
+    why += _first_change(recorder, run[: departs + 1], schedule.steps)
+    return Rerun(partial, Replay(departs, why, _assumed(schedule, plan)))
+
+
+def _assumed(schedule: Schedule, plan: Plan) -> tuple[str, ...]:
+    """The settings that the schedule does not name, but for budgets of 0 and cuts of no shape."""
+    rules = [rule for rule in attrs.fields_dict(Environment) if rule not in ("budget", "cuts")]
+    rules = [rule for rule in rules if rule in plan.scope()]
+    named = {*stored_knobs(schedule.knobs, plan.model), *schedule.world}
+    return tuple(name for name in ("nodes", *plan.knobs(), *rules) if name not in named)
+
+
+def _first_change(recorder: Recorder, run: Run, lines: Sequence[str]) -> str:
+    """Point out the first step that reads differently: a changed rule often shows there first."""
+    for number, ((action, state), line) in enumerate(zip(run[1:], lines, strict=False), 1):
+        now = recorder.line(action, state.world.blocked)
+        if line != now and not line.startswith((f"{now} [", f"{now}; ")):
+            return f" (step {number} now reads: {now})"
+    return ""
+
+
+def _fail(
+    recorder: Recorder, properties: tuple[Property, ...], run: Run, line: str
+) -> tuple[Run, Claim | str]:
+    """The run with its failing event, and its claim or how it differs from the stored failure."""
+    failure = next_failure(recorder.system, properties, run)
+    if failure is None:
+        return run, "the model does not fail at this step"
+    event = failure.run[-1]
+    action = recorder.action(event[0])
+    # The line of a failing property has no colon before its note.
+    if is_event(line, action, recorder.lanes, new_fields=True) or line.startswith(
+        f"{action.name} "
+    ):
+        return (*run, event), failure_claim(recorder.system, failure)
+    return run, f"the model fails here, but differently: {recorder.line(event[0])}"

@@ -1,0 +1,514 @@
+"""Run a model one step at a time: `Simulation(Raft()).timeout("n1")`."""
+
+import os
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from copy import copy
+from itertools import chain, islice, product
+from random import Random
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.plan import (
+    Plan,
+    change_environment,
+    requested_environment,
+    select_properties,
+)
+from splitbrain.errors import StepError, UsageError, did_you_mean
+from splitbrain.loading.registry import Model, find_named_by_trace, model_of
+from splitbrain.runs.claims import supported_claim
+from splitbrain.runs.positions import Position, Step, retrace
+from splitbrain.runs.recording import Recorder, trace_of, trace_with, upgraded
+from splitbrain.runs.stored import impossible, named_steps, plan_of, with_alternatives
+from splitbrain.search.fair_lassos import owed_since
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.runs import Run
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.reductions import Observes, observed_by
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.storage import memory
+from splitbrain.semantics.system import System
+from splitbrain.spec.components import parted
+from splitbrain.spec.properties import Property, folds_of
+from splitbrain.spec.protocol import Envelope, Protocol
+from splitbrain.spec.values import Id, same
+from splitbrain.traces import schedule as schedules
+from splitbrain.traces.matching import is_start
+from splitbrain.traces.plain import MODEL_ERROR
+from splitbrain.traces.replay import differences
+from splitbrain.traces.schedule import Schedule
+from splitbrain.traces.trace import Claim, Trace, Trap
+
+#: A process, or its name in traces.
+Process = Id | str
+#: Turns every state-space reduction off.
+UNREDUCED = Observes.MESSAGES | Observes.STUTTERING | Observes.PROGRESS
+#: Maximum number of runs followed at once if reworded lines match several outcomes.
+MOST_RUNS = 1_000
+#: Maximum number of steps that an error lists.
+MOST_LISTED = 40
+#: A random run prefers deliveries to each other kind of step by this factor.
+DELIVERY_WEIGHT = 8
+_TIMERS = ("timeout", "poll", "meet")
+
+
+class Simulation:
+    """One run of a model, which the caller extends step by step.
+
+    environment: the fault model; the model's own by default. properties: names or properties; the
+    model's defaults if None. start: the index of the initial state, if there are several.
+    world: changes to the environment, such as crashes=1.
+
+    A method that takes a step returns it. If no enabled step or several match, it raises StepError
+    and changes nothing. Raises UsageError for an invalid option and ModelError if the model fails.
+    """
+
+    def __init__(
+        self,
+        model: Protocol,
+        environment: Environment | None = None,
+        properties: Iterable[str | Property] | None = None,
+        *,
+        start: int = 0,
+        **world: Any,
+    ) -> None:
+        if not isinstance(model, Protocol):
+            raise UsageError(f"{model!r} is not an instance of a model: write Simulation(Raft())")
+        if environment is None:
+            environment = requested_environment(model, world)
+        else:
+            environment = change_environment(environment, world)
+        self._open(Plan(model_of(type(model)), model, environment, _selected(model, properties)))
+        if not 0 <= start < len(self._starts):
+            raise UsageError(f"start: {start} is not in the range 0 to {len(self._starts) - 1}")
+        self._position = self._starts[start]
+
+    @classmethod
+    def from_plan(cls, plan: Plan, system: System | None = None) -> "Simulation":
+        """A simulation in the first initial state. system: replaces the unreduced one."""
+        simulation = cls.__new__(cls)
+        simulation._open(plan, system)
+        return simulation
+
+    def _open(self, plan: Plan, system: System | None = None) -> None:
+        self.plan = plan
+        self.system = system or _system(plan, UNREDUCED)
+        self._monitor = Monitor(self.system, plan.properties, self.system.folds)
+        self._starts = tuple(Position.initial(Recorder(self.system, self.system.folds)))
+        self._position = self._starts[0]
+
+    @classmethod
+    def from_trace(
+        cls,
+        trace: str | os.PathLike[str] | Trace | Schedule,
+        model: type[Protocol] | Model | None = None,
+        properties: Iterable[str | Property] | None = None,
+    ) -> "Simulation":
+        """A simulation at the end of a stored run, with its parameters and fault model.
+
+        model: the class; needed unless the trace names an installed model. properties: by default,
+        the one that the trace names and the model's defaults. Raises StepError if the run is not
+        possible in the model.
+        """
+        name = "the trace"
+        if not isinstance(trace, Trace | Schedule):
+            name = os.fspath(trace)
+            trace = schedules.read(name)
+        if model is None:
+            model = find_named_by_trace(name, trace.model)
+        elif not isinstance(model, Model):
+            model = model_of(model)
+        end = None
+        if isinstance(trace, Trace):
+            trace, model = upgraded(trace, model)
+            end = trace.steps[-1].state
+            trace = schedules.load(schedules.dump(trace), name)
+        plan = plan_of(trace, model)
+        wanted = _selected(plan.protocol, properties)
+        if properties is None:
+            wanted = tuple(dict.fromkeys((*plan.properties, *wanted)))
+        departures = []
+        for system in plan.replay_systems():
+            runs, why = cls.from_plan(plan, system).follow(trace)
+            for run in () if why else runs:
+                if end is None or not differences(end, run._position.recorded.state):
+                    return run.with_plan(attrs.evolve(plan, properties=wanted))
+            at = trace.length if not why else runs[0].length + 1 if runs else 0
+            departures.append((at, why or "the run ends in another state"))
+        at, why = max(departures, key=lambda departure: departure[0])
+        raise StepError(f"{name} departs from {model.name} at step {at}: {why}")
+
+    def with_plan(self, plan: Plan) -> "Simulation":
+        """This run with another plan's properties, and with no reduction that it can do without."""
+        # A state that is quiescent under reductions may still send messages that they discard.
+        claimed = self.violations.keys() & {prop.name for prop in plan.properties}
+        for observed in UNREDUCED, self.system.observed | observed_by(plan.properties):
+            simulation = self.from_plan(plan, _system(plan, observed)).retrace(self.run)
+            if simulation is not None and claimed <= simulation.violations.keys():
+                return simulation
+        raise StepError("the run depends on a reduction that these properties do not allow")
+
+    def follow(self, schedule: Schedule) -> tuple[list["Simulation"], str]:
+        """The longest runs that match a schedule, and why its next step is impossible, if it is."""
+        runs = [p for p in self._starts if p.start == schedule.start] or [
+            p for p in self._starts if is_start(schedule.start, p.recorded.state)
+        ]
+        if not runs:
+            starts = with_alternatives(schedule.start, (p.start for p in self._starts))
+            return [], f"the system does not start with {starts}"
+        # The last line of a model error is the event that fails.
+        for line in schedule.steps[: -1 if schedule.property == MODEL_ERROR else None]:
+            longer = {(p.state, s): p.after(s) for p in runs for s in named_steps(p, line)}
+            if not longer:
+                return [*map(self._at, runs)], impossible(runs[0], line)
+            runs = list(islice(longer.values(), MOST_RUNS))
+        return [*map(self._at, runs)], ""
+
+    def retrace(self, run: Run) -> "Simulation | None":
+        """A copy at the end of a run that a search found; None if this system has no such run."""
+        position = retrace(self._starts, run)
+        return self._at(position) if position else None
+
+    # -- branching -------------------------------------------------------------------------
+
+    def copy(self) -> "Simulation":
+        """An independent simulation with the same run so far, in constant time."""
+        return copy(self)
+
+    def _at(self, position: Position) -> "Simulation":
+        simulation = self.copy()
+        simulation._position = position
+        return simulation
+
+    def initial_states(self) -> list["Simulation"]:
+        """A simulation in each initial state."""
+        return [self._at(position) for position in self._starts]
+
+    def back(self, steps: int = 1) -> None:
+        """Undo the last steps."""
+        if not 0 <= steps <= self.length:
+            raise StepError(f"cannot go back {steps} steps: the run has {self.length}")
+        for _ in range(steps):
+            assert self._position.last is not None
+            self._position = self._position.last.origin
+
+    # -- reading ---------------------------------------------------------------------------
+
+    @property
+    def state(self) -> ClusterState:
+        """The current state. It is immutable and hashable, and includes the remaining budgets."""
+        return self._position.state
+
+    @property
+    def length(self) -> int:
+        """The number of steps taken."""
+        return self._position.length
+
+    @property
+    def steps(self) -> tuple[Step, ...]:
+        """The steps taken."""
+        return tuple(p.last for p in self._position.path() if p.last)
+
+    @property
+    def run(self) -> Run:
+        """The run as (action, state) pairs; the first has no action."""
+        return self._position.run()
+
+    @property
+    def processes(self) -> tuple[Id, ...]:
+        """All processes, followed by the shared components."""
+        return self.system.ids
+
+    @property
+    def messages(self) -> tuple[Envelope, ...]:
+        """The messages in flight. A set network keeps those that were delivered."""
+        return self.state.flight
+
+    @property
+    def views(self) -> dict[str, Any]:
+        """The views that properties see, by process name."""
+        return {str(view.id): view for view in self.system.views(self.state)}
+
+    def local(self, process: Process) -> Any:
+        """The local state of a process."""
+        return memory(self.state.locals[self.processes.index(self._id(process))])
+
+    @property
+    def quiescent(self) -> bool:
+        """Whether the cluster can take no step of its own, even beyond a `limit`."""
+        return self.system.at_rest(self.state)
+
+    def _id(self, process: Process) -> Id:
+        names = {str(id): id for id in self.processes}
+        if str(process) not in names:
+            raise StepError(
+                f"there is no process {str(process)!r}{did_you_mean(str(process), names)}; the"
+                f" processes are {', '.join(names)}"
+            )
+        return names[str(process)]
+
+    # -- properties ------------------------------------------------------------------------
+
+    @property
+    def violations(self) -> dict[str, str]:
+        """The properties that the current state or the last step violates, with the reasons."""
+        reached = self.reached
+        return {n: why for n, why in self._decided(self._position).items() if n not in reached}
+
+    @property
+    def reached(self) -> tuple[str, ...]:
+        """The reachability properties that the current state satisfies."""
+        decided = self._decided(self._position)
+        kept = (p for p in self.plan.properties if p.kind == "reachable")
+        return tuple(p.name for p in kept if p.name in decided)
+
+    def decided_at(self) -> dict[str, int]:
+        """For each property that the run violates or reaches, the first step that does."""
+        first: dict[str, int] = {}
+        for position in self._position.path():
+            for name in self._decided(position):
+                first.setdefault(name, position.length)
+        return first
+
+    def _decided(self, position: Position) -> dict[str, str]:
+        if position.decided is None:
+            # A monitor reports each property once, so each state gets its own.
+            monitor = Monitor(self.system, self.plan.properties, self.system.folds)
+            monitor.values = self._monitor.values
+            if position.last:
+                monitor.on_step(position.last.origin.state, position.state, position.last.action)
+            monitor.on_state(position.state)
+            names = (p.name for p in self.plan.properties if p.name in monitor.decided)
+            position.decided = {name: monitor.decided[name] for name in names}
+        return position.decided
+
+    def assert_holds(self) -> None:
+        """Raise AssertionError, with the trace, if any state or step of the run is a violation, or if
+        the run is stuck: it owes the goal of a liveness property, and no fair step is enabled."""
+        from splitbrain.traces.text import trace_text
+
+        for simulation in map(self._at, self._position.path()):
+            if simulation.violations:
+                raise AssertionError(trace_text(simulation.trace()))
+        states = [state for _, state in self.run]
+        for prop in (prop for prop in self.plan.properties if prop.is_liveness):
+            first = owed_since(self._monitor, prop, states)
+            if first is None or not self.system.is_within(self.state):
+                continue
+            claim = supported_claim(self.system, prop, Trap(first, fair=True), states)
+            if isinstance(claim, Claim):
+                trace = trace_of(self.plan, self.system, prop, claim.reason, self.run, claim.trap)
+                raise AssertionError(trace_text(trace))
+
+    def trace(self, property: str | None = None) -> Trace:
+        """The run as a trace, to draw or store with `splitbrain.traces.render.render`.
+
+        property: the claim of the trace, or "" for none; by default the first of `violations`.
+        """
+        name = next(iter(self.violations), "") if property is None else property
+        decided = self._decided(self._position) if name else {}
+        if name and name not in decided:
+            raise UsageError(f"the end of the run neither violates nor reaches {name}")
+        prop = next((p for p in self.plan.properties if p.name == name), None)
+        steps = tuple(position.recorded for position in self._position.path())
+        return trace_with(self.plan, steps, prop, decided.get(name, ""))
+
+    # -- stepping --------------------------------------------------------------------------
+
+    def enabled(
+        self,
+        kind: str | None = None,
+        process: Process | None = None,
+        handler: str | None = None,
+        message: Any = None,
+        *,
+        sender: Process | None = None,
+        peer: Process | None = None,
+        outcome: str | None = None,
+        **fields: Any,
+    ) -> tuple[Step, ...]:
+        """The enabled steps, faults and self-loops included, that match all given arguments.
+
+        message: a message, its class or the name of its class. outcome: a part of the step's label.
+        fields: values of the message's fields.
+        """
+        wanted: dict[str, Hashable] = {"kind": kind, "handler": handler}
+        for name, id in ("process", process), ("sender", sender), ("peer", peer):
+            wanted[name] = None if id is None else self._id(id)
+        wanted = {name: value for name, value in wanted.items() if value is not None}
+        steps: Iterable[Step] = self._position.steps
+        if message is None and not fields and {*wanted.values()} <= {"cut"}:
+            steps = self.iter_enabled()
+        return tuple(
+            step
+            for step in steps
+            if all(getattr(step, name) == value for name, value in wanted.items())
+            and _is_message(step.message, message, fields)
+            and (outcome is None or outcome in step.label)
+        )
+
+    def iter_enabled(self) -> Iterator[Step]:
+        """All enabled steps, one at a time. Partitions come last: there can be millions."""
+        return chain(self._position.steps, self._position.cuts())
+
+    def step(self, which: Step | str | None = None, /, **selection: Any) -> Step:
+        """Take one of `enabled()`, the step with a label, or the step that the keywords select.
+
+        The keywords are those of `enabled`. A step that changes the state is preferred to self-loops.
+        """
+        if which is None:
+            given = (f"{n}={_text(value)}" for n, value in selection.items() if value is not None)
+            return self._take_one(self.enabled(**selection), ", ".join(given) or "any step")
+        if selection:
+            raise TypeError("step() takes a step, a label or keywords, but not several of these")
+        if isinstance(which, str):
+            return self._take_one(named_steps(self._position, which), repr(which))
+        if which.origin is not self._position:
+            steps = self._position.cuts() if which.kind == "cut" else self._position.steps
+            return self._take_one([step for step in steps if step == which], repr(which.label))
+        self._position = self._position.after(which)
+        return which
+
+    def _take_one(self, steps: Sequence[Step], wanted: str) -> Step:
+        steps = [step for step in steps if step.changes_state] or steps
+        if len(steps) == 1:
+            return self.step(steps[0])
+        where = f"after step {self.length}" if self.length else "in the initial state"
+        if steps:
+            raise StepError(f"{where}, {len(steps)} steps match {wanted}:{_listing(steps)}")
+        listing = _listing(self.iter_enabled())
+        enabled = f"the enabled steps are:{listing}" if listing else "no step is enabled"
+        raise StepError(f"{where}, no enabled step matches {wanted}; {enabled}")
+
+    def deliver(self, message: Any = None, to: Process | None = None, **selection: Any) -> Step:
+        """Deliver a message: `deliver(Vote, to="n1", sender="n2", term=2)`."""
+        return self.step(kind="deliver", message=message, process=to, **selection)
+
+    def timeout(self, process: Process, handler: str | None = None, **selection: Any) -> Step:
+        """Fire a timer."""
+        return self.step(kind="timeout", process=process, handler=handler, **selection)
+
+    def request(self, process: Process, handler: str | None = None, **selection: Any) -> Step:
+        """Make a client request."""
+        return self.step(kind="request", process=process, handler=handler, **selection)
+
+    def crash(self, process: Process, **selection: Any) -> Step:
+        """Crash a process."""
+        return self.step(kind="crash", process=process, **selection)
+
+    def restart(self, process: Process, **selection: Any) -> Step:
+        """Restart a crashed process."""
+        return self.step(kind="restart", process=process, **selection)
+
+    def partition(
+        self,
+        side: Process | Iterable[Process],
+        other: Process | Iterable[Process] | None = None,
+        *,
+        one_way: bool = False,
+    ) -> Step:
+        """Cut the links between two sides; `other` defaults to all other processes.
+
+        one_way: block only the messages from `side`. The environment's `cuts` must allow the shape.
+        """
+        here = self._ids(side)
+        everyone = (*self.system.model_cache.ids, *parted(type(self.plan.protocol)))
+        there = [id for id in everyone if id not in here] if other is None else self._ids(other)
+        pairs = {*product(here, there), *(() if one_way else product(there, here))}
+        blocked = self.state.world.blocked | pairs
+        cuts = (step for step in self._position.cuts() if step.state.world.blocked == blocked)
+        sides = (" ".join(map(str, ids)) for ids in (here, there))
+        wanted = f"the partition {(' -> ' if one_way else ' | ').join(sides)}"
+        return self._take_one([*islice(cuts, 1)], wanted)
+
+    def _ids(self, side: Process | Iterable[Process]) -> list[Id]:
+        return [self._id(side)] if isinstance(side, Id | str) else [*map(self._id, side)]
+
+    def heal(self) -> Step:
+        """End all partitions."""
+        return self.step(kind="heal")
+
+    def run_until_quiescent(self, *, timers: bool = True, max_steps: int = 1_000) -> list[Step]:
+        """Take steps without faults or requests until none changes the state. Returns these steps.
+
+        Messages are delivered before anything else happens, and older steps come before newer ones.
+        timers: False leaves out timeouts, polls and meetings. Raises StepError, and keeps the steps
+        taken, if the run enters a cycle or reaches `max_steps`.
+        """
+        taken: list[Step] = []
+        visited = {self.state}
+        since: dict[Hashable, int] = {}
+        while True:
+            steps = [s for s in self._position.steps if s.changes_state and not s.is_external]
+            steps = [s for s in steps if timers or s.kind not in _TIMERS]
+            if not steps:
+                return taken
+            since = {_event(step): since.get(_event(step), len(taken)) for step in steps}
+            steps.sort(key=lambda step: (step.kind != "deliver", since[_event(step)]))
+            step = next((step for step in steps if step.state not in visited), None)
+            if step is None or len(taken) >= max_steps:
+                why = "every next step repeats an earlier state" if step is None else "it continues"
+                raise StepError(f"the run is not quiescent after {len(taken)} more steps: {why}")
+            del since[_event(step)]
+            visited.add(step.state)
+            taken.append(self.step(step))
+
+    def random_step(self, random: Random) -> Step | None:
+        """Take a random step that changes the state, faults included. None if there is none."""
+        kinds: dict[str, Sequence[Any]] = {}
+        for step in self._position.steps:
+            if step.changes_state:
+                kinds[step.kind] = [*kinds.get(step.kind, ()), step]
+        if self.system.is_within(self.state) and len(cuts := self.system.cuts(self.state.world)):
+            kinds["cut"] = cuts
+        if not kinds:
+            return None
+        weights = [DELIVERY_WEIGHT if kind == "deliver" else 1 for kind in kinds]
+        kind = random.choices([*kinds], weights)[0]
+        chosen = random.choice(kinds[kind])
+        return self.step(next(self._position.cuts(chosen)) if kind == "cut" else chosen)
+
+    def __repr__(self) -> str:
+        return f"<Simulation of {self.plan.model.name} after {self.length} steps>"
+
+
+def _system(plan: Plan, observed: Observes) -> System:
+    return System(plan.protocol, plan.environment, folds_of(plan.properties), True, observed)
+
+
+def _selected(model: Protocol, properties: Iterable[str | Property] | None) -> tuple[Property, ...]:
+    if properties is None:
+        return select_properties(model, ())
+    given = [properties] if isinstance(properties, str) else properties
+    return tuple(p if isinstance(p, Property) else select_properties(model, [p])[0] for p in given)
+
+
+def _is_message(message: Any, wanted: Any, fields: dict[str, Any]) -> bool:
+    if isinstance(wanted, type):
+        matches = isinstance(message, wanted)
+    elif isinstance(wanted, str):
+        matches = type(message).__name__ == wanted
+    else:
+        matches = wanted is None or same(message, wanted)
+    return matches and all(_has_value(message, name, value) for name, value in fields.items())
+
+
+def _has_value(message: Any, name: str, wanted: Any) -> bool:
+    value = getattr(message, name, attrs.NOTHING)
+    return bool(value == wanted) or (isinstance(value, Id) and str(value) == wanted)
+
+
+def _event(step: Step) -> Hashable:
+    return step.kind, step.handler, step.process, step.peer, step.action.envelope
+
+
+def _text(value: Any) -> str:
+    return value.__name__ if isinstance(value, type) else repr(value)
+
+
+def _listing(steps: Iterator[Step] | Sequence[Step]) -> str:
+    """The labels, one on each line, with self-loops last."""
+    listed = sorted(islice(steps, 1_000), key=lambda step: not step.changes_state)
+    lines = [s.label + ("" if s.changes_state else "  (no effect)") for s in listed[:MOST_LISTED]]
+    return "".join(f"\n  {line}" for line in lines + ["..."] * (len(listed) > MOST_LISTED))

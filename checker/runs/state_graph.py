@@ -1,0 +1,146 @@
+"""The state graph of a model: every reachable state and transition, as a networkx graph."""
+
+from collections.abc import Hashable, Sequence
+from itertools import pairwise
+from typing import Any, TypeAlias
+
+import attrs
+import networkx as nx
+
+from splitbrain.checks.plan import Plan
+from splitbrain.runs.recording import Recorder
+from splitbrain.search.graphs import Path, breadth_first
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.symmetry import Symmetry
+from splitbrain.semantics.state import Action as Label
+from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.spec.properties import Property
+from splitbrain.traces.story import action_text
+from splitbrain.traces.trace import Action, Envelope, State
+
+#: States are numbered in breadth-first order.
+Graph: TypeAlias = "nx.MultiDiGraph[int]"
+
+
+def state_graph(plan: Plan) -> Graph:
+    """Build the graph of all states that the plan reaches.
+
+    A node has the fields of `splitbrain.traces.trace.State` and `initial`, `depth` (steps from an
+    initial state), `expanded` (False where the plan's depth ended the search), `at_rest`,
+    `violates` (the properties that the state breaks, with the reason) and `on_counterexample`. An
+    edge has the fields of `splitbrain.traces.trace.Action` that are set, `label` (the action in one
+    line), `violates` and `on_counterexample`. Raises UnsoundError where the model does not bear out
+    the symmetry it claims.
+    """
+    graph = _Builder(plan).build()
+    _mark_counterexample(graph)
+    return graph
+
+
+class _Builder:
+    """Explores a system breadth first and writes down what it meets."""
+
+    def __init__(self, plan: Plan) -> None:
+        self._system = system = plan.system()
+        self._symmetry = Symmetry(system) if plan.request.symmetry else None
+        self._deepest = plan.request.limits.depth
+        self._monitor = Monitor(system, plan.properties, system.folds)
+        self._states = [p for p in plan.properties if p.kind in ("invariant", "at_rest")]
+        self._steps = [p for p in plan.properties if p.kind == "step"]
+        self._recorder = Recorder(system, system.folds)
+        self._numbers: dict[Hashable, int] = {}
+        self._graph: Graph = nx.MultiDiGraph(
+            model=plan.model.name,
+            knobs=plan.knobs(),
+            scope=plan.scope(),
+            symmetry=plan.request.symmetry,
+            depth=plan.request.limits.depth,
+            processes=[str(id) for id in system.ids],
+        )
+
+    def build(self) -> Graph:
+        """Explore, and check the symmetry."""
+        for path, is_new in breadth_first(self._system.initial_states(), self._moves, self._number):
+            if is_new:
+                self._add_node(path)
+            if path.parent:
+                self._add_edge(path.parent, path)
+        if self._symmetry:
+            self._symmetry.verify(self._monitor)
+        return self._graph
+
+    def _number(self, path: Path) -> int:
+        key = self._symmetry.key(path.state) if self._symmetry else path.state
+        return self._numbers.setdefault(key, len(self._numbers))
+
+    def _moves(self, path: Path) -> Sequence[Move]:
+        is_expanded = self._graph.nodes[self._number(path)]["expanded"]
+        return self._system.successors(path.state) if is_expanded else ()
+
+    def _add_node(self, path: Path) -> None:
+        state, depth, resting = path.state, len(path.run()) - 1, self._system.at_rest(path.state)
+        asked = [p for p in self._states if p.kind == "invariant" or self._asked(p, state, resting)]
+        self._graph.add_node(
+            self._number(path),
+            initial=depth == 0,
+            depth=depth,
+            expanded=depth != self._deepest,
+            at_rest=resting,
+            violates=self._broken(asked, state),
+            **_data(self._recorder.state(state)),
+        )
+
+    def _add_edge(self, before: Path, after: Path) -> None:
+        written = self._recorder.action(after.action)
+        self._graph.add_edge(
+            self._number(before),
+            self._number(after),
+            label=action_text(written, self._recorder.lanes, after.state.world.blocked),
+            **{name: v for name, v in _data(written).items() if v not in (None, (), [], "")},
+            violates=self._broken(self._steps, after.state, before.state, after.action),
+        )
+
+    def _asked(self, prop: Property, state: ClusterState, resting: bool) -> bool:
+        return resting and (not prop.healed or self._system.undisturbed(state))
+
+    def _broken(
+        self,
+        properties: list[Property],
+        state: ClusterState,
+        before: ClusterState | None = None,
+        action: Label | None = None,
+    ) -> dict[str, str]:
+        """The properties that are broken here, and why."""
+        words = {prop.name: self._monitor.value(prop, state, before, action) for prop in properties}
+        return {
+            name: word if isinstance(word, str) else ""
+            for name, word in words.items()
+            if word is not True
+        }
+
+
+def _data(value: State | Action | Envelope) -> dict[str, Any]:
+    """The fields of a record of a trace; what is in them is plain data, but for envelopes."""
+    fields = attrs.asdict(value, recurse=False)
+    for name, field in fields.items():
+        if isinstance(field, Envelope):
+            fields[name] = _data(field)
+        elif name in ("network", "sends"):
+            fields[name] = [_data(envelope) for envelope in field]
+    return fields
+
+
+def _mark_counterexample(graph: Graph) -> None:
+    """Mark a shortest way from an initial state to what breaks a property."""
+    nx.set_node_attributes(graph, False, "on_counterexample")
+    nx.set_edge_attributes(graph, False, "on_counterexample")
+    ways = nx.multi_source_dijkstra_path(graph, [n for n in graph if graph.nodes[n]["initial"]])
+    broken = [ways[node] for node in graph if graph.nodes[node]["violates"]]
+    broken += [[*ways[a], b] for a, b, action in graph.edges(data=True) if action["violates"]]
+    way = min(broken, key=len, default=[])
+    for node in way:
+        graph.nodes[node]["on_counterexample"] = True
+    for edge in pairwise(way):
+        alike = graph.get_edge_data(*edge)
+        key = next((key for key, action in alike.items() if action["violates"]), 0)
+        graph.edges[*edge, key]["on_counterexample"] = True

@@ -1,0 +1,76 @@
+"""Interprets a `.trace` file: its plan, and the steps that its lines name."""
+
+import re
+from collections.abc import Iterable, Iterator
+from itertools import chain, islice
+
+import attrs
+
+from splitbrain.checks.plan import Plan, environment_with, select_properties, stored_knobs
+from splitbrain.loading.registry import Model
+from splitbrain.runs.positions import Position, Step
+from splitbrain.search.livelock import COMING_TO_REST
+from splitbrain.semantics.environment import Budget
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+from splitbrain.traces.matching import is_event, is_outcome
+from splitbrain.traces.plain import MODEL_ERROR
+from splitbrain.traces.schedule import CUT, Schedule
+
+
+def plan_of(schedule: Schedule, model: Model) -> Plan:
+    """The plan under which the schedule was made. Raises UsageError if the model has changed."""
+    protocol = model.build(stored_knobs(schedule.knobs, model))
+    budgets = dict.fromkeys(attrs.fields_dict(Budget), 0)
+    environment = environment_with(protocol, budgets | dict(schedule.world))
+    return Plan(model, protocol, environment, _claimed(protocol, schedule))
+
+
+def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
+    """The properties that are needed to check the claim."""
+    if schedule.property in ("", COMING_TO_REST.name):
+        return ()
+    if schedule.property != MODEL_ERROR:
+        return select_properties(protocol, [schedule.property])
+    # If a property or a history fails, the last step names it.
+    words = {*re.findall(r"\w+", schedule.steps[-1])}
+    known = select_properties(protocol, (), "all")
+    return tuple(p for p in known if words & {p.name, *(fold.name for fold in p.folds)})[:1]
+
+
+def named_steps(position: Position, line: str) -> list[Step]:
+    """The step with exactly this line, or else those that differ in annotations or new fields."""
+    recorder = position.recorder
+    for step in _candidates(position, line):
+        if line.startswith(f"{step.process} " if step.process else "") and step.label == line:
+            return [step]
+        # Earlier releases described every cut as if it were the first.
+        if step.kind == "cut" and recorder.line(step.action) == line:
+            return [step]
+    actions = [(recorder.action(step.action), step) for step in position.steps]
+    events = [(a, step) for a, step in actions if is_event(line, a, recorder.lanes)] or [
+        (a, step) for a, step in actions if is_event(line, a, recorder.lanes, new_fields=True)
+    ]
+    labelled = [(a, step) for a, step in events if a.label and f"[{a.label}]" in line]
+    return [s for a, s in labelled or events if is_outcome(line, a, recorder.state(s.state))]
+
+
+def impossible(position: Position, line: str) -> str:
+    """The message for a line that names no enabled step."""
+    known = (step.label for step in islice(_candidates(position, line), 1000))
+    return f"not possible: {with_alternatives(line, known)}"
+
+
+def _candidates(position: Position, line: str) -> Iterator[Step]:
+    return chain(position.cuts() if line.startswith(CUT) else (), position.steps)
+
+
+def with_alternatives(line: str, possible: Iterable[str]) -> str:
+    """The line, and the most similar ones that are possible in its place."""
+    # Needed only if a schedule departs.
+    from difflib import get_close_matches
+
+    known = [*possible]
+    near = get_close_matches(line, known, n=3, cutoff=0)
+    more = "; ..." if len(known) > len(near) else ""
+    return f"{line or 'no choice'}; possible: {'; '.join(near) or 'no other event'}{more}"

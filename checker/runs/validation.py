@@ -1,0 +1,298 @@
+"""Decides whether a log is a run of a model, by searching for the steps that it does not show.
+
+The first pass is depth-first in the log's lines and breadth-first in the unobserved steps between
+them. It forgets old messages, so that its cost per line is constant; a run that never delivers them
+is still a run. If it fails after forgetting any, further passes keep more. They proceed line by line,
+which lets states with more messages subsume the others. Only a pass that forgot nothing rejects.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from heapq import heappop, heappush
+from itertools import chain, count
+from typing import Any, NamedTuple
+
+import attrs
+
+from splitbrain.errors import UsageError
+from splitbrain.runs.event_log import Line, read_logs, wrong_type
+from splitbrain.runs.log_matching import Cursor, Matcher
+from splitbrain.runs.positions import Position, Step
+from splitbrain.runs.recording import Recorder
+from splitbrain.runs.simulation import Simulation
+from splitbrain.search.api import Limits
+from splitbrain.semantics.environment import Budget
+from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.spec.stateful import Stateful
+from splitbrain.traces.plain import plain, short
+
+#: For how many lines the first pass keeps a message, and the factor for each further pass.
+WINDOW, GROWTH = 16, 4
+#: An unobserved fault or request counts as so many steps, so that a run has few.
+FAULT_COST = 4
+
+
+@attrs.frozen
+class Blocked:
+    """A line that the longest runs cannot match. steps: what its node could do instead."""
+
+    line: Line
+    values: tuple[str, ...]
+    steps: tuple[str, ...]
+
+
+@attrs.frozen
+class Validation:
+    """The result. The log is accepted if no line is blocked, and else rejected unless `limit` is set.
+
+    start, run: the initial state's index, and the steps with their lines, of a longest run.
+    """
+
+    lines: int
+    matched: int
+    states: int
+    start: int
+    run: tuple[tuple[Step, tuple[Line, ...]], ...]
+    blocked: tuple[Blocked, ...]
+    limit: str = ""
+    interrupted: bool = False
+
+
+class _Node(NamedTuple):
+    """A run, and how much of the log it matches. born: when each message was last sent, by `id()`."""
+
+    position: Position
+    cursor: Cursor
+    born: dict[int, int]
+    parent: "_Node | None" = None
+    unobserved: int = 0
+
+
+def validate(
+    start: Simulation, files: Sequence[str], limits: Limits, gaps: bool = False
+) -> Validation:
+    """Read the logs, and search for a run from any initial state.
+
+    Raises UsageError for an invalid line, and ModelError if the model fails.
+    """
+    model, search, stopped = start.plan.protocol, None, None
+    with Watchdog(limits.seconds, limits.memory) as watchdog:
+        try:
+            matcher = Matcher(start.system, read_logs(files, start, watchdog), gaps)
+            search, window = _Search(start, matcher, limits, watchdog), WINDOW
+            while not search.run(window) and search.forgot:
+                window *= GROWTH
+            if isinstance(model, Stateful):
+                model.confirm([search.best[0].position.run()], not search.accepted)
+            if not search.accepted:
+                search.find_scope_limit()
+        except Stopped as stop:
+            stopped = stop.reason
+    if search is None:
+        assert stopped is not None
+        return Validation(0, 0, 0, 0, (), (), str(stopped), stopped.kind == "interrupted")
+    return search.result(stopped)
+
+
+class _Search:
+    def __init__(
+        self, start: Simulation, matcher: Matcher, limits: Limits, watchdog: Watchdog
+    ) -> None:
+        self._system = system = start.system
+        self._matcher, self._limits = matcher, limits
+        self._starts = [*Position.initial(Recorder(system, ()))]
+        self._lines = sum(map(len, matcher.logs))
+        environment = system.environment
+        #: Whether a message in flight never disables a step.
+        self._monotone = (
+            environment.network != "fifo"
+            and environment.timing == "asynchronous"
+            and not any("messages" in bound.words for bound in system.bounds)
+        )
+        self._watchdog = watchdog
+        #: The runs of the current pass, and the bound of the scope that cuts one of them short.
+        self._searched: list[_Node] = []
+        self._scope_limit = ""
+        self.states, self.forgot = 0, False
+        self._roots = [_Node(p, (0,) * len(matcher.logs), {}) for p in self._starts]
+        #: The runs that match the most lines.
+        self.best = self._roots[:1]
+
+    @property
+    def accepted(self) -> bool:
+        return sum(self.best[0].cursor) == self._lines
+
+    def run(self, window: int) -> bool:
+        """One pass. Returns whether it accepts the log. Raises Stopped."""
+        self.forgot, self._searched, order = False, [], count()
+        visited: dict[Any, list[Any]] = defaultdict(list)
+        waiting: list[tuple[Any, int, _Node]] = [((), next(order), root) for root in self._roots]
+        while waiting:
+            node = heappop(waiting)[-1]
+            if not self._is_new(node, visited):
+                continue
+            self._poll()
+            if self.states == self._limits.states:
+                raise Stopped(StopReason("states", self.states))
+            self.states += 1
+            self._searched.append(node)
+            if sum(node.cursor) > sum(self.best[0].cursor):
+                self.best = [node]
+            elif sum(node.cursor) == sum(self.best[0].cursor):
+                self.best.append(node)
+            if self.accepted:
+                return True
+            for after in self._successors(node, window):
+                matched, flight = sum(after.cursor), after.position.state.flight
+                rank = (-matched, after.unobserved) if window == WINDOW else (matched, -len(flight))
+                heappush(waiting, (rank, next(order), after))
+        return False
+
+    def _poll(self) -> None:
+        if reason := self._watchdog.stop_reason():
+            raise Stopped(reason)
+
+    def _is_new(self, node: _Node, visited: dict[Any, list[Any]]) -> bool:
+        """Whether no visited state has all steps of this one. Messages and locals are interned."""
+        state = node.position.state
+        key, ids = (node.cursor, *map(id, state.locals), state.world), [*map(id, state.flight)]
+        if not self._monotone:
+            key, ids = (key, *ids), []
+        flight = frozenset((id, n) for id, copies in Counter(ids).items() for n in range(copies))
+        if any(flight <= other for other in visited[key]):
+            return False
+        visited[key] = [other for other in visited[key] if not other <= flight] + [flight]
+        return True
+
+    def _successors(self, node: _Node, window: int) -> Iterator[_Node]:
+        position, cursor, born = node[:3]
+        for after in self._matcher.observations(cursor, position.state):
+            yield _Node(position, after, born, node)
+        for step in _steps(position):
+            for after in self._matcher.cursors(cursor, step):
+                sent = born | dict.fromkeys(map(id, step.sends), sum(after)) if step.sends else born
+                if after != cursor:
+                    state, kept = self._recent(step.state, sent, sum(after) - window)
+                    yield _Node(Position(position.recorder, state, step), after, kept, node)
+                elif step.changes_state:
+                    cost = node.unobserved + (FAULT_COST if step.is_external else 1)
+                    yield _Node(position.after(step), after, sent, node, cost)
+
+    def _recent(
+        self, state: ClusterState, born: dict[int, int], since: int
+    ) -> tuple[ClusterState, dict[int, int]]:
+        if not self._monotone:
+            return state, {}
+        flight = tuple(e for e in state.flight if born.get(id(e), 0) >= since)
+        self.forgot |= len(flight) < len(state.flight)
+        return attrs.evolve(state, flight=flight), {id(e): born.get(id(e), 0) for e in flight}
+
+    # -- the result ------------------------------------------------------------------------
+
+    def result(self, stopped: StopReason | None) -> Validation:
+        node, logs = self.best[0], self._matcher.logs
+        heads = [line for line, _ in self._matcher.heads(node.cursor)]
+        if len({isinstance(line.time, str) for line in heads}) == 1:
+            heads.sort(key=lambda line: (line.time is None, line.time))
+        ends = [other for other in self.best if other.cursor == node.cursor]
+        for line in heads:
+            self._check_types(line, ends[:1] if stopped else ends)
+        matched, run = sum(node.cursor), []
+        lines: list[Line] = []
+        while node.parent:
+            for log, first, last in zip(logs, node.parent.cursor, node.cursor, strict=True):
+                lines[:0] = log[first:last]
+            if node.position is not node.parent.position:
+                assert node.position.last is not None
+                run.append((node.position.last, tuple(lines)))
+                lines = []
+            node = node.parent
+        return Validation(
+            self._lines,
+            matched,
+            self.states,
+            self._starts.index(node.position),
+            tuple(reversed(run)),
+            tuple(self._blocked(line, ends[:1] if stopped else ends) for line in heads),
+            str(stopped or self._scope_limit),
+            stopped is not None and stopped.kind == "interrupted",
+        )
+
+    def _blocked(self, line: Line, ends: Sequence[_Node]) -> Blocked:
+        def text(state: ClusterState) -> str:
+            values = self._matcher.values(state, line.node) if line.node else {}
+            return ", ".join(f"{name} {short(plain(value))}" for (_, name), value in values.items())
+
+        steps: dict[str, None] = {}
+        for step in chain.from_iterable(_steps(end.position) for end in ends):
+            changes = line.node in self._matcher.changed(step)
+            if changes or (
+                step.process == line.node and (step.changes_state or step.handler == line.event)
+            ):
+                steps[f"{step.label}  →  {text(step.state)}" if changes else step.label] = None
+        values = dict.fromkeys(text(end.position.state) for end in ends)
+        return Blocked(line, tuple(filter(None, values)), tuple(steps))
+
+    def _check_types(self, line: Line, ends: Sequence[_Node]) -> None:
+        """Raise UsageError if a value of a line has a type that the model never gives that field."""
+        states = [end.position.state for end in ends]
+        states += (step.state for end in ends for step in end.position.steps)
+        held = [self._matcher.values(state, id) for state in states for id in self._system.ids]
+        sent = [
+            e.message for s in states for e in s.flight if type(e.message).__name__ == line.event
+        ]
+        problems = [wrong_type("message", sent, dict(line.message))] + [
+            wrong_type(".".join(field), [values.get(field) for values in held], data)
+            for field, data in line.fields.items()
+        ]
+        for problem in filter(None, problems):
+            raise UsageError(f"{line.place}: {problem}")
+
+    def find_scope_limit(self) -> None:
+        """Look for a step that the log allows and only the scope excludes. Raises Stopped.
+
+        A run with that step might match more lines, so the log is then not rejected.
+        """
+        for node in (*self.best, *reversed(self._searched)):
+            self._poll()
+            self._scope_limit = self._excluding(node)
+            if self._scope_limit:
+                return
+
+    def _excluding(self, node: _Node) -> str:
+        system, position = self._system, node.position
+        state, first = position.state, system.environment.budget
+
+        def is_allowed(move: Move) -> bool:
+            step = Step(*move, position)
+            return next(self._matcher.cursors(node.cursor, step), None) is not None
+
+        if not system.is_within(state):
+            return "a bound of the model ends a run: raise it with --set"
+        if system.held(state):
+            within = system.unaided(state)
+            for move in system.unaided(state, limited=False):
+                if move not in within and is_allowed(move):
+                    return f"the limit of {move[0].name} cuts a run short: raise it with --set"
+        budgets = {field.metadata["action"]: field.name for field in attrs.fields(Budget)}
+        budgets |= {handler.name: "requests" for handler in system.model_cache.of("request")}
+        needed = [budgets.get(line.event or "") for line, _ in self._matcher.heads(node.cursor)]
+        spent = [name for name in needed if name and not getattr(state.world.budget, name)]
+        # A budget of 0 states that the fault does not occur. One that is used up is a bound.
+        if not spent and state.world.budget != first:
+            refilled = attrs.evolve(state, world=attrs.evolve(state.world, budget=first))
+            possible = {step.action for step in _steps(position)}
+            spent = [
+                name
+                for action, after in system.successors(refilled)
+                if action not in possible and is_allowed((action, after))
+                for name in attrs.fields_dict(Budget)
+                if getattr(after.world.budget, name) != getattr(first, name)
+            ]
+        return f"the budget is spent: raise --{spent[0].replace('_', '-')}" if spent else ""
+
+
+def _steps(position: Position) -> Iterator[Step]:
+    return chain(position.steps, position.cuts())

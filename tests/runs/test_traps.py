@@ -1,0 +1,151 @@
+"""Runs that end in a trap: what is written of them, and that a replay finds out one that is none."""
+
+from typing import Any
+
+import pytest
+from attrs import evolve, frozen
+
+from splitbrain import Budget, Environment, Id, Outcome, Outcomes, Protocol, timeout
+from splitbrain.checks.check import Report, check
+from splitbrain.checks.plan import Plan, select_properties
+from splitbrain.loading.registry import Model, find
+from splitbrain.runs.recording import record, replayed
+from splitbrain.runs.rerun import rerun
+from splitbrain.spec.properties import at_rest, recoverable
+from splitbrain.traces import itf, schedule
+from splitbrain.traces.trace import Trace, Trap
+
+
+@frozen
+class Lamp:
+    id: Id
+    light: str = "off"
+
+
+@at_rest()
+def quiet(views: Any) -> bool:
+    """Says nothing against any rest."""
+    return True
+
+
+@recoverable()
+def blue(views: Any) -> bool | str:
+    """The first lamp becomes blue."""
+    return views[0].light == "blue" or f"{views[0].id} is {views[0].light}"
+
+
+#: From red there is a way to blue; green and yellow take turns for ever, and broken stays as it is.
+NEXT = {
+    "off": ("red", "green", "broken"),
+    "red": ("green", "blue"),
+    "green": ("yellow",),
+    "yellow": ("green",),
+}
+
+
+@frozen
+class Lamps(Protocol):
+    nodes: int = 1
+    properties = (quiet, blue)
+    environment = Environment(budget=Budget(crashes=1))
+    #: The light that may not be left.
+    last: str = ""
+
+    def initial(self, id: Id) -> Lamp:
+        return Lamp(id)
+
+    @timeout(when=lambda s: s.light in NEXT, limit=lambda self, s: s.light != self.last)
+    def switch(self, s: Lamp) -> Outcomes:
+        return tuple(Outcome(evolve(s, light=light)) for light in NEXT[s.light])
+
+
+MODEL = Model("lamps", Lamps)
+
+
+@pytest.fixture(scope="module")
+def report() -> Report:
+    environment = Environment()
+    return check(Plan(MODEL, Lamps(), environment, Lamps.properties))
+
+
+def outcomes(trace: Trace, model: Model = MODEL) -> tuple[str, str]:
+    """What is wrong with a trace, kept as text and kept with its states."""
+    text = rerun(schedule.load(schedule.dump(trace)), model).outcome
+    whole = replayed(itf.load(itf.dump(trace)), model)
+    assert (text.ok, whole.ok) == (not text.why, not whole.why)
+    return text.why, whole.why
+
+
+def test_a_run_into_a_trap_and_one_that_never_rests_replay(report: Report) -> None:
+    _, broken = report.results
+    trace = record(report, broken)
+    assert (trace.trap, trace.reason, trace.culprits) == (Trap(1, None), "n1 is broken", ("n1",))
+    assert outcomes(trace) == ("", "")
+    assert rerun(schedule.load(schedule.dump(trace)), MODEL).trace == trace
+    assert report.endless is not None and report.silent == ["quiet"]
+    endless = record(report, report.endless)
+    assert endless.trap == Trap(1, 1) and endless.length == 3
+    assert outcomes(endless) == ("", "")
+
+
+@pytest.mark.parametrize(
+    ("lights", "trap", "why"),
+    [
+        (("green", "yellow", "green"), Trap(1, 1), ""),
+        (("red", "green", "yellow", "green"), Trap(2, 2), ""),
+        (("red", "green", "yellow", "green"), Trap(1, 2), "the state after step 1 is recoverable"),
+        (("red", "blue"), Trap(2, None), "after step 2 blue is met"),
+        (("green", "yellow"), Trap(1, None), "an event is still enabled after the last step"),
+        (("green", "yellow", "green", "yellow"), Trap(1, 1), "differs from that after step 1"),
+        (("broken",), None, "but the trace marks no unrecoverable state"),
+        (("broken", "crash"), Trap(1, None), "step 2 follows the unrecoverable state"),
+    ],
+)  # fmt: skip
+def test_what_is_no_trap_is_found_out(lights: tuple[str, ...], trap: Trap | None, why: str) -> None:
+    protocol, world = Lamps(), Environment(budget=Budget(crashes=1))
+    report = check(Plan(MODEL, protocol, world, (blue,)))
+    run: list[Any] = [(None, next(iter(report.system.initial_states())))]
+    for light in lights:
+        moves = report.system.successors(run[-1][1])
+        run.append(next(m for m in moves if light in (m[0].name, m[1].locals[0].light)))
+    made = record(report, evolve(report.results[0], run=tuple(run)))
+    reason = f"n1 is {run[-1][1].locals[0].light}"
+    found = outcomes(evolve(made, trap=trap, reason=reason, culprits=("n1",)))
+    assert all(why in text and bool(text) == bool(why) for text in found), found
+
+
+def test_what_only_a_bound_holds_back_is_no_trap() -> None:
+    """Within the bound green leads nowhere else, and beyond it nobody knows."""
+    report = check(Plan(MODEL, Lamps(last="yellow"), Environment(), (blue,)))
+    system = report.system
+    start = next(iter(system.initial_states()))
+    green = next(m for m in system.successors(start) if m[1].locals[0].light == "green")
+    (yellow,) = system.successors(green[1])
+    result = evolve(report.results[0], run=((None, start), green, yellow))
+    trace = evolve(record(report, result), trap=Trap(1, None), reason="n1 is yellow")
+    for why in outcomes(trace):
+        assert why.endswith(": after step 2 a process is blocked only by a bound of the scope")
+
+
+@pytest.mark.extended
+def test_what_is_only_suspected_is_shown_as_such_and_looked_for_again() -> None:
+    """Of Bully's dead candidate: the elections that go on without end are bounded."""
+    model = find("bully:WaitsForDead")
+    protocol, world = (
+        model.build({}),
+        Environment("synchronous", detector="perfect", budget=Budget(crashes=1)),
+    )
+    report = check(
+        Plan(model, protocol, world, select_properties(protocol, ["leadership_recovers"]))
+    )
+    (shown,) = report.shown
+    assert report.decisive == [] and report.exit_code == 20
+    trace = record(report, shown)
+    assert trace.trap == Trap(trace.length, bounds=("election_timeout",))
+    assert outcomes(trace, model) == ("", "")
+    other = evolve(trace, trap=Trap(trace.length, bounds=("ask_around",)))
+    assert "the limit of election_timeout, not of ask_around" in outcomes(other, model)[0]
+    repaired = evolve(
+        trace, model="bully", steps=trace.steps[:1], trap=Trap(0, bounds=("ask_around",))
+    )
+    assert "leadership_recovers is still reachable" in outcomes(repaired, find("bully"))[0]
