@@ -75,6 +75,7 @@ nav:
       - Common claims, checked: reference/claims.md
       - Catalogue: reference/catalogue.md
       - The command line: reference/command-line.md
+      - Combinations of options: reference/combinations.md
       - Command reference: reference/cli-reference.md
       - splitbrain.toml: reference/settings-file.md
       - What audit reads: reference/audit-input.md

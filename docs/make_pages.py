@@ -24,6 +24,8 @@ import click
 from splitbrain import Protocol
 from splitbrain.audit.rules import RULES
 from splitbrain.catalogue.catalogue import KINDS, Scope, read
+from splitbrain.checks.combinations import LIVENESS, RECOVERABILITY, REFUSED, STORED, Rule
+from splitbrain.checks.combinations import RULES as COMBINATIONS
 from splitbrain.cli.bugs import bug_facts
 from splitbrain.cli.main import cli, run
 from splitbrain.cli.text_report import text
@@ -34,6 +36,7 @@ from splitbrain.failures.systems import GROUP, installed_systems
 from splitbrain.loading.events import Event, describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.properties import views as families
+from splitbrain.search.request import REDUCTIONS
 from splitbrain.traces.render import render
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -224,6 +227,27 @@ def exceptions(_: str) -> str:
     )
 
 
+def combinations(_: str) -> str:
+    """Write the planner's rules as a matrix, and as a list with their reasons."""
+
+    def effect(rule: Rule) -> str:
+        return f"exit {rule.error.exit_code}" if rule.effect is REFUSED else rule.effect
+
+    def names(features: Iterable[str]) -> str:
+        return ", ".join(code(name) if name.startswith("--") else name for name in features)
+
+    def cell(subject: str, condition: str) -> str:
+        rules = (r for r in COMBINATIONS if subject in r.subjects and condition in r.conditions)
+        return next(map(effect, rules), "")
+
+    columns = (*REDUCTIONS, RECOVERABILITY, LIVENESS, "--symmetry", "--reduce", *STORED)
+    conditions = dict.fromkeys(name for rule in COMBINATIONS for name in rule.conditions)
+    rows = [[names([row]), *(cell(column, row) for column in columns)] for row in conditions]
+    matrix = table(("with", *(names([c]) for c in columns)), (r for r in rows if any(r[1:])))
+    reasons = ((names(r.subjects), names(r.conditions), effect(r), r.reason) for r in COMBINATIONS)
+    return f"{matrix}\n## Reasons\n\n{table(('subject', 'with', 'effect', 'because'), reasons)}"
+
+
 def totals(_: str) -> str:
     """Write the number of catalogue rows of each kind."""
     kinds = Counter(bug.kind for m in installed() if m.catalogue for bug in read(m).bugs)
@@ -401,6 +425,7 @@ PARTS = {
     for part in (
         settings, rules, totals, claim, commands, api, output,
         counterexample, mutations, scopes, ordinary, guesses, plugins, causes, exceptions,
+        combinations,
     )
 }  # fmt: skip
 

@@ -13,8 +13,8 @@ import pytest
 
 import splitbrain
 from splitbrain.checks import long_search
-from splitbrain.loading.registry import find
 from splitbrain.errors import SplitbrainError
+from splitbrain.loading.registry import find
 
 RECORDS = Path(__file__).with_name("combinations")
 LAMP = '''

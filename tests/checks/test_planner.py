@@ -1,0 +1,65 @@
+"""The planner's reasons reach the report, and no hint advises a refused option."""
+
+import json
+
+import pytest
+
+from splitbrain.checks.combinations import REFUSED, RULES
+from splitbrain.checks.planner import refuse
+from splitbrain.cli import progress
+from tests.support.places import ROOT
+
+SERVER = ROOT / "examples/implementations/server.py"
+
+
+@pytest.mark.parametrize(
+    ("options", "reduction", "reason"),
+    [
+        (("--checkpoint", "saved"), "dead-messages", "cannot be repeated in passes"),
+        (("--depth", 4), "dead-messages", "--depth counts"),
+        (("--engine", "table"), "deferred-replies", "its own breadth-first search"),
+        (("--search", "dfs"), "deferred-replies", "its own breadth-first search"),
+        (("--search", "random", "--walks", 1), "symmetry", "random walks"),
+    ],
+)
+def test_a_reduction_that_an_option_turns_off_is_named(
+    command, tmp_path, monkeypatch, options, reduction, reason
+):
+    for output in "text", "json":
+        (tmp_path / output).mkdir()
+        monkeypatch.chdir(tmp_path / output)
+        command(
+            "check", "paxos", "--nodes", 2, "--reduce", *options, *["--json"] * (output == "json")
+        )
+        if output == "json":
+            assert reason in json.loads(command.out)["reductions_dropped"][reduction]
+        else:
+            assert f"not applied: {reduction}, because " in command.out
+
+
+def test_a_property_that_an_option_turns_off_is_named(command):
+    assert command("check", "two-phase-commit", "--nodes", 2, "--depth", 3) == 20
+    assert "can decide recoverability" in command.out
+
+
+def test_every_refusal_names_both_features():
+    for rule in (rule for rule in RULES if rule.effect is REFUSED):
+        subject, condition = rule.subjects[-1], rule.conditions[-1]
+        with pytest.raises(rule.error, match=f"{subject} cannot be combined with {condition}"):
+            refuse({subject, condition})
+
+
+def test_symmetry_of_an_implementation_is_refused_as_such(command):
+    assert command("check", SERVER, "--symmetry") == 22
+    assert "with an implementation" in command.err
+
+
+def test_no_hint_advises_a_refused_option(command, monkeypatch):
+    monkeypatch.setattr(progress, "HINT", 0)
+    command("check", "paxos", "--max-states", 2_000)
+    assert "add --reduce" in command.err
+    assert "to search deeper" in command.out
+    command("check", SERVER, "--max-states", 300)
+    assert "--reduce" not in command.err
+    command("check", "two-phase-commit", "--property", "everybody_can_decide", "--max-states", 5)
+    assert "to search deeper" not in command.out
