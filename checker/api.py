@@ -16,7 +16,7 @@ from splitbrain.checks.plan import (
     select_properties,
     with_implied_faults,
 )
-from splitbrain.checks.planner import named_reductions
+from splitbrain.checks.planner import named_reductions, options_of, refuse
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import record
@@ -148,6 +148,8 @@ def check_model(
         search, engine, symmetry, seed, workers, limits, until, reduce=named_reductions(reduce)
     )
     _validate(request)
+    named = {"--seed": seed != 0, "--walks": walks != WALKS}
+    refuse(options_of(request) | {name for name, is_given in named.items() if is_given})
     cls = type(model)
     file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
     plan = Plan(

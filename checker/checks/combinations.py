@@ -50,7 +50,7 @@ _UNCOMPILED = "--engine reference", DFS, RANDOM
 
 #: The first rule that applies gives the reason.
 RULES = (
-    Rule(("--seed", "--walks"), (BFS, DFS), REFUSED, "only random walks use it", UsageError),
+    Rule(("--seed", "--walks"), (BFS, DFS), REFUSED, "only --search random uses it", UsageError),
     Rule(("--workers",), _UNCOMPILED, REFUSED,
          "only the table engine's breadth-first search has threads", UsageError),
     Rule(("--symmetry", "--reduce", *STORED, "--quiescent-faults"), ("--from",), REFUSED,

@@ -136,8 +136,6 @@ def options_of(request: SearchRequest) -> set[str]:
         "--symmetry": request.symmetry,
         "--reduce": request.reduce,
         "--depth": limits.depth is not None,
-        "--seed": request.seed,
-        "--walks": limits.walks != api.WALKS,
         c.CHECKPOINT: request.checkpoints,
         c.SPILL: sharding and sharding.spill,
         c.CLUSTER: sharding and sharding.cluster,

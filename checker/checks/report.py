@@ -208,7 +208,7 @@ def merged(
     """
     explorations, last = [report.exploration for report in reports], reports[-1]
     results = {
-        result.property: attrs.evolve(result, system=report.system)
+        result.property: attrs.evolve(result, system=report.system) if reports[1:] else result
         for report in reports
         for result in report.results
     }

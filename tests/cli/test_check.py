@@ -371,7 +371,7 @@ def test_what_is_for_random_walks_alone_says_so(
     """Also where the value is what would be taken anyway."""
     assert command("check", ring, *search, *option) == 2
     name = option[0]
-    assert f"{name} is for random walks: add --search random, or omit {name}" in command.err
+    assert f"only --search random uses it: omit {name}" in command.err
     assert command.out == ""
 
 

@@ -88,8 +88,8 @@ def test_options_extend_the_scope_and_the_counterexample_is_whole(as_json, elect
 @pytest.mark.parametrize(
     ("options", "code", "message"),
     [
-        (["--symmetry"], 22, "--from cannot be combined"),
-        (["--checkpoint", "saved"], 22, "--from cannot be combined"),
+        (["--symmetry"], 22, "cannot be combined with --from"),
+        (["--checkpoint", "saved"], 22, "cannot be combined with --from"),
         (["--nodes", "2"], 2, "departs from raft at step"),
         (["--drifts", "1"], 2, "has no effect"),
         (["--config", "x"], 2, "omit --config"),

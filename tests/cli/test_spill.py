@@ -228,8 +228,8 @@ def test_python_saves_and_resumes(tmp_path, early):
     ("options", "message"),
     [
         ("--spill new --cluster local", "cannot be combined"),
-        ("--spill new --search dfs", "requires a breadth-first search"),
-        ("--cluster local --engine reference", "requires a breadth-first search"),
+        ("--spill new --search dfs", "breadth-first search can be stored"),
+        ("--cluster local --engine reference", "breadth-first search can be stored"),
         ("--spill file/new", "cannot write to this directory"),
         ("--cluster ray://head:10001", "is not local, auto or the HOST:PORT"),
         ("--cluster head:70000", "is not local, auto or the HOST:PORT"),

@@ -304,7 +304,9 @@ def test_what_is_no_checkpoint_is_said(capsys: pytest.CaptureFixture[str], tmp_p
     (tmp_path / "file").touch()
     assert "cannot create the directory" in error(capsys, "--checkpoint", tmp_path / "file" / "x")
     for option in (("--search", "dfs"), ("--engine", "reference")):
-        assert "need a breadth-first search" in error(capsys, "--checkpoint", tmp_path, *option)
+        assert "breadth-first search can be stored" in error(
+            capsys, "--checkpoint", tmp_path, *option
+        )
     assert "omit --checkpoint" in error(
         capsys, "--checkpoint", tmp_path / "a", "--resume", tmp_path
     )
