@@ -47,7 +47,7 @@ def prepare_all(
     for system in systems:
         for cluster in group(system, inventory.nodes(system)):
             row = Prepared(Target(system, cluster, given[system]))
-            if cluster.nodes == cluster.replies or system.is_cluster(cluster):
+            if cluster.replies or system.is_cluster(cluster):
                 row = prepare_within(row.target, inventory.limits)
             else:
                 found.problems += _guessed_apart(cluster, system)

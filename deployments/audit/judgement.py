@@ -3,12 +3,15 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import reduce
+from operator import or_
 
 from attrs import evolve, field, frozen
 
 from splitbrain.checks.check import STUCK
 from splitbrain.configuration.declared import DECLARED
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.health import Health
 from splitbrain.configuration.settings import with_id
 from splitbrain.failures.cells import headline
 from splitbrain.failures.table import FailureTable, Finding
@@ -118,10 +121,14 @@ class Judgement:
         return f"{self.system} {self.cluster}".strip()
 
     @property
+    def health(self) -> Health:
+        """The present state, if the output of the running cluster was given."""
+        return reduce(or_, (table.check.spec.health for table in self.tables), Health())
+
+    @property
     def headline(self) -> str:
         """The verdict with every cell that does not hold."""
-        refuses = any(table.check.spec.health.outages for table in self.tables)
-        verdict = f"{self.verdict}: writes are refused now" if refuses else self.verdict
+        verdict = ": ".join(filter(None, (self.verdict, self.health.state)))
         return headline(verdict, [cell for table in self.tables for cell in table.cells])
 
     @property

@@ -1,87 +1,53 @@
 """The present state of a running cluster, as its command output shows it.
 
-A reader returns facts in a `Reply`. A system's `checks` turn them into the `Health` of each check,
-which `failures/damage.py` applies to the failure table.
+A reader returns observations in a `Reply`, from which `symptoms.py` derives further facts. A system's
+`checks` turn them into the `Health` of each check, which `failures/damage.py` applies to the table.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from enum import StrEnum
 from typing import Any
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.observations import (
+    VOTERS,
+    Cause,
+    Count,
+    Down,
+    Fact,
+    Notice,
+    Observation,
+    Outage,
+)
 from splitbrain.configuration.settings import Document, Setting, Workload
+from splitbrain.configuration.symptoms import with_symptoms
 
 MEMBER_DOWN = "health/member-down"
-VOTERS, REPLICAS = "voters", "replicas"
-
-
-class Cause(StrEnum):
-    """Why writes are refused. The value is a rule id."""
-
-    NO_LEADER = "health/no-leader"
-    NO_QUORUM = "health/no-quorum"
-    TOO_FEW_REPLICAS = "health/too-few-replicas"
-    OFFLINE = "health/data-offline"
-    BLOCKED = "health/writes-blocked"
-
-
-@frozen
-class Down:
-    """A member that does not do its part. `state` completes a sentence that begins with its name.
-
-    role: the plural noun for its kind. subject: its topic or master, if a reply may have several.
-    """
-
-    place: Place
-    name: str
-    state: str
-    role: str = VOTERS
-    subject: str = ""
-
-
-@frozen
-class Count:
-    """How many members of a role are working. Some replies do not name the others."""
-
-    place: Place
-    number: int
-    role: str = VOTERS
-    subject: str = ""
-
-
-@frozen
-class Outage:
-    """A reason why the cluster, or a part of its data, accepts no writes."""
-
-    place: Place
-    cause: Cause
-    problem: str
-    fix: str = "Restore the members that are down, and their network."
-    subject: str = ""
-
-
-Fact = Down | Count | Outage
 
 
 @frozen(eq=False, kw_only=True)
 class Reply(Node):
     """Command output about the state of a cluster. It is in `Cluster.replies`, not among its nodes."""
 
-    facts: tuple[Fact, ...]
+    facts: tuple[Observation, ...]
 
 
-def reply(place: Place, facts: Iterable[Fact], settings: Iterable[Setting] = ()) -> Reply:
+def reply(place: Place, facts: Iterable[Observation], settings: Iterable[Setting] = ()) -> Reply:
     """Return a reply. `settings` are values in force that override the files."""
     document = Document(place.file, {setting.name: setting for setting in settings})
     return Reply(Workload(place), document, "reply", facts=tuple(facts))
 
 
-def facts_of(cluster: Cluster) -> list[Fact]:
-    """Return the facts of all replies about a cluster."""
+def observations_of(cluster: Cluster) -> list[Observation]:
+    """Return all that the replies about a cluster say."""
     return [fact for node in cluster.replies if isinstance(node, Reply) for fact in node.facts]
+
+
+def facts_of(cluster: Cluster) -> list[Fact]:
+    """Return the facts of all replies about a cluster, with the symptoms that they show together."""
+    return with_symptoms(observations_of(cluster))
 
 
 @frozen
@@ -90,31 +56,53 @@ class Health:
 
     losses: a sentence on each role that lacks members.
     changes: the values for `--set` that give a cluster with the thresholds of the damaged one.
+    notices: further symptoms, which change no search.
     """
 
     outages: tuple[Outage, ...] = ()
     losses: tuple[Diagnostic, ...] = ()
     changes: Mapping[str, Any] = field(factory=dict, hash=False)
+    notices: tuple[Diagnostic, ...] = ()
 
     def __bool__(self) -> bool:
-        return bool(self.outages or self.losses)
+        return bool(self.outages or self.losses or self.notices)
 
     def __or__(self, other: "Health") -> "Health":
         outages = tuple(dict.fromkeys((*self.outages, *other.outages)))
-        return Health(outages, (*self.losses, *other.losses), {**self.changes, **other.changes})
+        notices = tuple(dict.fromkeys((*self.notices, *other.notices)))
+        losses, changes = (*self.losses, *other.losses), {**self.changes, **other.changes}
+        return Health(outages, losses, changes, notices)
+
+    @property
+    def is_split(self) -> bool:
+        """Whether the output shows a split brain."""
+        return any(outage.cause is Cause.SPLIT_BRAIN for outage in self.outages)
+
+    @property
+    def state(self) -> str:
+        """What is wrong now, in a few words; empty without an outage."""
+        return "split brain now" if self.is_split else "writes are refused now" * bool(self.outages)
+
+    @property
+    def doubts(self) -> list[Diagnostic]:
+        """The findings after which no search may report "holds"."""
+        return [*self.errors, *(notice for notice in self.notices if notice.severity == "error")]
 
     @property
     def errors(self) -> Iterator[Diagnostic]:
-        """One finding for each cause of an outage."""
-        for cause in dict.fromkeys(outage.cause for outage in self.outages):
+        """One finding for each cause of an outage, a split brain first."""
+        causes = dict.fromkeys(outage.cause for outage in self.outages)
+        for cause in sorted(causes, key=lambda cause: cause is not Cause.SPLIT_BRAIN):
             same = [outage for outage in self.outages if outage.cause is cause]
-            message = f"writes are refused now: {_listed(outage.problem for outage in same)}"
+            message = f"{Health(tuple(same)).state}: {_listed(outage.problem for outage in same)}"
             yield Diagnostic(str(cause), "error", same[0].place, message, same[0].fix)
 
 
-def outages(facts: Iterable[Fact]) -> Health:
-    """Return the outages among these facts."""
-    return Health(tuple(fact for fact in facts if isinstance(fact, Outage)))
+def outages(facts: Iterable[Observation]) -> Health:
+    """Return the outages and the notices among these facts."""
+    found = [*facts]
+    notices = tuple(fact.diagnostic for fact in found if isinstance(fact, Notice))
+    return Health(tuple(fact for fact in found if isinstance(fact, Outage)), notices=notices)
 
 
 def census(facts: Sequence[Fact], total: int, role: str = VOTERS) -> tuple[int, Health]:
@@ -134,7 +122,7 @@ def census(facts: Sequence[Fact], total: int, role: str = VOTERS) -> tuple[int, 
     states = _listed(f"{member.name} {member.state}" for member in named)
     message = ": ".join(filter(None, (count, states)))
     loss = Diagnostic(MEMBER_DOWN, "warning", first.place, message, f"Restore the {role}.")
-    return working, Health(outages(facts).outages, (loss,))
+    return working, evolve(outages(facts), losses=(loss,))
 
 
 def of_majority(facts: Sequence[Fact], voters: int, plain: bool = True) -> Health:

@@ -15,24 +15,29 @@ from splitbrain.failures.table import FailureTable, Finding, build_table
 from splitbrain.search.monitor import Verdict
 
 _REFUSED = "the cluster refuses writes now"
+_DIVIDED = "the members may not form one cluster now"
 _NOT_SEARCHED = "it was not searched without the members that are down"
 
 
 def table_now(evaluator: Evaluator) -> FailureTable:
     """Return the table of a cluster as it is now. No cell is better than in the intact cluster."""
     table, health = build_table(evaluator), evaluator.check.spec.health
-    losses = tuple(map(Finding, health.losses))
-    if health.outages:
-        unknown = [
-            evolve(cell, verdict="undetermined", reason=_REFUSED)
-            for cell in table.cells
-            if cell.verdict == "holds" and cell.question != "split-brain"
-        ]
-        findings = (*map(Finding, health.errors), *losses, *table.findings)
-        return evolve(_with_cells(table, unknown), verdict=Verdict.VIOLATED, findings=findings)
-    if health.changes and table.cells:
+    table = evolve(table, findings=(*map(Finding, health.notices), *table.findings))
+    if health.changes and table.cells and not health.doubts:
         return _degraded(table, evaluator, health)
-    return evolve(table, findings=(*losses, *table.findings))
+    findings = (*map(Finding, (*health.errors, *health.losses)), *table.findings)
+    if not health.doubts:
+        return evolve(table, findings=findings)
+    # A cluster that only refuses writes still cannot split.
+    refuses = health.outages and not health.is_split and health.doubts == [*health.errors]
+    unknown = [
+        evolve(cell, verdict="undetermined", reason=_REFUSED if refuses else _DIVIDED)
+        for cell in table.cells
+        if cell.verdict == "holds" and not (refuses and cell.question == "split-brain")
+    ]
+    violated = health.outages or table.verdict is Verdict.VIOLATED
+    verdict = Verdict.VIOLATED if violated else Verdict.UNDETERMINED
+    return evolve(_with_cells(table, unknown), verdict=verdict, findings=findings)
 
 
 def _degraded(table: FailureTable, evaluator: Evaluator, health: Health) -> FailureTable:

@@ -12,13 +12,15 @@ from attrs import evolve, field, frozen
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose, unknown
-from splitbrain.configuration.health import facts_of, outages
+from splitbrain.configuration.health import Health, census, facts_of, observations_of, outages
 from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
+from splitbrain.configuration.observations import Cause, Down, Member
 from splitbrain.configuration.rules.checking import with_findings
 from splitbrain.configuration.rules.validation import blockers, unknown_names
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.settings import Guess
+from splitbrain.configuration.symptoms import roles_shown
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec
 from splitbrain.errors import ConfigurationError, UsageError
 from splitbrain.failures.gates import rollout_gate
@@ -91,20 +93,47 @@ class Prepared:
 
 
 def prepare(target: Target) -> Prepared:
-    """Return what to check. An outage is reported even if nothing can be searched."""
-    prepared = _prepare(target)
-    if not (prepared.problems and (health := outages(facts_of(target.cluster)))):
+    """Return what to check. The present state is reported even if nothing can be searched."""
+    prepared, facts = _prepare(target), facts_of(target.cluster)
+    system, cluster, health = target.system, target.cluster, outages(facts)
+    if prepared.checks:
+        return _with_splits(prepared, health)
+    if not (prepared.problems or health or _has_members(cluster)):
         return prepared
-    system, cluster = target.system, target.cluster
+    problems = prepared.problems or (_unlisted(cluster),)
+    for role in dict.fromkeys(fact.role for fact in facts if isinstance(fact, Down)):
+        health |= census(facts, 0, role)[1]
+    if not health.doubts:
+        return Prepared(target, problems=problems, warnings=(*health.notices, *health.losses))
     spec = CheckSpec(
         cluster.model or system.models[0].name,
-        health.outages[0].place,
+        health.doubts[0].location,
         size="?",
-        single=f"not searched: {prepared.problems[0].text}",
+        single=f"not searched: {problems[0].text}",
         title=system.product(cluster) or system.title,
         health=health,
     )
     return Prepared(target, (_check(target, spec),))
+
+
+def _with_splits(prepared: Prepared, health: Health) -> Prepared:
+    """Give the first check each split brain that its system has attributed to none."""
+    first, *others = prepared.checks
+    known = {outage for check in prepared.checks for outage in check.spec.health.outages}
+    splits = outages(o for o in health.outages if o.cause is Cause.SPLIT_BRAIN and o not in known)
+    first = evolve(first, spec=evolve(first.spec, health=first.spec.health | splits))
+    return evolve(prepared, checks=(first, *others))
+
+
+def _has_members(cluster: Cluster) -> bool:
+    return sum(isinstance(seen, Member) for seen in observations_of(cluster)) > 1
+
+
+def _unlisted(cluster: Cluster) -> Diagnostic:
+    roles = roles_shown(observations_of(cluster))
+    shown = f"shows {roles}, but " * bool(roles)
+    message = f"this reply {shown}does not list the cluster's members"
+    return unknown(cluster.place, message, "Add the output or the files that do.")
 
 
 def changed_checks(check: Check, changes: Mapping[str, Any]) -> tuple[Check, ...]:
@@ -120,9 +149,7 @@ def _prepare(target: Target) -> Prepared:
     """Apply the fail-closed rules, then ask the system what to check."""
     system, cluster = target.system, target.cluster
     if cluster.nodes == cluster.replies:
-        fix = "Add the output or the files that do."
-        problem = unknown(cluster.place, "this reply does not list the cluster's members", fix)
-        return Prepared(target, problems=(problem,))
+        return Prepared(target, problems=(_unlisted(cluster),))
     if problems := blockers(cluster, system.schema, frozenset(target.given)):
         return Prepared(target, problems=tuple(problems))
     try:

@@ -36,7 +36,9 @@ def configuration_of(check: Check) -> Configuration:
             {},
             {},
             unmodelled=unmodelled(target.cluster, target.system.schema),
-            warnings=tuple(map(str, (*spec.health.losses, *spec.diagnostics))),
+            warnings=tuple(
+                map(str, (*spec.health.notices, *spec.health.losses, *spec.diagnostics))
+            ),
             hosts=spec.hosts,
             place=spec.place,
         )
@@ -46,7 +48,7 @@ def configuration_of(check: Check) -> Configuration:
         knobs=check.knobs(check.values),
         origins=origins,
         open=tuple(c for c in spec.unspecified if c.knob not in check.rules.facts),
-        doubt="; ".join(map(str, spec.health.errors)) or target.cluster.doubt,
+        doubt="; ".join(map(str, spec.health.doubts)) or target.cluster.doubt,
     )
 
 

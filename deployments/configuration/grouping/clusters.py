@@ -55,13 +55,14 @@ def group(system: SystemSpec, nodes: Sequence[Node]) -> list[Cluster]:
     others = [node for node in nodes if not isinstance(node, Reply)]
     groups = system.grouping(others, partial(_by_evidence, system))
     clusters = [cluster_of(system, members) for members in groups]
-    adrift = []
+    adrift: dict[str, list[Node]] = defaultdict(list)
     for reply in (node for node in nodes if isinstance(node, Reply)):
         owners = _owners(system, reply, clusters)
         for at in owners:
             clusters[at] = evolve(clusters[at], replies=(*clusters[at].replies, reply))
-        adrift += [] if owners else [cluster_of(system, [reply])]
-    return clusters + adrift
+        if not owners:
+            adrift[os.path.dirname(reply.place.file)].append(reply)
+    return clusters + [cluster_of(system, replies) for replies in adrift.values()]
 
 
 def _owners(system: SystemSpec, reply: Reply, clusters: Sequence[Cluster]) -> list[int]:

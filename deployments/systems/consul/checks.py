@@ -10,8 +10,9 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
-from splitbrain.configuration.health import Down, Health, facts_of, of_majority
+from splitbrain.configuration.health import Health, facts_of, of_majority
 from splitbrain.configuration.images import split_reference
+from splitbrain.configuration.observations import Down
 from splitbrain.configuration.rules.quorum import (
     Member,
     is_local,

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 
 from attrs import frozen
 
@@ -9,7 +10,17 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.configuration.formats.replies import split_replies
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.health import Cause, Down, Fact, Outage, reply
+from splitbrain.configuration.health import reply
+from splitbrain.configuration.observations import (
+    Cause,
+    Down,
+    Member,
+    Observation,
+    Outage,
+    Role,
+    Terms,
+    View,
+)
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.consul.settings import CLEANUP, MIN_QUORUM
@@ -55,10 +66,15 @@ def read_output(source: Source) -> list[Node] | None:
     start = _FIRST_LINE.match(source.text)
     if not start or (start["json"] and not _OWN_FIELDS.search(source.text)):
         return None
-    read = (_line(p) if isinstance(p.data, str) else _json(p) for p in split_replies(source))
-    entries = [entry for part in read for entry in part]
+    parts = [
+        (bool(_PEER.fullmatch(p.text)), [*_line(p)])
+        if isinstance(p.data, str)
+        else (p.place, [*_json(p)])
+        for p in split_replies(source)
+    ]
+    entries = [entry for _, own in parts for entry in own]
     servers = [entry for entry in entries if isinstance(entry, _Server)]
-    facts: list[Fact] = [entry for entry in entries if isinstance(entry, Outage)]
+    facts: list[Observation] = [entry for entry in entries if isinstance(entry, Outage)]
     for server in (s for s in servers if s.state != "alive" or s.name == _UNKNOWN):
         problem = (
             "is no member"
@@ -67,8 +83,16 @@ def read_output(source: Source) -> list[Node] | None:
         )
         facts.append(Down(server.place, name_of(server.name, server.address), problem))
     peers = [server for server in servers if server.kind == PEERS]
-    if peers and not any(peer.leads for peer in peers):
-        facts.append(Outage(peers[0].place, Cause.NO_LEADER, "no server is the leader"))
+    for peer in peers:
+        role, name = (
+            Role.LEADER if peer.leads else Role.LEADERLESS,
+            name_of(peer.name, peer.address),
+        )
+        facts.append(Member(peer.place, peer.address, name, role, Terms("server")))
+    # Each reply is one document, or one run of lines below a header.
+    for _, run in groupby(parts, lambda part: part[0]):
+        if own := [s for _, entries in run for s in entries if s in peers]:
+            facts.append(View(own[0].place, members=frozenset(printable(s.address) for s in own)))
     settings = [entry for entry in entries if isinstance(entry, Setting)]
     found = [_voters(source, peers or servers)] if servers or not (facts or settings) else []
     return [*found, reply(source.place(), facts, settings)] if facts or settings else found

@@ -7,17 +7,20 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.formats.replies import split_replies
 from splitbrain.configuration.formats.tree import Tree
-from splitbrain.configuration.health import (
+from splitbrain.configuration.health import Health, census, reply
+from splitbrain.configuration.observations import (
     REPLICAS,
     VOTERS,
     Cause,
     Count,
     Down,
     Fact,
-    Health,
+    Member,
+    Observation,
     Outage,
-    census,
-    reply,
+    Role,
+    Terms,
+    View,
 )
 from splitbrain.configuration.process import Files
 from splitbrain.configuration.settings import Document, Platform, Setting, Workload
@@ -28,7 +31,9 @@ from splitbrain.traces.characters import printable
 CAT_NODES, CLUSTER_SETTINGS = "_cat/nodes", "_cluster/settings"
 #: The form of a row of `_cat/nodes` that stands for a data node.
 DATA_ROW = "data node"
-KEYWORDS = r"active_shards|_not_discovered_exception|last_committed_config|cluster.{1,9}blocks"
+KEYWORDS = (
+    r"active_shards|_not_discovered_exception|last_committed_config|cluster(?:.{1,9}blocks|_uuid)"
+)
 #: The roles of facts, beside voters and the copies of shards.
 _CONFIGURED, _OTHERS = "voting configuration", "nodes"
 #: The sections of `_cluster/settings`, lowest precedence first.
@@ -58,8 +63,12 @@ def read_output(source: Source, environ: Mapping[str, str], files: Files) -> Seq
     if not (any(map(_votes, rows)) and (headed or any(row.get("heap.percent") for row in rows))):
         rows = []
     nodes = [node for document in documents for node in _nodes(source, document)]
-    nodes += _cat_nodes(source, rows) if rows else []
-    facts = [*_node_facts(rows), *(fact for document in documents for fact in _facts(document))]
+    distinct = [*{(row.get("name").text or id(row)): row for row in rows}.values()]
+    nodes += _cat_nodes(source, distinct) if rows else []
+    facts: list[Observation] = [*_node_facts(distinct), *map(_member, rows)]
+    facts += (fact for document in documents for fact in _facts(document))
+    ids = [uuid for d in documents if (uuid := d.get("cluster_uuid")).text not in ("", "_na_")]
+    facts += (View(uuid.place, printable(uuid.text)) for uuid in ids if facts or ids[1:])
     stated = facts or any(_colour(document) for document in documents)
     if not (nodes or stated or _HEADER.fullmatch(first)):
         return None
@@ -157,8 +166,14 @@ def _node_facts(rows: Sequence[Tree]) -> Iterator[Fact]:
         yield Down(row.place, name, "did not answer", role)
     if rows:
         yield Count(rows[0].place, sum(_votes(row) and row not in silent for row in rows))
-    if rows and "*" not in map(_mark, rows):
-        yield Outage(rows[0].place, Cause.NO_LEADER, "no node is the master")
+
+
+def _member(row: Tree) -> Member:
+    name, role = (
+        printable(row.get("name").text),
+        Role.LEADER if _mark(row) == "*" else Role.LEADERLESS,
+    )
+    return Member(row.place, name, name, role, Terms("node", "master"))
 
 
 def _colour(root: Tree) -> str:
@@ -166,7 +181,7 @@ def _colour(root: Tree) -> str:
     return root.get("status").text if root.get("number_of_nodes") or root.get("node.total") else ""
 
 
-def _facts(root: Tree) -> Iterator[Fact]:
+def _facts(root: Tree) -> Iterator[Observation]:
     place, colour = root.get("status").place, _colour(root)
     found = (root.get(f"discovered_{name}").text for name in ("master", "cluster_manager"))
     if root.get("error", "type").text.endswith("_not_discovered_exception") or "false" in found:
@@ -191,6 +206,7 @@ def _facts(root: Tree) -> Iterator[Fact]:
         )
     if voters := root.get("metadata", "cluster_coordination", "last_committed_config"):
         yield Count(voters.place, len(voters.elements), _CONFIGURED)
+        yield View(voters.place, members=frozenset(printable(id.text) for id in voters.elements))
 
 
 def _node(root: Tree, node: Tree) -> Node:

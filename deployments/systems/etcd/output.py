@@ -10,10 +10,22 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError
 from splitbrain.configuration.formats.replies import split_replies
 from splitbrain.configuration.formats.tree import Tree, load
-from splitbrain.configuration.health import Cause, Count, Down, Fact, Outage, outages, reply
+from splitbrain.configuration.health import reply
+from splitbrain.configuration.observations import (
+    Cause,
+    Count,
+    Down,
+    Member,
+    Observation,
+    Outage,
+    Role,
+    View,
+)
 from splitbrain.configuration.process import Files
+from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.sources import Source
+from splitbrain.configuration.symptoms import with_symptoms
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.etcd import unread
 from splitbrain.traces.characters import printable
@@ -38,6 +50,8 @@ _CHECKED = re.compile(r"(\S+) is (un)?healthy: (?:failed to commit proposal: )?(
 _SKIPPED = re.compile(r"\s*(?:$|[+$#]|Error: |memberID:|\| +(?:ID|ENDPOINT) +\|)")
 _ALARM = re.compile(r'\b(?:NOSPACE|CORRUPT)\b|"alarm" ?: ?[12]\b')
 _NO_LEADER = "no leader"
+#: A member that lacks more entries than the leader keeps for slow followers needs a snapshot.
+_MAX_LAG = 5_000
 
 
 @frozen
@@ -54,6 +68,10 @@ class _Row:
     leads: bool = False
     cluster: str = ""
     error: str = ""
+    term: int = 0
+    index: int = 0
+    #: Equal for the rows of one reply, if its format shows where it begins.
+    reply: int = 0
 
 
 def special(source: Source, environ: Mapping[str, str], files: Files) -> list[Node] | None:
@@ -65,22 +83,20 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> list[No
         if source.basename.endswith((".yml", ".yaml")) and _VALUES.search(source.text):
             load(source)  # Malformed Helm values must not be skipped as unrelated.
         return None
-    rows = list({(row.command, row.id): row for row in _rows(source)}.values())
+    every = [*_rows(source)]
+    rows = list({(row.command, row.id): row for row in every}.values())
     for row in (row for row in rows if not (row.id and row.url)):
         raise InputError(row.place, "this member has no ID or address: the output is incomplete")
     listed, status, health = (
         [row for row in rows if row.command == command]
         for command in (MEMBER_LIST, ENDPOINT_STATUS, _HEALTH)
     )
-    if len({row.cluster for row in status} - {""}) > 1 or sum(row.leads for row in status) > 1:
-        message = "the endpoints report several leaders or cluster IDs: this may be a split brain"
-        fix = "Check the output of `etcdctl member list` from each endpoint."
-        raise UnknownValueError(status[0].place, message, fix)
-    facts = [*_alarms(source), *_state(status, health, len(listed))]
+    facts = [*_alarms(source), *_state(status, health, len(listed)), *_views(every)]
+    facts += _twins([row for row in every if row.version])
     if start.lastgroup and not (rows or facts):
         return None
     failure = re.search(r"(?m)^Error: (?!unhealthy cluster)", source.text)
-    if failure and not (outages(facts) or any(isinstance(fact, Down) for fact in facts)):
+    if failure and not any(isinstance(fact, Down | Outage) for fact in with_symptoms(facts)):
         message = "a command failed, so the state of the cluster is unknown"
         raise UnknownValueError(source.place_at(failure.start()), message)
     # One endpoint does not show the size of the cluster.
@@ -119,15 +135,49 @@ def _alarms(source: Source) -> Iterator[Outage]:
         yield Outage(place, Cause.BLOCKED, problem, f"{fix} run `etcdctl alarm disarm`.")
 
 
-def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iterator[Fact]:
+def _views(rows: Sequence[_Row]) -> Iterator[View]:
+    """Yield the cluster ids, each member list, and the members that answer but are in none."""
+    yield from (View(row.place, row.cluster) for row in rows if row.cluster)
+    listed = [row for row in rows if row.command == MEMBER_LIST]
+    for own in _lists(listed):
+        yield View(own[0].place, members=frozenset(row.id for row in own))
+    known = frozenset(row.id for row in listed)
+    strangers = (row for row in rows if listed and row.version and row.id not in known)
+    yield from (View(row.place, members=known | {row.id}) for row in strangers)
+
+
+def _twins(answered: Sequence[_Row]) -> Iterator[Member]:
+    """Servers with the default settings have the same id, and each is a cluster of its own."""
+    hosts = {parse_address(row.url.rpartition("/")[2])[0]: row for row in answered if row.leads}
+    if len({row.id for row in answered}) == 1 < len(hosts) and not any(map(is_local, hosts)):
+        for url, row in ((printable(row.url), row) for row in hosts.values()):
+            yield Member(row.place, url, url, Role.LEADER, subject=row.id, history=frozenset())
+
+
+def _lists(rows: Sequence[_Row]) -> list[list[_Row]]:
+    """Divide the rows of several member lists."""
+    lists: list[list[_Row]] = []
+    for row in rows:
+        last = lists[-1][-1] if lists else None
+        if not last or row.reply != last.reply or any(row.id == other.id for other in lists[-1]):
+            lists.append([])
+        lists[-1].append(row)
+    return lists
+
+
+def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iterator[Observation]:
     """Yield the state of the endpoints. `members` is the length of the member list, if it is given."""
     learners = {row.url for row in status if row.learner}
     answered = [row for row in status if row.version and not row.learner]
     lost = [row for row in answered if _NO_LEADER in row.error]
-    leaderless = len(status) >= max(2, members) and len(answered) + len(learners) == len(status)
-    if answered and not any(row.leads for row in answered) and (lost == answered or leaderless):
-        yield Outage(answered[0].place, Cause.NO_LEADER, "no member is the leader")
-        lost = []
+    complete = len(status) >= max(2, members) and len(answered) + len(learners) == len(status)
+    leaderless = not any(row.leads for row in answered) and (lost == answered or complete)
+    most = max((row.index for row in answered if row.leads), default=0)
+    for row in answered:
+        role = Role.LEADER if row.leads else Role.LEADERLESS if leaderless else Role.FOLLOWER
+        lag = f"it lacks {most - row.index:,} entries" * (0 < row.index < most - _MAX_LAG)
+        yield Member(row.place, row.id, printable(row.url), role, term=row.term or None, lag=lag)
+    lost = [] if leaderless else lost
     failed = [row for row in (*status, *health) if row.error and not row.version]
     failed = [row for row in failed if row.url not in learners and not _ALARM.search(row.error)]
     for row in failed:
@@ -140,19 +190,24 @@ def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iter
 
 
 def _rows(source: Source) -> Iterator[_Row]:
+    start = 0
     for is_field, parts in groupby(split_replies(source), lambda part: part.text.startswith('"')):
         if is_field:
-            yield from _fields([*parts])
+            lines = [*parts]
+            start = lines[0].place.line if lines[0].text.startswith('"ClusterID"') else start
+            yield from (evolve(row, reply=start) for row in _fields(lines))
             continue
         rows: list[_Row] = []
         for part in parts:
             if not isinstance(part.data, str):
-                rows += _json(part)
+                rows += (evolve(row, reply=part.place.line) for row in _json(part))
             elif rows and re.match(r"\s*\| +\|", part.text):  # A table wraps long errors.
                 rest = rows[-1].error and f"{rows[-1].error} {part.text.strip('| ')}"
                 rows[-1] = evolve(rows[-1], error=rest)
             elif not _SKIPPED.match(part.text):
-                rows.append(_line(part.place, part.text.strip()))
+                rows.append(evolve(_line(part.place, part.text.strip()), reply=start))
+            elif re.match(r"[$#] |\| +ID ", part.text):
+                start = part.place.line
         yield from rows
 
 
@@ -170,7 +225,8 @@ def _line(place: Place, line: str) -> _Row:
         return _Row(place, _HEALTH, cells[0], cells[0], error="" if marks[0] else cells[3] or "?")
     elif len(cells) >= 7 and marks:
         row = _Row(place, ENDPOINT_STATUS, cells[1], cells[0], any(marks[1:2]), version=cells[2])
-        return evolve(row, leads=marks[0], error=" ".join(cells[7:]))
+        term, index, *_ = [*map(_number, filter(str.isdecimal, cells[4:])), 0, 0]
+        return evolve(row, leads=marks[0], error=" ".join(cells[7:]), term=term, index=index)
     raise InputError(place, "this is not a row of `etcdctl member list`, `status` or `health`")
 
 
@@ -184,14 +240,16 @@ def _fields(lines: Sequence[Tree]) -> Iterator[_Row]:
         yield _Row(
             place,
             ENDPOINT_STATUS if "Version" in fields else MEMBER_LIST,
-            fields.get("ID") or fields.get("MemberID", ""),
+            _hexadecimal(fields.get("ID") or fields.get("MemberID", "")),
             url,
             fields.get("IsLearner") == "true",
             fields.get("Name", ""),
             fields.get("Version", ""),
             fields.get("Leader", "") == fields.get("MemberID"),
-            fields.get("ClusterID", ""),
+            _hexadecimal(fields.get("ClusterID", "")),
             _NO_LEADER if fields.get("Leader") == "0" else "",
+            _number(fields.get("RaftTerm", "")),
+            _number(fields.get("RaftIndex", "")),
         )
 
 
@@ -199,7 +257,8 @@ def _json(root: Tree) -> Iterator[_Row]:
     for member in root.get("members").elements:
         urls = ",".join(url.text for url in member.get("peerURLs").elements)
         learner, name = member.get("isLearner").text == "true", member.get("name").text
-        yield _Row(member.place, MEMBER_LIST, member.get("ID").text, urls, learner, name)
+        id, cluster = _id(member.get("ID")), _id(root.get("header", "cluster_id"))
+        yield _Row(member.place, MEMBER_LIST, id, urls, learner, name, cluster=cluster)
     for endpoint in root.elements:
         if url := endpoint.get("endpoint").text:
             healthy = endpoint.get("health").text == "true"
@@ -207,7 +266,7 @@ def _json(root: Tree) -> Iterator[_Row]:
             yield _Row(endpoint.place, _HEALTH, url, url, error=error)
             continue
         status = endpoint.get("Status")
-        id, leader = status.get("header", "member_id").text, status.get("leader").text
+        id, leader = _id(status.get("header", "member_id")), _id(status.get("leader"))
         yield _Row(
             endpoint.place,
             ENDPOINT_STATUS,
@@ -216,6 +275,22 @@ def _json(root: Tree) -> Iterator[_Row]:
             status.get("isLearner").text == "true",
             version=status.get("version").text,
             leads=id == leader,
-            cluster=status.get("header", "cluster_id").text,
+            cluster=_id(status.get("header", "cluster_id")),
             error=_NO_LEADER if leader in ("", "0") else "",
+            term=_number(status.get("raftTerm").text),
+            index=_number(status.get("raftIndex").text),
         )
+
+
+def _number(text: str) -> int:
+    return int(text) if re.fullmatch(r"[0-9]{1,20}", text) else 0
+
+
+def _hexadecimal(id: str) -> str:
+    """Return a decimal id as the tables print it."""
+    return f"{_number(id):x}" if _number(id) else printable(id)
+
+
+def _id(value: Tree) -> str:
+    """With `--hex`, ids are strings."""
+    return _hexadecimal(value.text) if value.plain else printable(value.text)

@@ -26,7 +26,12 @@ from splitbrain.models.systems.kafka.settings import (
     VOTERS,
     is_server_file,
 )
-from splitbrain.models.systems.kafka.state import partition_facts, quorum_facts, replication_voters
+from splitbrain.models.systems.kafka.state import (
+    partition_facts,
+    quorum_facts,
+    quorum_members,
+    replication_voters,
+)
 from splitbrain.traces.characters import printable
 
 #: The kinds of fragments.
@@ -74,7 +79,7 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> Sequenc
         return None
     if not (nodes := [*_descriptions(source), *_quorum_status(source)]):
         return None
-    facts = (*partition_facts(source), *quorum_facts(source))
+    facts = (*partition_facts(source), *quorum_facts(source), *quorum_members(source))
     return [*nodes, reply(source.place(), facts)] if facts else nodes
 
 

@@ -7,17 +7,18 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import InputError
-from splitbrain.configuration.health import (
+from splitbrain.configuration.health import Health, census, of_majority, outages
+from splitbrain.configuration.observations import (
     REPLICAS,
     Cause,
     Count,
     Down,
     Fact,
-    Health,
+    Member,
     Outage,
-    census,
-    of_majority,
-    outages,
+    Role,
+    Terms,
+    View,
 )
 from splitbrain.configuration.sources import Source
 from splitbrain.traces.characters import printable
@@ -74,6 +75,18 @@ def topic_health(facts: Sequence[Fact], values: Mapping[str, Any]) -> Health:
 def replication_voters(source: Source) -> list[re.Match[str]]:
     """Return the voters in the output of `describe --replication`. The first group is the id."""
     return [*_VOTER.finditer(source.text)] if "LastCaughtUpTimestamp" in source.text else []
+
+
+def quorum_members(source: Source) -> Iterator[Member | View]:
+    """Yield the cluster id, the voters and the leader in each reply to `--status`."""
+    for status in re.finditer(r"(?ms)^ClusterId:[ \t]+(\S+)$.*?(?=^ClusterId:|\Z)", source.text):
+        place = source.place_at(status.start())
+        listed = "".join(re.findall(r"(?m)^CurrentVoters:(.*)", status[0]))
+        ids = re.findall(r'"id":\s*(\d+)', listed) or re.findall(r"\d+", listed)
+        yield View(place, printable(status[1]), frozenset(f"controller {id}" for id in ids))
+        if leader := re.search(r"(?m)^LeaderId:\s+(\d+)\nLeaderEpoch:\s+(\d{1,9})$", status[0]):
+            name, terms = f"controller {leader[1]}", Terms("controller")
+            yield Member(place, name, name, Role.LEADER, terms, term=int(leader[2]))
 
 
 def quorum_facts(source: Source) -> Iterator[Fact]:

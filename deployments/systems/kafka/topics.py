@@ -9,7 +9,8 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice, Origin
 from splitbrain.configuration.diagnostics import UnknownValueError
-from splitbrain.configuration.health import Fact, facts_of, outages
+from splitbrain.configuration.health import facts_of, outages
+from splitbrain.configuration.observations import Fact
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Guess, with_id
 from splitbrain.configuration.system import CheckSpec, Values

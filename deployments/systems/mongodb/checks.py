@@ -8,7 +8,8 @@ from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Choice, Origin
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.formats.javascript_values import GAP
-from splitbrain.configuration.health import Fact, facts_of
+from splitbrain.configuration.health import facts_of
+from splitbrain.configuration.observations import Fact
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.rules import quorum
 from splitbrain.configuration.schema import Value, derived
@@ -30,7 +31,7 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     """Return a check for each replica set and each write concern that its clients use."""
     specs: dict[object, CheckSpec] = {}
     for name, found in replica_sets(cluster):
-        facts = [fact for fact in facts_of(cluster) if name in ("", fact.subject)]
+        facts = [fact for fact in facts_of(cluster) if not name or fact.subject in ("", name)]
         for spec in _with_concerns(_check(found, given), found, given):
             spec = _with_health(spec, found, facts, given) if facts else spec
             values = tuple((key, value.value) for key, value in spec.parameters.items())

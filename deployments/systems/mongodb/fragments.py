@@ -21,13 +21,14 @@ from splitbrain.models.systems.mongodb import shell
 from splitbrain.models.systems.mongodb.config import address
 from splitbrain.models.systems.mongodb.settings import options
 from splitbrain.models.systems.mongodb.shell import COMMANDS, Script
-from splitbrain.models.systems.mongodb.state import status_facts
+from splitbrain.models.systems.mongodb.state import status_facts, uninitiated
 
 TOOLS = r"mongo(?:sh|s|dump|restore|import|export|stat|top|files)?(?:\.exe)?"
 CONF, STATUS, DEFAULTS, URI = "rs.conf()", "rs.status()", "getDefaultRWConcern", "connection string"
 RESOURCE, PACKAGE = "resource", "package"
 _URI = re.compile(r"mongodb://(?:[^\s/'\"]*@)?([^\s/?'\"@]+)/?[^\s?'\"@]*(?:\?([^\s'\"`<]*))?")
 _LOAD = re.compile(r"\bload\(\s*['\"]([^'\"]+)['\"]\s*\)")
+_OUTPUT_FILE = re.compile(r"(?:^[^.]*|\.(?:txt|json|out|log|conf|js))$")
 _SWITCHES = "--quiet --norc --nodb --shell --tls --ssl --verbose --ipv6 --json"
 
 
@@ -47,6 +48,10 @@ def description(kind: str, content: Value, name: str, hosts: Sequence[str]) -> D
 
 def special(source: Source, environ: Mapping[str, str], files: Files) -> Sequence[Node] | None:
     """Read a script or shell output."""
+    # The legacy shell's answer quotes a command.
+    is_text = _OUTPUT_FILE.search(source.basename.lower()) and not source.basename.endswith(".js")
+    if is_text and (members := uninitiated(source)) and "stateStr" not in source.text:
+        return [reply(source.place(), members)]
     if not COMMANDS.search(source.text):
         return [*_output(source)] or None
     try:
@@ -126,27 +131,35 @@ def _output(source: Source) -> Iterator[Node]:
         r"\b(?:members|defaultWriteConcernSource|defaultWriteConcern)[\"']?\s*:", text
     ):
         return
-    if not re.search(r"(?:^[^.]*|\.(?:txt|json|out|log|conf|js))$", source.basename.lower()):
+    if not _OUTPUT_FILE.search(source.basename.lower()):
         return
+    delayed = set[str]()
     for match in re.finditer(r"(?ms)^\{(?:[^\n]*\}[ \t]*$|.*?(?:^\}|\Z))", text):
         if not re.search(r"\b(?:host|stateStr|defaultWriteConcern\w*)[\"']?\s*:", match[0]):
             continue
         padded = "\n" * text.count("\n", 0, match.start()) + f"({match[0]})"
-        value = analyse(evolve(source, text=padded), shell.builtin)
+        value = analyse(evolve(source, text=padded), _literal)
         value = value.entries.get("config", value)
         members = value.get("members").elements
         if members and "set" in value.entries:
             yield description(
                 STATUS, value, value.get("set").text, [m.get("name").text for m in members]
             )
-            if facts := [*status_facts(value)]:
-                yield reply(value.place, facts)
+            yield reply(value.place, status_facts(value, delayed))
         elif "_id" in value.entries and any("host" in member.entries for member in members):
+            delays = (
+                (m, m.get(key)) for m in members for key in ("secondaryDelaySecs", "slaveDelay")
+            )
+            delayed |= {member.get("host").text for member, delay in delays if delay.truthy}
             yield description(
                 CONF, value, shell.set_name(value), [m.get("host").text for m in members]
             )
         elif any(key.startswith("defaultWriteConcern") for key in value.entries):
             yield description(DEFAULTS, value.get("defaultWriteConcern"), "", ())
+
+
+def _literal(call: Call) -> Value | None:
+    return call.arguments[0] if call.name == "ISODate" and call.arguments else shell.builtin(call)
 
 
 def connection_strings(source: Source) -> Iterator[Node]:

@@ -12,11 +12,14 @@ from splitbrain.configuration.formats.directives import split
 from splitbrain.configuration.formats.replies import split_replies
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.health import outages, reply
+from splitbrain.configuration.observations import Observation
 from splitbrain.configuration.process import Files
 from splitbrain.configuration.settings import Setting, Workload, integer
 from splitbrain.configuration.sources import Source
+from splitbrain.configuration.symptoms import with_symptoms
 from splitbrain.models.systems.redis import state
 from splitbrain.models.systems.redis.command import make_node
+from splitbrain.models.systems.redis.members import of_cluster, of_info, of_sentinels
 from splitbrain.models.systems.redis.settings import (
     MASTERS,
     MEMBER,
@@ -95,8 +98,11 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> Sequenc
     listed = members or [*_cluster_shards(replies.shards)]
     # nodes.conf shows the state at some time in the past.
     saved = "vars currentEpoch" in source.text or source.basename.endswith(".conf")
-    facts = [] if saved else [*state.facts(source, listed, records, replies.info)]
-    for line in () if checked or outages(facts) else strays:
+    facts: list[Observation] = (
+        [] if saved else [*state.facts(source, listed, records, replies.info)]
+    )
+    facts += () if saved else _members(source, replies, replies.members or listed, records)
+    for line in () if checked or outages(with_symptoms(facts)).outages else strays:
         what = "nodes.conf or CLUSTER NODES" if members else "a reply that splitbrain reads"
         raise InputError(line.place, f"this is not a line of {what}")
     parts = (
@@ -109,6 +115,16 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> Sequenc
     )
     nodes = [make_node(workload, found, kind) for kind, part in parts if (found := tuple(part))]
     return [*nodes, reply(source.place(), facts)] if facts or not nodes else nodes
+
+
+def _members(
+    source: Source, replies: _Replies, listed: Sequence[Setting], records: Sequence[Record]
+) -> Iterator[Observation]:
+    yield from of_cluster(listed)
+    yield from of_sentinels(records)
+    # Each shard of a Redis Cluster has a master of its own.
+    if not (listed or re.search(r"(?m)^cluster_(?:enabled:1|state:)", source.text)):
+        yield from of_info(source, replies.info)
 
 
 def _scalars(source: Source) -> Iterator[Setting]:

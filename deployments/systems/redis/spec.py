@@ -25,6 +25,7 @@ from splitbrain.models.systems.redis.sentinel import advice as sentinel_advice
 from splitbrain.models.systems.redis.sentinel import scenarios as sentinel_table
 from splitbrain.models.systems.redis.sentinel.checks import sentinel_checks
 from splitbrain.models.systems.redis.settings import SCHEMA, release, renamed, validate
+from splitbrain.models.systems.redis.state import with_masters
 
 _NOT_A_CLUSTER = {
     "redis-sentinel": (
@@ -56,7 +57,8 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     if members and cluster.model != "redis-sentinel" and not client_only:
         quoted = [node for node in others if node.fragment == mentions.MENTION]
         shards = [*cluster_checks(members + quoted, given)]
-        found += (evolve(spec, health=outages(facts_of(cluster))) for spec in shards)
+        health = outages(with_masters(facts_of(cluster), several=True))
+        found += (evolve(spec, health=health) for spec in shards)
     if not found and (cluster.model or roles.is_cluster(cluster)):
         for node in cluster.servers:
             validate(node)

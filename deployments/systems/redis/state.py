@@ -8,19 +8,19 @@ from typing import Any
 
 from attrs import evolve
 
-from splitbrain.configuration.health import (
+from splitbrain.configuration.health import Health, census, outages
+from splitbrain.configuration.observations import (
     REPLICAS,
     Cause,
     Count,
     Down,
     Fact,
-    Health,
+    Notice,
     Outage,
-    census,
-    outages,
 )
 from splitbrain.configuration.settings import Setting, integer
 from splitbrain.configuration.sources import Source
+from splitbrain.configuration.symptoms import SEVERAL_LEADERS, STOP_WRITES
 from splitbrain.models.systems.redis.settings import words
 
 #: The fields of one master, replica or sentinel, or the settings of one server.
@@ -36,7 +36,7 @@ SLOTS = 16384
 
 def role_of(record: Record) -> str:
     """Return what a record of a sentinel's reply describes."""
-    flags = _text(record, "flags").split(",")
+    flags = text_of(record, "flags").split(",")
     return SENTINELS if "sentinel" in flags else REPLICAS if "slave" in flags else MASTER
 
 
@@ -108,7 +108,8 @@ def _most(facts: Sequence[Fact], role: str) -> int:
     return max(counts, default=0) + len(down)
 
 
-def _text(record: Record, name: str) -> str:
+def text_of(record: Record, name: str) -> str:
+    """Return a field of a record, or "" if it has none."""
     return record[name].text if name in record else ""
 
 
@@ -117,15 +118,15 @@ def _master_down(name: str) -> str:
 
 
 def _problem(record: Record) -> str:
-    flags = _text(record, "flags").split(",")
+    flags = text_of(record, "flags").split(",")
     if marks := [flag for flag in flags if flag in ("s_down", "o_down", "disconnected")]:
         return f"is down ({marks[0]})"
-    return "has no link to its master" if _text(record, "master-link-status") == "err" else ""
+    return "has no link to its master" if text_of(record, "master-link-status") == "err" else ""
 
 
 def _records(records: Sequence[Record]) -> Iterator[Fact]:
     """A replica names its master only once it has answered, so it takes that of its neighbours."""
-    masters = [f"{_text(r, 'master-host')}:{_text(r, 'master-port')}" for r in records]
+    masters = [f"{text_of(r, 'master-host')}:{text_of(r, 'master-port')}" for r in records]
     named = [master if re.fullmatch(r"[^?]+:[1-9]\d*", master) else "" for master in masters]
     groups: dict[tuple[str, str], Record] = defaultdict(dict)
     for at, record in enumerate(records):
@@ -136,10 +137,10 @@ def _records(records: Sequence[Record]) -> Iterator[Fact]:
                 yield Outage(place, Cause.NO_LEADER, _master_down(name), subject=name)
             continue
         subject = next(filter(None, (*named[at::-1], *named[at:])), "") if role == REPLICAS else ""
-        address = f"{_text(record, 'ip')}:{_text(record, 'port')}"
+        address = f"{text_of(record, 'ip')}:{text_of(record, 'port')}"
         if problem:
             yield Down(place, address, problem, role, subject)
-        priority = _text(record, "slave-priority") or _text(record, "replica-priority")
+        priority = text_of(record, "slave-priority") or text_of(record, "replica-priority")
         value = None if problem else priority
         groups[role, subject][address] = Setting(address, value, place)
     for (role, subject), members in groups.items():
@@ -166,3 +167,14 @@ def _slots(source: Source, members: Sequence[Setting]) -> Iterator[Outage]:
         yield Outage(members[0].place, Cause.OFFLINE, f"{SLOTS - served} slots have no master", fix)
     if (at := source.text.find(f"[ERR] Not all {SLOTS} slots are covered")) >= 0:
         yield Outage(source.place_at(at), Cause.OFFLINE, "some slots have no working master", fix)
+
+
+def with_masters(facts: Sequence[Fact], several: bool) -> list[Fact]:
+    """Decide about masters whose replies show no common history, once the settings are known.
+
+    several: the deployment is meant to have more than one.
+    """
+    open = [f for f in facts if isinstance(f, Notice) and f.diagnostic.rule == SEVERAL_LEADERS]
+    found = (notice.diagnostic for notice in open if not several)
+    splits = (Outage(d.location, Cause.SPLIT_BRAIN, d.message, STOP_WRITES) for d in found)
+    return [*splits, *(fact for fact in facts if fact not in open)]

@@ -7,7 +7,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.formats.directives import overlay
-from splitbrain.configuration.health import Fact
+from splitbrain.configuration.observations import Fact
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Setting, Workload
@@ -29,7 +29,7 @@ from splitbrain.models.systems.redis.settings import (
     validate,
     words,
 )
-from splitbrain.models.systems.redis.state import UNNAMED, sentinel_health
+from splitbrain.models.systems.redis.state import UNNAMED, sentinel_health, with_masters
 from splitbrain.traces.characters import printable
 
 
@@ -57,7 +57,7 @@ def sentinel_checks(
         foreign = {
             text for other in others for text in (other.name, ":".join(other.address), UNNAMED)
         }
-        own = [f for f in facts if f.subject not in foreign]
+        own = [f for f in with_masters(facts, bool(others)) if f.subject not in foreign]
         values = {name: value.value for name, value in spec.parameters.items()}
         yield evolve(spec, health=sentinel_health(own, {**values, **given}))
 

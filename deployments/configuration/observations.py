@@ -1,0 +1,123 @@
+"""What the output of a running cluster says, in the same terms for every system."""
+
+from enum import Enum, StrEnum, auto
+
+from attrs import frozen
+
+from splitbrain.configuration.diagnostics import Diagnostic, Place
+
+VOTERS, REPLICAS = "voters", "replicas"
+
+
+class Cause(StrEnum):
+    """Why writes are refused, or are unsafe. The value is a rule id."""
+
+    SPLIT_BRAIN = "health/split-brain"
+    NOT_INITIATED = "health/not-initiated"
+    NO_REPLICA = "health/no-replica"
+    NO_LEADER = "health/no-leader"
+    NO_QUORUM = "health/no-quorum"
+    TOO_FEW_REPLICAS = "health/too-few-replicas"
+    OFFLINE = "health/data-offline"
+    BLOCKED = "health/writes-blocked"
+
+
+@frozen
+class Down:
+    """A member that does not do its part. `state` completes a sentence that begins with its name.
+
+    role: the plural noun for its kind. subject: its topic or master, if a reply may have several.
+    """
+
+    place: Place
+    name: str
+    state: str
+    role: str = VOTERS
+    subject: str = ""
+
+
+@frozen
+class Count:
+    """How many members of a role are working. Some replies do not name the others."""
+
+    place: Place
+    number: int
+    role: str = VOTERS
+    subject: str = ""
+
+
+@frozen
+class Outage:
+    """A reason why the cluster, or a part of its data, accepts no writes, or conflicting ones."""
+
+    place: Place
+    cause: Cause
+    problem: str
+    fix: str = "Restore the members that are down, and their network."
+    subject: str = ""
+
+
+@frozen
+class Notice:
+    """A symptom that need not stop writes. After one whose severity is "error", nothing holds."""
+
+    diagnostic: Diagnostic
+    subject: str = ""
+
+
+class Role(Enum):
+    """What a member is doing."""
+
+    LEADER = auto()
+    FOLLOWER = auto()
+    #: It runs, and knows no leader.
+    LEADERLESS = auto()
+    #: It runs, and has never been part of a cluster.
+    UNINITIATED = auto()
+    FAILED_LEADER = auto()
+    FAILED = auto()
+
+
+@frozen
+class Terms:
+    """A system's words for a member and for the one that accepts writes."""
+
+    member: str = "member"
+    leader: str = "leader"
+
+
+@frozen
+class Member:
+    """One member in one reply. Fields that the reply does not show keep their defaults.
+
+    id: equal for all mentions of one member. subject: its shard or master, if there may be several.
+    history: the ids of the data that it descends from, if the reply does not show to which cluster it
+        belongs. Two such members are only known to belong together if they share one.
+    replicas: how many replicas a leader has. lag: why it is too far behind to be elected.
+    """
+
+    place: Place
+    id: str
+    name: str
+    role: Role
+    terms: Terms = Terms()
+    subject: str = ""
+    term: int | None = None
+    history: frozenset[str] | None = None
+    replicas: int | None = None
+    lag: str = ""
+    electable: bool = True
+
+
+@frozen
+class View:
+    """The cluster's id or the names of its members, according to one reply."""
+
+    place: Place
+    cluster: str = ""
+    members: frozenset[str] = frozenset()
+    subject: str = ""
+
+
+Fact = Down | Count | Outage | Notice
+Observation = Fact | Member | View

@@ -1,0 +1,140 @@
+"""The rules that turn the members and views in command output into findings, for every system."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import combinations
+
+from splitbrain.configuration.diagnostics import Diagnostic, Severity
+from splitbrain.configuration.observations import (
+    Cause,
+    Fact,
+    Member,
+    Notice,
+    Observation,
+    Outage,
+    Role,
+    View,
+)
+
+SEVERAL_LEADERS, DISAGREEMENT = "health/several-leaders", "health/members-disagree"
+TERMS_DIFFER, BEHIND = "health/terms-differ", "health/replica-behind"
+STOP_WRITES = "Stop the clients, back up each side, and rejoin one side to the other."
+_FAILED = (Role.FAILED_LEADER, Role.FAILED)
+_MAX_NAMES = 5
+
+
+def with_symptoms(observations: Sequence[Observation]) -> list[Fact]:
+    """Return the facts among the observations, and those that follow from the others."""
+    members: dict[str, list[Member]] = defaultdict(list)
+    views: dict[str, list[View]] = defaultdict(list)
+    facts: list[Fact] = []
+    for seen in observations:
+        if isinstance(seen, Member):
+            members[seen.subject].append(seen)
+        elif isinstance(seen, View):
+            views[seen.subject].append(seen)
+        else:
+            facts.append(seen)
+    for group in members.values():
+        for rule in (_several_leaders, _no_leader, _no_replica, _terms, _behind):
+            facts += rule(group)
+    return [*facts, *(fact for group in views.values() for fact in _disagreements(group))]
+
+
+def roles_shown(observations: Iterable[Observation]) -> str:
+    """Count the leaders and the other members, as in "1 master and 2 other instances"; or ""."""
+    members = [seen for seen in observations if isinstance(seen, Member)]
+    if not members:
+        return ""
+    leaders, terms = len(_having(members, Role.LEADER)), members[0].terms
+    others = len({member.id for member in members}) - leaders
+    counts = ((leaders, terms.leader), (others, "other " * bool(leaders) + terms.member))
+    return " and ".join(f"{number} {noun}{'s' * (number > 1)}" for number, noun in counts if number)
+
+
+def _several_leaders(members: Sequence[Member]) -> Iterator[Fact]:
+    if len(leaders := _having(members, Role.LEADER)) < 2:
+        return
+    names = _joined(m.name if m.term is None else f"{m.name} (term {m.term})" for m in leaders)
+    second, terms = leaders[1], leaders[1].terms
+    problem = f"{len(leaders)} {terms.member}s act as the {terms.leader}: {names}"
+    if any(_belong_together(*pair) for pair in combinations(leaders[:100], 2)):
+        yield Outage(second.place, Cause.SPLIT_BRAIN, problem, STOP_WRITES, second.subject)
+    else:
+        fix = "If they should hold the same data, this is a split brain."
+        yield _notice(SEVERAL_LEADERS, "error", second, problem, fix)
+
+
+def _belong_together(first: Member, second: Member) -> bool:
+    return first.history is None or second.history is None or bool(first.history & second.history)
+
+
+def _no_leader(members: Sequence[Member]) -> Iterator[Fact]:
+    running = [member for member in members if member.role not in _FAILED]
+    roles = Counter(member.role for member in running)
+    if not running or roles[Role.LEADER] or roles[Role.FOLLOWER]:
+        return
+    first = running[0]
+    if roles[Role.LEADERLESS]:
+        problem = f"no {first.terms.member} is the {first.terms.leader}"
+        yield Outage(first.place, Cause.NO_LEADER, problem, subject=first.subject)
+    else:
+        problem = f"the cluster was never initiated on {_joined(m.name for m in running)}"
+        fix = "Initiate it once. If it has run before, look for its data first."
+        yield Outage(first.place, Cause.NOT_INITIATED, problem, fix, first.subject)
+
+
+def _no_replica(members: Sequence[Member]) -> Iterator[Fact]:
+    replicas = _having(members, Role.FOLLOWER, Role.FAILED)
+    able = [m for m in replicas if m.role is Role.FOLLOWER and m.electable and not m.lag]
+    for failed in () if able or _having(members, Role.LEADER) else members:
+        counted = failed.replicas is not None and failed.replicas <= len(replicas)
+        if failed.role is Role.FAILED_LEADER and counted:
+            which = "that can be elected" if replicas else "to take over"
+            problem = f"the failed {failed.terms.leader} {failed.name} has no replica {which}"
+            fix = f"Restart that {failed.terms.leader} with its data, then give it a replica."
+            yield Outage(failed.place, Cause.NO_REPLICA, problem, fix, failed.subject)
+
+
+def _terms(members: Sequence[Member]) -> Iterator[Fact]:
+    known = [member for member in _having(members, *Role) if member.term is not None]
+    if len({member.term for member in known}) > 1 and len(_having(members, Role.LEADER)) < 2:
+        problem = "the members disagree on the term: "
+        problem += _joined(f"{member.name} has {member.term}" for member in known)
+        fix = "Ask again. If they still differ, check the network between them."
+        yield _notice(TERMS_DIFFER, "warning", known[0], problem, fix)
+
+
+def _behind(members: Sequence[Member]) -> Iterator[Fact]:
+    for member in (member for member in _having(members, Role.FOLLOWER) if member.lag):
+        problem = f"{member.name} is too far behind to be elected: {member.lag}"
+        yield _notice(BEHIND, "warning", member, problem, "Repair its replication.")
+
+
+def _disagreements(views: Sequence[View]) -> Iterator[Fact]:
+    ids = {view.cluster: view for view in views if view.cluster}
+    if len(ids) > 1:
+        last = [*ids.values()][-1]
+        problem = f"the members report {len(ids)} cluster ids ({_joined(ids)})"
+        yield Outage(last.place, Cause.SPLIT_BRAIN, problem, STOP_WRITES, last.subject)
+    lists = {view.members: view for view in views if view.members}
+    if len(lists) > 1:
+        disputed = sorted(frozenset.union(*lists) - frozenset.intersection(*lists))
+        problem = f"the replies disagree on the membership: only some list {_joined(disputed)}"
+        fix = "Unless a member is being added or removed, these are separate clusters."
+        yield _notice(DISAGREEMENT, "error", [*lists.values()][-1], problem, fix)
+
+
+def _having(members: Sequence[Member], *roles: Role) -> list[Member]:
+    """Return each member once that some reply shows in one of these roles."""
+    return [*{member.id: member for member in members if member.role in roles}.values()]
+
+
+def _notice(rule: str, severity: Severity, seen: Member | View, problem: str, fix: str) -> Notice:
+    return Notice(Diagnostic(rule, severity, seen.place, problem, fix), seen.subject)
+
+
+def _joined(texts: Iterable[str]) -> str:
+    distinct = [*dict.fromkeys(texts)]
+    more = f" and {len(distinct) - _MAX_NAMES:,} more" * (len(distinct) > _MAX_NAMES)
+    return ", ".join(distinct[:_MAX_NAMES]) + more

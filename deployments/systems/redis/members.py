@@ -1,0 +1,130 @@
+"""The members and views in the replies of data nodes, of sentinels and of a Redis Cluster."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from splitbrain.configuration.observations import REPLICAS, Down, Member, Role, Terms, View
+from splitbrain.configuration.settings import Setting
+from splitbrain.configuration.sources import Source
+from splitbrain.models.systems.redis import state
+from splitbrain.models.systems.redis.settings import words
+from splitbrain.models.systems.redis.state import Record, text_of
+from splitbrain.traces.characters import printable
+
+_TERMS = Terms("instance", "master")
+#: Sentinel skips a replica whose link has been down for this many times `down-after-milliseconds`.
+_VALIDITY_FACTOR, _DEFAULT_DOWN_AFTER_SECONDS = 10, 30
+_PROMPT = re.compile(r"(?m)^(\S+:\d+)> |(?:redis|valkey)-cli (.*)")
+
+
+def of_info(source: Source, lines: Sequence[Setting]) -> Iterator[Member | Down]:
+    """Yield the instance of each reply to `INFO replication`. The reply does not name its master."""
+    replies: list[Record] = []
+    for line in lines:
+        if line.name == "role":
+            replies.append({})
+        if replies:
+            replies[-1].setdefault(line.name, line)
+    texts, previous = source.text.split("\n"), 0
+    roles = {text_of(fields, "role") for fields in replies}
+    linked = any(text_of(fields, "master_link_status") != "down" for fields in replies)
+    for fields in replies:
+        place = fields["role"].place
+        name = _asked("\n".join(texts[previous : place.line])) or f"the one at {place}"
+        previous, id, history = place.line, str(place), frozenset[str]()
+        role, lag = Role.FOLLOWER if linked or not replies[1:] else Role.LEADERLESS, ""
+        if fields["role"].text == state.MASTER:
+            # A promoted replica keeps the id of its former master as its second one.
+            own, former = text_of(fields, "master_replid"), text_of(fields, "master_replid2")
+            role, id, history = Role.LEADER, own or id, frozenset({own, former} - {"", "0" * 40})
+        elif text_of(fields, "master_link_status") == "down":
+            yield Down(place, name, "has no link to its master", REPLICAS, state.UNNAMED)
+            seconds = _number(fields, "master_link_down_since_seconds")
+            if state.MASTER in roles and seconds > _VALIDITY_FACTOR * _DEFAULT_DOWN_AFTER_SECONDS:
+                lag = f"its link has been down for {seconds:,} s, more than the default settings allow"
+        yield Member(place, id, name, role, _TERMS, state.UNNAMED, history=history, lag=lag)
+
+
+def _asked(text: str) -> str:
+    """Return the address in the last command or prompt of a text."""
+    for prompt, command in _PROMPT.findall(text)[-1:]:
+        host, port = ("".join(re.findall(rf"(?:^| )-{key} (\S+)", command)[:1]) for key in "hp")
+        return printable(prompt or (f"{host or 'localhost'}:{port}" if port else host))
+    return ""
+
+
+def of_sentinels(records: Sequence[Record]) -> Iterator[Member]:
+    """Yield the masters that sentinels report, and the replicas of each."""
+    masters = [record for record in records if state.role_of(record) == state.MASTER]
+    by_address = {_address(master): master for master in masters}
+    only = masters[0] if len({master["name"].text for master in masters}) == 1 else {}
+    for record in records:
+        place, address, flags = record["name"].place, _address(record), text_of(record, "flags")
+        failed = bool(re.search(r"[so]_down|disconnected", flags))
+        if state.role_of(record) == state.MASTER:
+            role = Role.FAILED_LEADER if failed else Role.LEADER
+            count = _number(record, "num-slaves") if "num-slaves" in record else None
+            yield Member(place, address, address, role, _TERMS, record["name"].text, replicas=count)
+        elif state.role_of(record) == REPLICAS:
+            master = by_address.get(_address(record, "master-host", "master-port"), only)
+            down = _number(record, "master-link-down-time")
+            allowed = _VALIDITY_FACTOR * _number(record, "down-after-milliseconds")
+            # The time since the master failed does not count. It is unknown without its record.
+            is_stale = master and 0 < allowed < down - _number(master, "s-down-time")
+            yield Member(
+                place,
+                address,
+                address,
+                Role.FAILED if failed else Role.FOLLOWER,
+                _TERMS,
+                text_of(master, "name") or address,
+                lag=f"its link has been down for {down // 1000:,} s" if is_stale else "",
+                electable="0"
+                not in (text_of(record, f"{k}-priority") for k in ("slave", "replica")),
+            )
+
+
+def of_cluster(lines: Sequence[Setting]) -> Iterator[Member | View]:
+    """Yield the nodes in each reply to CLUSTER NODES or SHARDS. A shard is known by its slots."""
+    for view in _views(lines):
+        nodes = [(line.place, *words(line)) for line in view if "handshake" not in words(line)[2]]
+        slots = {id: re.sub(r" ?\[.*", "", owned).strip() for _, id, *_, owned in nodes}
+        replicas = Counter(words(line)[3] for line in view)
+        # A node that has just met the others does not know them all yet.
+        if any(slots.values()):
+            yield View(view[0].place, members=frozenset(id[:8] for id in slots))
+        for place, id, address, flags, master, _, _ in nodes:
+            name, marks = printable(address.partition("@")[0]), {*flags.split(",")}
+            failed = not marks.isdisjoint(("fail", "fail?", "noaddr"))
+            if not any(slots.values()):
+                yield Member(place, id, name, Role.UNINITIATED, _TERMS)
+            elif slots[id]:
+                role = Role.FAILED_LEADER if failed else Role.LEADER
+                yield Member(place, id, name, role, _TERMS, slots[id], replicas=replicas[id])
+            elif slots.get(master):
+                role, able = Role.FAILED if failed else Role.FOLLOWER, "nofailover" not in marks
+                yield Member(place, id, name, role, _TERMS, slots[master], electable=able)
+
+
+def _views(lines: Sequence[Setting]) -> list[list[Setting]]:
+    """Divide the lines of several replies. Each has every id, and `myself`, only once."""
+    views: list[list[Setting]] = []
+    seen: set[str] = set()
+    for line in lines:
+        id, _, flags, *_ = words(line)
+        keys = {id, *({"myself"} & {*flags.split(",")})}
+        if not views or keys & seen:
+            views.append([])
+            seen.clear()
+        views[-1].append(line)
+        seen |= keys
+    return views
+
+
+def _address(record: Record, host: str = "ip", port: str = "port") -> str:
+    return f"{text_of(record, host)}:{text_of(record, port)}"
+
+
+def _number(record: Record, name: str) -> int:
+    return int(text) if re.fullmatch(r"[0-9]{1,18}", text := text_of(record, name)) else 0
