@@ -30,6 +30,7 @@ nav:
       - Audit a repository: operators/audit.md
       - Describe your project: operators/settings.md
       - The failure table: operators/failure-table.md
+      - My cluster is broken: operators/broken-cluster.md
       - Check a running cluster: operators/running-clusters.md
       - Guesses and "no verdict": operators/guesses.md
       - Findings without a search: operators/pitfalls.md

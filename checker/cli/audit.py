@@ -146,7 +146,7 @@ def audit(
         print_list(*secrets.mask((clusters, summary(projects, judgements))), printer)
         return 0
     judgements, unused = accept(judgements, baseline or Path(), entries)
-    judgements.sort(key=lambda j: (list(EXIT).index(j.verdict), j.place.file, j.place.line))
+    judgements.sort(key=_urgency)
     code = _exit_code(judgements, options["fail_on"])
     # Every format, file name and diagram is made from this.
     result = secrets.mask(summary(projects, judgements))
@@ -162,6 +162,13 @@ def audit(
     for message in (message for project, own in concluded for message in project.unused(own)):
         click.echo(message, err=True)
     return code
+
+
+def _urgency(judgement: Judgement) -> tuple[object, ...]:
+    """Order by verdict. A split brain that exists now comes first, and then an outage."""
+    health, place = judgement.health, judgement.place
+    order = list(EXIT).index(judgement.verdict)
+    return order, not health.is_split, not health.outages, place.file, place.line
 
 
 def _read(

@@ -5,13 +5,18 @@ from collections.abc import Callable, Iterator, Sequence
 from importlib.metadata import version
 from json import dumps
 
+from attrs import evolve
+
 from splitbrain.audit.judgement import CAUSES, EXIT, NO_VERDICT, Audit, Judgement, Remedy
 from splitbrain.audit.junit import to_junit
 from splitbrain.audit.markdown import to_markdown
 from splitbrain.audit.plain import to_plain
 from splitbrain.audit.sarif import to_sarif
 from splitbrain.cli.output import counted, json_text
-from splitbrain.cli.table_report import TablePrinter
+from splitbrain.cli.table_report import TablePrinter, common_reason, footnotes, is_uniform
+from splitbrain.configuration.diagnostics import Cause
+from splitbrain.configuration.discovery.logs import BROKEN_CLUSTER
+from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.failures.preparation import Prepared
 
 #: With more clusters than the first number, only the second number of them get details.
@@ -34,21 +39,27 @@ REPORTS: dict[str, tuple[str, Callable[[int, Audit], str]]] = {
 
 
 def print_audit(audit: Audit, printer: TablePrinter) -> None:
-    """Print the verdicts, worst first, then the details. A sound single node has none."""
+    """Print the verdicts, worst first, then the details that a verdict's line does not have."""
     verdicts = [f"{j.verdict}, accepted" if j.accepted else j.verdict for j in audit.clusters]
     rows = _distinct_rows(audit.clusters)
     printer.grid([(verdict, *row) for verdict, row in zip(verdicts, rows, strict=True)], indent=0)
     if not audit.clusters:
         printer.line(f"no cluster was found in {counted(audit.files, 'file')}", indent=0)
-    detailed = [j for j in audit.clusters if printer.verbose or not _is_single(j)]
+    if not (audit.judgements or audit.skipped):
+        printer.line((f"For an outage or a log, see {BROKEN_CLUSTER}.", "dim"), indent=0)
+    shown = [j for j in audit.clusters if printer.verbose or not _is_single(j)]
     brief: list[Judgement] = []
-    if len(detailed) > _MANY and not printer.verbose:
-        detailed.sort(key=lambda judgement: bool(judgement.accepted))
-        detailed, brief = _worst(detailed)
+    if len(shown) > _MANY and not printer.verbose:
+        shown.sort(key=lambda judgement: bool(judgement.accepted))
+        shown, brief = _worst(shown)
+    printer = evolve(printer, quiet=not printer.verbose)
+    detailed = [j for j in shown if printer.verbose or not _fits_one_line(j)]
     for judgement in detailed:
         printer.console.print()
         printer.judgement(judgement)
     printer.console.print()
+    if printer.quiet:
+        _print_footnotes(audit.clusters, shown, printer)
     if brief:
         hint = "for their details, name their files or use --verbose"
         printer.line((f"{counted(len(brief), 'more cluster')}; {hint}", "dim"), indent=0)
@@ -86,6 +97,32 @@ def _worst(judgements: Sequence[Judgement]) -> tuple[list[Judgement], list[Judge
     return worst, [j for j in judgements if not any(j is other for other in worst)]
 
 
+def _fits_one_line(judgement: Judgement) -> bool:
+    answers = judgement.answer not in ("", common_reason(judgement))
+    return is_uniform(judgement) and not (judgement.findings or judgement.accepted or answers)
+
+
+def _print_footnotes(
+    clusters: Sequence[Judgement], shown: Sequence[Judgement], printer: TablePrinter
+) -> None:
+    """Print each line once, with its clusters unless it concerns all."""
+    owners: dict[tuple[str, str], list[Judgement]] = defaultdict(list)
+    for judgement in shown:
+        for line in footnotes(judgement):
+            owners[line].append(judgement)
+        if judgement.remedy and _fits_one_line(judgement):
+            owners["to resolve", str(judgement.remedy)].append(judgement)
+    # This limit of a verdict is stated also for the clusters without details.
+    if operated := [j for j in clusters if OPERATOR_STEPS in j.notes]:
+        owners["assumed", OPERATOR_STEPS] = operated
+    titles = Counter(judgement.title for judgement in clusters)
+    for (label, text), own in sorted(owners.items(), key=lambda item: item[0][0]):
+        names = [j.title if titles[j.title] == 1 else str(j.place) for j in own]
+        more = f" and {len(names) - _FEW} more" * (len(names) > _FEW)
+        which = f" [{', '.join(names[:_FEW])}{more}]" * (len(own) < len(clusters))
+        printer.line((f"{label}: {text}{which}", "" if label == "to resolve" else "dim"), indent=0)
+
+
 def _is_single(judgement: Judgement) -> bool:
     return judgement.verdict == "holds" and all(
         table.check.spec.single and not table.findings for table in judgement.tables
@@ -96,6 +133,7 @@ def _row(judgement: Judgement) -> tuple[str, ...]:
     name, nodes = judgement.cluster or "(no name)", judgement.nodes
     remark = judgement.headline.partition("; ")[2] if judgement.verdict == "holds" else ""
     remark = "single node: no failover" if _is_single(judgement) else remark
+    remark = next((d.message for d in judgement.health.doubts), common_reason(judgement) or remark)
     remark = "; ".join(filter(None, (remark, "uses declarations" * bool(judgement.declared))))
     return (
         name if len(name) <= 40 else f"{name[:37]}...",
@@ -128,8 +166,11 @@ def _print_unread(audit: Audit, rows: Sequence[Judgement], printer: TablePrinter
     for label, reasons in (("skipped", audit.skipped), ("no row", audit.without_row)):
         for reason in reasons if printer.verbose else ():
             printer.line((f"{label}: {reason}", "dim"), indent=0)
-    if audit.skipped and not printer.verbose:
-        count = counted(len({problem.location.file for problem in audit.skipped}), "unrelated file")
+    hints = [problem for problem in audit.skipped if problem.cause is Cause.OTHER_CHECK]
+    for hint in () if printer.verbose else hints[:_FEW]:
+        printer.line(f"not audited: {hint}", indent=0, wrap=False)
+    if (skipped := [p for p in audit.skipped if p not in hints[:_FEW]]) and not printer.verbose:
+        count = counted(len({problem.location.file for problem in skipped}), "unrelated file")
         printer.line((f"skipped {count}; --verbose lists them", "dim"), indent=0)
     if audit.settings:
         printer.line((f"settings: {', '.join(audit.settings)}", "dim"), indent=0)

@@ -12,10 +12,12 @@ from rich.padding import Padding
 from rich.table import Table
 
 from splitbrain.catalogue.catalogue import KINDS, Bug, Catalogue, find_row, model_of_bug, read
+from splitbrain.cli.bug_search import Query, fixed_in, models_of
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.output import counted, json_option, print_json
-from splitbrain.errors import UsageError
+from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.loading.registry import find, installed
+from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
 
 model_option = click.option(
@@ -29,12 +31,27 @@ def catalogues(model: str | None) -> list[Catalogue]:
     return [read(m) for m in models]
 
 
-@click.group(cls=LazyGroup, invoke_without_command=True)
+class _SearchGroup(LazyGroup):
+    """Takes arguments that name no command for the terms of `search`."""
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        return super().resolve_command(ctx, args if args[0] in self.commands else ["search", *args])
+
+
+@click.group(
+    cls=_SearchGroup,
+    invoke_without_command=True,
+    subcommand_metavar="[TERM]... | COMMAND [ARGS]...",
+)
 @model_option
 @json_option
 @click.pass_context
 def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
     """List the catalogued bugs; `bugs show NAME` describes one.
+
+    With terms, such as `bugs zookeeper 3.8.0 election`, it runs `bugs search`.
 
     Each entry gives the length of the shortest counterexample, the kind of
     bug, related tickets, a summary, and the violated property. "reproduces"
@@ -43,6 +60,9 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
     if ctx.invoked_subcommand is not None:
         ctx.obj = (model, as_json)
         return 0
+    if _is_system(model):
+        ctx.obj = (model, as_json)
+        return int(ctx.invoke(search))
     if as_json:
         found = [bug_facts(c, bug) for c in catalogues(model) for bug in c.bugs]
         print_json(0, {"command": "bugs", "bugs": found})
@@ -58,6 +78,45 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
             console.print(f"{name}  [dim]{counted(bug.depth, 'step')}{ids}[/]")
             about = f"{escape(bug.title)} [dim]({bug.property})[/]"
             console.print(Padding(about, (0, 0, 0, 4)))
+    return 0
+
+
+def _is_system(name: str | None) -> bool:
+    """Whether a name is that of a system, and not of one model."""
+    is_model = not name or ".py" in name or any(model.name == name for model in installed())
+    return not is_model and bool(models_of(str(name).lower(), catalogues(None)))
+
+
+@bugs.command()
+@click.argument("terms", nargs=-1, metavar="[TERM]...")
+@json_option
+@click.pass_obj
+def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: bool) -> int:
+    """List the bugs that match all terms, one on each line.
+
+    A term is a system's usual name (zookeeper, redis, opensearch), a release, or a word of the
+    description. A release omits the bugs that are recorded as fixed in it, and textbook mutations.
+    """
+    model, as_json = inherited[0], as_json or inherited[1]
+    if model and _is_system(model):
+        terms, model = (model, *terms), None
+    known = catalogues(model)
+    query = Query.parse(terms, known)
+    rows = query.select(known)
+    if terms and not rows and (suggestion := did_you_mean(terms[0], ["show"])):
+        raise UsageError(f"no command {terms[0]!r}{suggestion}, and no bug has that word")
+    if as_json:
+        print_json(0, {"command": "bugs", "bugs": [bug_facts(*row) for row in rows]})
+        return 0
+    for catalogue, bug in rows:
+        fixes = [f"fixed in {' and '.join(fixes)}"] if (fixes := fixed_in(bug)) else []
+        tags = ", ".join(filter(None, (*catalogue.references(bug), *fixes))) or bug.kind
+        click.echo(
+            printable(f"{catalogue.full_name(bug)}  {bug.title}" + f" ({tags})" * bool(tags))
+        )
+    doubt = " that the release may have" * bool(query.release)
+    hint = "`splitbrain bugs show NAME` describes one" if rows else "try fewer words"
+    click.echo(f"{counted(len(rows), 'bug')}{doubt}; {hint}")
     return 0
 
 

@@ -36,7 +36,7 @@ def cli(debug: bool) -> None:
 for name, place, summary in (
     ("check", "check:check_command", "Check MODEL: every interleaving within the scope."),
     ("audit", "audit:audit", "Find the clusters in files or folders, and check each."),
-    ("init", "init:init", "Write a commented splitbrain.toml from a quick scan of FOLDER."),
+    ("init", "init:init", "Write a commented splitbrain.toml from the files of FOLDER."),
     ("sweep", "sweep:sweep", "Check MODEL over a grid of settings and sizes."),
     ("models", "models:models", "List the installed models."),
     ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),

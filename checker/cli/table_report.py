@@ -29,6 +29,28 @@ STYLES = {
 }
 #: How many of a cluster's input problems are printed without `--verbose`.
 _MAX_PROBLEMS = 3
+#: The labels of the lines that many clusters share.
+_FOOTNOTES = ("n/a", "assumed", "scope")
+
+
+def is_uniform(judgement: Judgement) -> bool:
+    """Whether every cell holds, or every cell is undetermined for one reason."""
+    cells = [c for table in judgement.tables for c in table.cells if c.label != "n/a"]
+    results = {(cell.status, cell.reason) for cell in cells}
+    return len(results) == 1 and cells[0].status in (judgement.verdict, "undetermined")
+
+
+def common_reason(judgement: Judgement) -> str:
+    """Return the reason why every cell is undetermined, if there is only one."""
+    cells = (cell for table in judgement.tables for cell in table.cells if cell.label != "n/a")
+    return next(cells).reason if is_uniform(judgement) else ""
+
+
+def footnotes(judgement: Judgement) -> list[tuple[str, str]]:
+    """Return the labels and texts of the lines that a quiet printer leaves out."""
+    remarks = (line for table in judgement.tables for line in table.remarks())
+    lines = (*remarks, *(("assumed", note) for note in judgement.notes))
+    return [*dict.fromkeys(line for line in lines if line[0] in _FOOTNOTES)]
 
 
 @frozen
@@ -37,6 +59,8 @@ class TablePrinter:
 
     verbose: bool = False
     console: Console = field(factory=open_console)
+    #: Leave out the tables that say one thing, and the lines of `footnotes`.
+    quiet: bool = False
 
     def line(self, *parts: str | tuple[str, str], indent: int = 2, wrap: bool = True) -> None:
         """Print texts or (text, style) pairs. In a pipe the line stays whole, for grep."""
@@ -59,16 +83,22 @@ class TablePrinter:
     def judgement(self, judgement: Judgement, provenance: bool = False) -> None:
         """Print the headline, then each table with its findings."""
         title = f"{judgement.title}  " if judgement.title else ""
-        headline = judgement.headline, STYLES[judgement.verdict]
+        reason = common_reason(judgement) if self.quiet else ""
+        text = (
+            f"{judgement.verdict}: {judgement.health.state or reason}"
+            if reason
+            else judgement.headline
+        )
+        headline = text, STYLES[judgement.verdict]
         self.line((title, "bold"), f"{judgement.place}  ", headline, indent=0)
         for table in judgement.tables:
-            self._table(table)
+            self._table(table, self.quiet and is_uniform(judgement))
         shown = judgement.diagnostics[: None if self.verbose else _MAX_PROBLEMS]
         for diagnostic in shown:
             self.diagnostic(diagnostic)
         if more := len(judgement.diagnostics) - len(shown):
             self.line(f"and {more} more; --verbose shows all")
-        for note in judgement.notes:
+        for note in () if self.quiet else judgement.notes:
             self.line((f"assumed: {note}", "dim"))
         if judgement.remedy and not judgement.accepted:
             self.line(f"to resolve: {judgement.remedy}")
@@ -80,8 +110,8 @@ class TablePrinter:
             if text:
                 self.line(f"{label}: {text}")
 
-    def _table(self, table: FailureTable) -> None:
-        if table.cells:
+    def _table(self, table: FailureTable, uniform: bool) -> None:
+        if table.cells and not uniform:
             body = (
                 (name, *(cell.label for cell in row)) for name, row in rows(table.cells).items()
             )
@@ -90,7 +120,7 @@ class TablePrinter:
                 self.line((table.check.spec.subject, "bold"))
             self.grid([("scenario", *HEADINGS), *body])
             self.console.print()
-        if table.answer:
+        if table.answer and not (uniform and table.answer in {c.reason for c in table.cells}):
             self.line(table.answer)
         errors = [finding for finding in table.findings if finding.diagnostic.severity == "error"]
         for finding in errors:
@@ -101,7 +131,8 @@ class TablePrinter:
             if finding.diagnostic.severity != "error":
                 self.diagnostic(finding.diagnostic)
         for label, text in table.remarks():
-            self.line((f"{label}: {text}", STYLES.get(label, "dim")))
+            if not (uniform or (self.quiet and label in _FOOTNOTES)):
+                self.line((f"{label}: {text}", STYLES.get(label, "dim")))
         for cell in table.cells if self.verbose else ():
             if cell.job:
                 self.line(f"{cell.scenario}, {cell.question}: {cell.job.command}", wrap=False)

@@ -9,7 +9,7 @@ from operator import or_
 from attrs import evolve, field, frozen
 
 from splitbrain.checks.check import STUCK
-from splitbrain.configuration.declared import DECLARED
+from splitbrain.configuration.declared import DECLARED, SETTINGS_FILE
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.health import Health
 from splitbrain.configuration.settings import with_id
@@ -35,6 +35,8 @@ CAUSES = {
     "invalid": "a file is invalid",
     "format": "a deployment format is not read, or not in this form",
     "other": "a template, script or reference could not be resolved",
+    "code": "a build script or a source file was not read",
+    "log": "a log is not read",
     "guess": "the result rests on a guess",
 }
 
@@ -46,7 +48,10 @@ def toml_string(text: str) -> str:
 
 @frozen
 class Remedy:
-    """What would give a verdict. cause: a key of `CAUSES`. exclude: paths to leave out instead."""
+    """What would give a verdict. cause: a key of `CAUSES`. exclude: paths to leave out instead.
+
+    text: empty if leaving them out is the remedy.
+    """
 
     cause: str
     text: str
@@ -58,6 +63,8 @@ class Remedy:
         patterns = ", ".join(toml_string(re.sub(r"[][*?!#\\]", r"\\\g<0>", path)) for path in paths)
         if not patterns:
             return self.text
+        if not self.text:
+            return f"Unless it deploys a cluster, add to {SETTINGS_FILE}: exclude = [{patterns}]"
         # A dot after a space or a slash is a path.
         text = re.sub(r"(?<=\w)\.$", "", self.text)
         return f"{text}; if not deployed, add: exclude = [{patterns}]"

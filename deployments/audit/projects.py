@@ -10,6 +10,7 @@ from attrs import evolve, field, frozen
 from splitbrain.audit import declarations
 from splitbrain.audit.checking import describe, prepare_all, systems_taking
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement, unread
+from splitbrain.audit.other_checks import point_to_other_checks
 from splitbrain.audit.remedies import UNMATCHED, remedy
 from splitbrain.audit.settings_file import (
     Acceptance,
@@ -221,6 +222,7 @@ def _inventory(
         limits=request.limits,
         declared=declared,
     ).read(paths)
+    point_to_other_checks(inventory)
     read = [*map(Path, paths), *inputs, *(release.folder for release in declared.charts)]
     outside = (p for name in names if name not in paths for p in _beside(Path(name), read))
     inventory.omitted |= dict.fromkeys(outside, "not among the paths of the settings file")

@@ -22,6 +22,12 @@ _ADD = f"Add to {SETTINGS_FILE}:"
 _COPY = (
     "Copy the deployed settings or command output into a folder, and run: splitbrain audit FOLDER"
 )
+#: The names of build scripts and source files, which seldom deploy anything.
+_CODE = re.compile(
+    r"(?i)^(?:(?:gnu)?makefile|jenkinsfile|rakefile|justfile|taskfile|pom\.xml|gradlew|mvnw)"
+    r"|(?<![a-z])(?:build|compile|package|release)[\w-]*\.(?:sh|bash|bat|cmd|ps1|xml)$"
+    r"|\.(?:mk|gradle|kts|bazel|bzl|cmake|sbt|py|go|rb|[cm]?js|ts|java|kt|scala|clj|php|pl|rs|cs)$"
+)
 
 
 def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | None:
@@ -43,6 +49,12 @@ def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | N
     own = (*own, *(Path(os.path.relpath(path, root)).as_posix() for path in builders))
     if problem.rule == UNMATCHED:
         return Remedy("declaration", f"Correct or remove {problem.location}.")
+    if problem.cause is Cause.LOG:
+        return Remedy("log", problem.fix)
+    if problem.cause is Cause.OTHER_CHECK:
+        return Remedy("format", problem.fix)
+    if own and not row and problem.rule != LIMIT and _CODE.search(file.name):
+        return Remedy("code", "", own)
     if file.name == "Chart.yaml" and not row:
         text = problem.fix or f"Run: helm template {_quoted(file.parent)} | splitbrain audit -"
         return Remedy("chart", text, folder)

@@ -50,6 +50,8 @@ class Cause(StrEnum):
     UNREAD_PLAYBOOK = "this playbook may change the machines"
     UNREAD_PUPPET = "the resources of this Puppet run are not applied"
     UNREAD_DEPLOYMENT = "a deployment is not evaluated"
+    OTHER_CHECK = "`check --config` reads this file, but an audit does not"
+    LOG = "this looks like a log, and logs are not read"
     UNREAD_RELEASE = "a release of a chart is not read"
 
 

@@ -11,6 +11,7 @@ from attrs import evolve, field, frozen
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.observations import REPLICAS as REPLICAS
 from splitbrain.configuration.observations import (
     VOTERS,
     Cause,

@@ -5,9 +5,13 @@ from splitbrain.configuration.diagnostics import InputError, Place, UnknownValue
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.images import tag_version
 from splitbrain.configuration.process import Storage
-from splitbrain.configuration.settings import Setting, integer, require_variables
+from splitbrain.configuration.settings import Note, Setting, integer, require_variables
 
 RENDER = "Check the output of helm template."
+OPERATOR_STEPS = Note(
+    "the operator's own steps do no harm: its bootstrap, scaling and stop hooks are not modelled",
+    "operator/steps",
+)
 
 
 def size_of(setting: Setting, least: int = 0) -> int:

@@ -76,6 +76,7 @@ _WORDS = (
     r"docker|master|primary|replica|replication|slave|leader|broker|controller"
     r"|cluster|node|server|client|host|user|default|password|secret|token|file|name|value|data|test"
     r"|topic|quorum|image|time|local|example|with|from|that|this|which|read|write"
+    r"|patroni"
 )
 #: A value that does not occur in a longer name by chance.
 _DISTINCTIVE = re.compile(r"(?=.*\d)(?=.*[A-Za-z]).{8,}")

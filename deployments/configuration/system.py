@@ -195,6 +195,8 @@ class SystemSpec:
     #: Tried first on every text: command output, fragments, files that describe several nodes.
     #: Takes the arguments of a Parser, and returns None if the text is none of these.
     special: Callable[[Source, Mapping[str, str], Files], Sequence[Node] | None] | None = None
+    #: The commands whose output shows the state of a running cluster, as a phrase for messages.
+    state_commands: str = ""
     #: Returns fragments for what any text says about a cluster, such as a connection string. The
     #: text is still read for what else it is. It must not raise.
     references: Callable[[Source], Iterable[Node]] | None = None

@@ -48,7 +48,7 @@ def configuration_of(check: Check) -> Configuration:
         knobs=check.knobs(check.values),
         origins=origins,
         open=tuple(c for c in spec.unspecified if c.knob not in check.rules.facts),
-        doubt="; ".join(map(str, spec.health.doubts)) or target.cluster.doubt,
+        doubt="; ".join(map(str, spec.health.doubts)) or target.cluster.doubt or base.doubt,
     )
 
 

@@ -1,7 +1,9 @@
 """Finds the installed systems."""
 
-from importlib import metadata
+from importlib import import_module, metadata
 from inspect import signature
+from types import ModuleType
+from typing import cast
 
 from splitbrain.configuration.conclusions import Reader
 from splitbrain.configuration.reader_adapter import adapt
@@ -11,6 +13,13 @@ from splitbrain.loading.entry_points import entry_points
 from splitbrain.loading.registry import Model, find_installed
 
 GROUP = "splitbrain.systems"
+#: The shipped models without a failure table whose files are read, and the modules that read them.
+_READERS = {"patroni": "splitbrain.models.systems.patroni"}
+
+
+def readers_without_table() -> dict[str, ModuleType]:
+    """Return each such model's module, which has a `READER` and the `SIGN` of its files."""
+    return {name: import_module(module) for name, module in _READERS.items()}
 
 
 def installed_systems() -> list[SystemSpec]:
@@ -48,6 +57,9 @@ def _own_reader(model: Model) -> Reader | None:
     if model.protocol.reader:
         reader: Reader = model.protocol.reader()
         return reader
+    for name, module in readers_without_table().items():
+        if issubclass(model.protocol, find_installed(name).protocol):
+            return cast(Reader, module.READER)
     hook = getattr(model.protocol, "configure", None)
     # An instance method of this name is one of the model's rules.
     if not callable(hook) or "self" in signature(hook).parameters:

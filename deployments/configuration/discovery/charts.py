@@ -21,6 +21,7 @@ from splitbrain.configuration.formats.recovery import outline
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.platforms.helm import Release
 from splitbrain.configuration.platforms.kubernetes.rollouts import max_unavailable
+from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Workspace, read_file
@@ -40,11 +41,15 @@ def read_values(source: Source, systems: Sequence[SystemSpec]) -> Found:
     if not (systems and source.basename.endswith((".yml", ".yaml", "standard input"))):
         return Found()
     try:
-        roots = load(source)[:1]
+        roots = load(source)
     except InputError as error:
         owners = (system for system in systems if resembles_values(source, system))
         return Found(problems=[evolve(error.diagnostic, system=s.title) for s in owners][:1])
-    return _read_values(source, roots, systems)
+    found = _read_values(source, roots[:1], systems)
+    if later := next((root for root in roots[1:] if root.entries), None):
+        guess = Guess(f"Helm ignores the document at {later.place}", "helm/first-document")
+        found.nodes = [(system, node.assuming(guess)) for system, node in found.nodes]
+    return found
 
 
 def resembles_values(source: Source, system: SystemSpec) -> bool:
@@ -75,15 +80,22 @@ def _read_values(source: Source, roots: Sequence[Tree], systems: Sequence[System
 
 
 def _nodes(system: SystemSpec, values: Tree) -> list[Node]:
-    """Return the nodes of a chart, with an update strategy of the values or of a component."""
+    """Return the nodes of a chart, with what the values or a component say about rollouts."""
     nodes = [*system.chart(values)]
     own = values.entries.values() if values.get(INSTALLED) else [values]
-    parts = (part for tree in own for part in (tree, *tree.entries.values()))
+    parts = [part for tree in own for part in (tree, *tree.entries.values())]
     limits = (
         max_unavailable(part) for part in parts if part.get("updateStrategy", "rollingUpdate")
     )
     if limit := next((limit for limit in limits if limit and limit.text not in ("0", "1")), None):
-        return [evolve(n, workload=evolve(n.workload, max_unavailable=limit)) for n in nodes]
+        nodes = [evolve(n, workload=evolve(n.workload, max_unavailable=limit)) for n in nodes]
+    servers = (
+        p for p in parts if (p in own or _counts_pods(p)) and not p.get("customReadinessProbe").data
+    )
+    for switch in (part.get("readinessProbe", "enabled") for part in servers):
+        if switch.text == "false":
+            absent = Setting("readinessProbe", "", switch.place)
+            nodes = [evolve(n, workload=evolve(n.workload, readiness=absent)) for n in nodes]
     return nodes
 
 

@@ -21,6 +21,7 @@ from splitbrain.configuration.discovery import provisioning
 from splitbrain.configuration.discovery.charts import resembles_values
 from splitbrain.configuration.discovery.documents import parse_named
 from splitbrain.configuration.discovery.found import Found
+from splitbrain.configuration.discovery.logs import as_log
 from splitbrain.configuration.discovery.overlooked import report_overlooked
 from splitbrain.configuration.discovery.registry import installed_platforms
 from splitbrain.configuration.discovery.releases import Releases
@@ -252,7 +253,13 @@ class Inventory:
         system, place = self.expected, source.place()
         with reading(place):
             found = discovery.settings(source, [system] if system else self.systems)
-        if found.problems or any(_has_settings(*entry) for entry in found.nodes):
+        if any(_has_settings(*entry) for entry in found.nodes):
+            return found
+        # A reader that has refused command output knows more than this test.
+        refused = any(problem.system for problem in found.problems)
+        if not refused and (log := as_log(source, [system] if system else self.systems)):
+            return Found(problems=[log])
+        if found.problems:
             return found
         if any(system in (None, owner) for owner, _ in discovery.references(source)):
             return Found()

@@ -39,8 +39,9 @@ from splitbrain.configuration.platforms import (
     links,
     startup,
 )
+from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.process import Files, Process
-from splitbrain.configuration.settings import Document, Guess, Setting, Workload, with_id
+from splitbrain.configuration.settings import Document, Guess, Platform, Setting, Workload, with_id
 from splitbrain.configuration.shell.external import is_script
 from splitbrain.configuration.sources import PROSE, Source
 from splitbrain.configuration.system import SystemSpec
@@ -282,7 +283,10 @@ class Resolver:
                 except ConfigurationError as error:
                     problem = diagnose(error, workload.place)
                     nodes = [Node(workload, Document(workload.place.file, {}), unknown=(problem,))]
+                is_part = any(part.kind == resource.kind for part in system.vocabulary.parts)
                 for node in nodes:
+                    if workload.platform is Platform.KUBERNETES and not (is_part or node.unknown):
+                        node = node.assuming(OPERATOR_STEPS)
                     yield system, evolve(node, unknown=(*resource.unknown, *node.unknown))
 
 

@@ -12,7 +12,7 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration import foreign
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
-from splitbrain.configuration.formats.properties_format import read_properties
+from splitbrain.configuration.formats.properties_format import entries, read_properties
 from splitbrain.configuration.formats.registry import relocate
 from splitbrain.configuration.formats.substitution import Substitution
 from splitbrain.configuration.formats.yaml_format import flatten, parse
@@ -42,10 +42,14 @@ def canonical(name: str) -> str:
 
 @frozen
 class Part:
-    """One document, unresolved, by canonical name. profile: that in the name of its file."""
+    """One document, unresolved, by canonical name. profile: that in the name of its file.
+
+    repeated: the settings that a later line of the same document overrides.
+    """
 
     settings: Settings
     profile: str = ""
+    repeated: tuple[Setting, ...] = ()
 
     @property
     def condition(self) -> Setting | None:
@@ -117,7 +121,7 @@ def read_parts(source: Source) -> tuple[Part, ...]:
             if index and key in settings:
                 text = f"{settings[key].value},{text}"
             settings[key] = evolve(setting, value=(text or "").replace(_HIDDEN, "${"))
-        parts.append(Part(settings, name[2] or "" if name else ""))
+        parts.append(Part(settings, name[2] or "" if name else "", document.directives))
     return tuple(parts)
 
 
@@ -126,7 +130,11 @@ def _documents(source: Source) -> Iterator[Document]:
     if _is_properties(source):
         above = 0
         for part in _DIVISION.split(text):
-            yield read_properties(source.file, "\n" * above + part, {})
+            document = read_properties(source.file, "\n" * above + part, {})
+            lines = entries(source.file, "\n" * above + part)
+            final = {setting.place for setting in document.settings.values()}
+            earlier = (Setting(e.name, e.text, e.place) for e in lines if e.place not in final)
+            yield evolve(document, directives=tuple(earlier))
             above += part.count("\n")
     else:
         for root in parse(source.file, text):
@@ -178,6 +186,17 @@ class Application:
                     k: evolve(s, missing=s.missing + open) for k, s in part.settings.items()
                 }
         return settings | {canonical(setting.name): setting for setting in self.overrides}
+
+    def overridden(self, profiles: Sequence[str], name: str) -> Setting | None:
+        """Return a value that another in its file replaces, although they have the same profiles."""
+        key, first = canonical(name), dict[object, Setting]()
+        for part in (part for layer in self.layers for part in layer if part.applies(profiles)):
+            own = (s for s in (*part.repeated, *part.settings.values()) if canonical(s.name) == key)
+            for setting in own:
+                where = setting.place.file, part.condition.text if part.condition else ""
+                if first.setdefault(where, setting).value != setting.value:
+                    return first[where]
+        return None
 
     def resolve(self, settings: Settings, keys: Iterable[str]) -> dict[str, Setting]:
         """Return some of the merged settings with their placeholders replaced."""

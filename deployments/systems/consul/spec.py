@@ -67,6 +67,7 @@ SYSTEM = SystemSpec(
     format=files.parse,
     templates=False,
     special=inputs.special,
+    state_commands="`consul operator raft list-peers -stale`",
     distribution=files.DISTRIBUTION,
     images=(OFFICIAL, bitnami.IMAGE, PROGRIUM, OTHER),
     programs=f"consul agent|{hashi_up.PROGRAM}|{run_consul.PROGRAM}",

@@ -10,7 +10,7 @@ from splitbrain.configuration.container import Resource
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.discovery.charts import INSTALLED
 from splitbrain.configuration.formats.tree import Tree, load
-from splitbrain.configuration.pods import persistence
+from splitbrain.configuration.pods import OPERATOR_STEPS, persistence
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.elasticsearch import names
@@ -49,7 +49,7 @@ def read_values(values: Tree) -> Iterable[Node]:
         return _stable(values).nodes()
     if values.get("nodeSets").elements:  # eck-elasticsearch, whose values are the resource's spec
         name = printable(values.get("fullnameOverride").text or "elasticsearch")
-        workload = Workload(values.place, "Helm values", name, notes=_NOTES)
+        workload = Workload(values.place, "Helm values", name, notes=(*_NOTES, OPERATOR_STEPS))
         return read_resource(
             Resource("Elasticsearch", workload, Tree(values.place, {"spec": values})), ()
         )

@@ -177,6 +177,7 @@ SYSTEM = SystemSpec(
     recognise=recognise,
     format="yaml",
     special=read_output,
+    state_commands="`_cat/nodes?v` and `_cluster/health`",
     chart=lambda tree: [*role_settings(tree)] or read_values(tree),
     kinds=KINDS,
     resource=read_resource,

@@ -68,6 +68,7 @@ SYSTEM = SystemSpec(
     recognise=settings.recognise,
     format=settings.parse,
     special=special,
+    state_commands="`etcdctl member list` and `etcdctl endpoint status --cluster`",
     references=lambda source: (*embedded.references(source), *growth.additions(source)),
     distribution=launch.DISTRIBUTION,
     images=launch.IMAGES,

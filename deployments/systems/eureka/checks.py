@@ -11,11 +11,11 @@ from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.formats.spring import canonical
 from splitbrain.configuration.rules.quorum import is_local, shared_hosts
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.configuration.settings import refuse_misspelt, require_variables
+from splitbrain.configuration.settings import Guess, refuse_misspelt, require_variables, with_id
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.eureka import advice, links
 from splitbrain.models.systems.eureka import settings as names
-from splitbrain.models.systems.eureka.inputs import CLIENT
+from splitbrain.models.systems.eureka.inputs import CLIENT, OVERRIDDEN
 from splitbrain.models.systems.eureka.servers import Server
 from splitbrain.models.systems.eureka.settings import SCHEMA
 from splitbrain.models.systems.eureka.topology import Topology, clusters, topology
@@ -168,3 +168,6 @@ def _assumptions(servers: Sequence[Server], found: Topology) -> Iterator[str]:
         yield f"{address} is the address of a server in the files"
     if others := found.addresses[len(servers) :]:
         yield f"the servers that are not in the files ({', '.join(map(str, others))}) list all others"
+        if any(with_id(server.node.workload.notes, OVERRIDDEN) for server in servers):
+            text = f"{others[0]} is configured elsewhere, and not by the overridden settings"
+            yield Guess(text, "members/overridden")

@@ -19,16 +19,18 @@ from splitbrain.configuration.diagnostics import (
 from splitbrain.configuration.formats import spring
 from splitbrain.configuration.formats.spring import Application, Part, Settings, canonical
 from splitbrain.configuration.process import Files
-from splitbrain.configuration.settings import Document, Workload, items
+from splitbrain.configuration.settings import Document, Note, Workload, items
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.errors import ConfigurationError
 from splitbrain.models.systems.eureka.servers import Server
-from splitbrain.models.systems.eureka.settings import SCHEMA
+from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
 from splitbrain.models.systems.eureka.topology import clusters
 
 #: Fragments that are checked only if the user names their file.
 CLIENT, INACTIVE = "client", "inactive profile"
+#: The id of a note about a server whose port or host name a later document replaces.
+OVERRIDDEN = "spring/overridden"
 _SETTING = re.compile(r"(?m)^[ \t]*eureka\.(?:client|server|instance)\b|^eureka:")
 _PROSE = re.compile(r"(?i)^readme|\.txt$")
 _SERVER_HINT = re.compile(r"(?i)self.?preservation|register.?with.?eureka\W+false|port\W+8761")
@@ -77,7 +79,11 @@ def node_of(
     application: Application, active: Sequence[str], workload: Workload, files: Files
 ) -> Node:
     """Return the application as it runs with these active profiles."""
-    merged = application.merged(application.profiles(active))
+    profiles = application.profiles(active)
+    merged = application.merged(profiles)
+    if setting := application.overridden(profiles, PORT) or application.overridden(profiles, HOST):
+        text = f"{setting.name} at {setting.place} is meant to be overridden later in its file"
+        workload = workload.assuming(Note(text, OVERRIDDEN))
     settings = application.resolve(merged, filter(SCHEMA.spec, merged))
     document = Document(workload.place.file, settings, workload=workload)
     return Node(workload, document, unknown=tuple(_unread(merged, files)))
@@ -175,7 +181,7 @@ def _profiles(
         first = group[0].node
         scope = f"{os.path.abspath(first.place.file)}:{first.place.line} {first.workload.name}"
         for server in group:
-            notes = (note,) if unchecked and group in chosen else ()
+            notes = (*server.node.workload.notes, *[note] * bool(unchecked and group in chosen))
             node = evolve(
                 server.node, workload=evolve(server.node.workload, scope=scope, notes=notes)
             )

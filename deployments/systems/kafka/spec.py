@@ -152,6 +152,7 @@ SYSTEM = SystemSpec(
     recognise=recognise,
     format="properties",
     special=fragments.special,
+    state_commands="`kafka-topics --describe`",
     distribution=DISTRIBUTION,
     variables=r"KAFKA_(?:CFG_)?(?:PROCESS_ROLES|ADVERTISED_(?:LISTENERS|HOST_NAME)"
     r"|OFFSETS_TOPIC_REPLICATION_FACTOR|CONTROLLER_QUORUM_VOTERS)",

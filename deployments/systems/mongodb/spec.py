@@ -56,6 +56,7 @@ SYSTEM = SystemSpec(
     recognise=settings.recognise,
     format=settings.parse,
     special=fragments.special,
+    state_commands="`rs.conf()` and `rs.status()`",
     references=references,
     reference_files=quoted.FILES,
     distribution=images.DISTRIBUTION,

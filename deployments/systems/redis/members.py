@@ -88,13 +88,13 @@ def of_sentinels(records: Sequence[Record]) -> Iterator[Member]:
 def of_cluster(lines: Sequence[Setting]) -> Iterator[Member | View]:
     """Yield the nodes in each reply to CLUSTER NODES or SHARDS. A shard is known by its slots."""
     for view in _views(lines):
-        nodes = [(line.place, *words(line)) for line in view if "handshake" not in words(line)[2]]
-        slots = {id: re.sub(r" ?\[.*", "", owned).strip() for _, id, *_, owned in nodes}
+        nodes = [(line.place, words(line)) for line in view if "handshake" not in words(line)[2]]
+        slots = {id: re.sub(r" ?\[.*", "", owned).strip() for _, (id, *_, owned) in nodes}
         replicas = Counter(words(line)[3] for line in view)
         # A node that has just met the others does not know them all yet.
         if any(slots.values()):
             yield View(view[0].place, members=frozenset(id[:8] for id in slots))
-        for place, id, address, flags, master, _, _ in nodes:
+        for place, (id, address, flags, master, _, _) in nodes:
             name, marks = printable(address.partition("@")[0]), {*flags.split(",")}
             failed = not marks.isdisjoint(("fail", "fail?", "noaddr"))
             if not any(slots.values()):

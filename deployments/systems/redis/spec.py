@@ -139,6 +139,7 @@ SYSTEM = SystemSpec(
     recognise=roles.recognise,
     format="directives",
     special=special,
+    state_commands="`INFO replication` from every instance, or of `CLUSTER NODES`",
     distribution=DISTRIBUTION,
     references=mentions.references,
     reference_files=("*.md",),

@@ -44,6 +44,7 @@ SYSTEM = SystemSpec(
     recognise=inputs.recognise,
     format="properties",
     special=inputs.special,
+    state_commands="`conf` and `mntr` from every server",
     distribution=images.DISTRIBUTION,
     variables=r"ZOO_(?:MY|SERVER)_ID|ZOOKEEPER_(?:SERVER_)?ID|ZK_REPLICAS",
     member_sign=r":2888:3888|zoo(?<!\wzoo)(?:keeper)?_(?:my|server)_id\b",

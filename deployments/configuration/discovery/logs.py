@@ -1,0 +1,27 @@
+"""Recognises a log, which is not read, and says what to paste instead."""
+
+import re
+from collections.abc import Sequence
+
+from splitbrain.configuration.diagnostics import Cause, Diagnostic, unknown
+from splitbrain.configuration.sources import Source
+from splitbrain.configuration.system import SystemSpec
+
+BROKEN_CLUSTER = '"My cluster is broken" (docs/operators/broken-cluster.md)'
+#: A line of a log has the time of day near its start, and a stack trace is indented.
+_ENTRY = re.compile(r"[^#\s].{0,100}?(?<![\d:])\d\d:\d\d:\d\d(?![\d:])|\d\d:\d\d:\d\d")
+_SAMPLE_LINES = 50
+
+
+def as_log(source: Source, systems: Sequence[SystemSpec]) -> Diagnostic | None:
+    """Return the problem with a text that looks like a log, or None for any other."""
+    lines = [line for line in source.text.split("\n")[:_SAMPLE_LINES] if line[:1].strip()]
+    entries = sum(bool(_ENTRY.match(line)) for line in lines)
+    if not (source.basename.endswith(".log") or 0 < len(lines) <= 2 * entries):
+        return None
+    named = [
+        system for system in systems if system.state_commands and system.mentioned(source.text)
+    ]
+    commands = "".join(f" For {s.title}, give the output of {s.state_commands}." for s in named[:2])
+    fix = f"See {BROKEN_CLUSTER} for common messages and the commands to run.{commands}"
+    return unknown(source.place(), Cause.LOG, fix)
