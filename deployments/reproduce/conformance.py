@@ -82,7 +82,10 @@ class _Trial:
         self.cluster = Cluster(driver)
         self.comparisons: list[Comparison] = []
         initial = project(driver, next(system.initial_states()))
-        self.cluster.form(next((node for node in initial if initial[node].leads), None))
+        leader = next((node for node in initial if initial[node].leads), None)
+        self.cluster.form(leader)
+        for node in driver.nodes() if driver.starts_on_demand and not leader else ():
+            driver.start(node)
 
     def compare(self, input: Input) -> bool:
         """Wait for an observation that is allowed and stable; return whether there was one."""

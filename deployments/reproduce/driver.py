@@ -33,6 +33,10 @@ class Server:
     version_arguments: tuple[str, ...] = ("--version",)
     #: Replaces the group `name`, if the output does not name the product.
     name: str = ""
+    #: Whether the servers need addresses in 127.0.0.0/8, as those with a development mode do.
+    loopback: bool = False
+    #: Chooses the executable if several are found, such as two major versions.
+    prefers: Callable[[str], bool] = bool
 
 
 @frozen
@@ -69,9 +73,14 @@ class Driver(ABC, Generic[P]):
     #: The gates of the rollouts that it stages. "rejoined" needs `ready`.
     gates: ClassVar[tuple[str, ...]] = ("started",)
     #: Seconds to wait for a milestone.
-    patience: ClassVar[float] = 40
+    patience: float = 40
     #: Seconds after which a state counts as lasting. Must exceed a failover.
-    settle: ClassVar[float] = 12
+    settle: float = 12
+    #: Whether a node starts only with its first step, if the model starts without a leader.
+    #: `form(None)` then starts no server.
+    starts_on_demand: ClassVar[bool] = False
+    #: Why `silences` blocks links, for the report.
+    silence_purpose: ClassVar[str] = "to let a timeout expire"
 
     #: Set inside the sandbox: the hosts, and the server's path and version.
     hosts: Hosts
@@ -110,7 +119,7 @@ class Driver(ABC, Generic[P]):
     def silences(
         self, actions: Sequence[Action], states: Sequence[Mapping[Id, Any]]
     ) -> Sequence[frozenset[Link]]:
-        """Return for each step the links to block, so that timeouts expire without a fault.
+        """Return for each step the links to block, so that a timeout expires or a peer stays unknown.
 
         states: the local states before the first step, and after each.
         """

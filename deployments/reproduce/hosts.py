@@ -11,14 +11,18 @@ import signal
 import socket
 import subprocess
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.errors import UsageError
+from splitbrain.reproduce.waiting import DivergedError, until
 
 Link = tuple[str, str]
 #: TEST-NET-1 (RFC 5737), which no real network routes.
 _SUBNET = "192.0.2"
-_ROUTER = f"{_SUBNET}.1"
+#: Counts as local for a server, but is routed between the namespaces like any other subnet.
+_LOOPBACK_SUBNET = "127.0.2"
+_LOCALNET = "/proc/sys/net/ipv4/conf/all/route_localnet"
 #: Covered by a private tmpfs, which the kernel frees with the sandbox.
 _ROOT = Path("/dev/shm")
 MAX_NODES = 32
@@ -26,14 +30,18 @@ MAX_NODES = 32
 _MUTED, _ACKNOWLEDGEMENT_BYTES = 100, 68
 
 
-def _run(*command: str, script: str = "") -> None:
+def _run(
+    *command: str,
+    script: str = "",
+    need: str = "tmpfs, veth and policy routing in a user namespace",
+) -> None:
     done = subprocess.run(
         command, input=script, text=True, capture_output=True, check=False, encoding="utf-8"
     )
     if done.returncode:
         raise UsageError(
             f"cannot set up the sandbox: {command[0]}: {done.stderr.strip()}; the kernel must"
-            " support tmpfs, veth and policy routing in a user namespace"
+            f" support {need}"
         )
 
 
@@ -41,13 +49,28 @@ def _ip(lines: Iterable[str], prefix: Sequence[str] = ()) -> None:
     _run(*prefix, "ip", "-batch", "-", script="".join(f"{line}\n" for line in lines))
 
 
-class Hosts:
-    """The machines of one cluster. Only process 1 of a network without routes may create them."""
+def unprivileged(*options: str) -> list[str]:
+    """Return the prefix of a command that refuses to run as root. Raises UsageError.
 
-    def __init__(self, nodes: Sequence[str]) -> None:
+    options: further namespaces, as arguments of `unshare`.
+    """
+    prefix = ["unshare", "--user", "--map-user=65534", "--map-group=65534", *options]
+    _run(*prefix, "true", need="nested user namespaces, and util-linux must be 2.36 or later")
+    return prefix
+
+
+class Hosts:
+    """The machines of one cluster. Only process 1 of a network without routes may create them.
+
+    loopback: take their addresses from 127.0.0.0/8.
+    """
+
+    def __init__(self, nodes: Sequence[str], loopback: bool = False) -> None:
         if os.getpid() != 1 or Path("/proc/net/route").read_text(encoding="utf-8").splitlines()[1:]:
             raise RuntimeError("servers may only be started inside the sandbox")
-        self.address = {node: f"{_SUBNET}.{number}" for number, node in enumerate(nodes, 11)}
+        self._loopback, self._subnet = loopback, _LOOPBACK_SUBNET if loopback else _SUBNET
+        self._router = f"{self._subnet}.1"
+        self.address = {node: f"{self._subnet}.{number}" for number, node in enumerate(nodes, 11)}
         self.paused: set[str] = set()
         self._blocked: frozenset[Link] = frozenset()
         self._muted: frozenset[Link] = frozenset()
@@ -59,7 +82,7 @@ class Hosts:
         settings = {"ip_forward": "1", "conf/all/rp_filter": "0", "conf/default/rp_filter": "0"}
         for name, value in settings.items():
             Path("/proc/sys/net/ipv4", name).write_text(value, encoding="utf-8")
-        _ip(["link set lo up", f"address add {_ROUTER}/32 dev lo"])
+        self._configure("lo", self._router)
         self.block([(nodes[0], nodes[0])])  # Fail now if the kernel has no policy routing.
         self.block([])
         for node in nodes:
@@ -81,6 +104,14 @@ class Hosts:
     def _enter(self, node: str) -> list[str]:
         return ["nsenter", "--target", str(self._namespaces[node].pid), "--net"]
 
+    def _configure(self, device: str, address: str, prefix: Sequence[str] = ()) -> None:
+        """Give a new network namespace its address."""
+        lines = ["link set lo up", f"link set {device} up"]
+        if self._loopback:
+            _run(*prefix, "sh", "-c", f"echo 1 > {_LOCALNET}")
+            lines += ["address delete 127.0.0.1/8 dev lo", "address add 127.0.0.1/32 dev lo"]
+        _ip([*lines, f"address add {address}/32 dev {device} scope global"], prefix)
+
     def _connect(self, node: str) -> None:
         command = ["unshare", "--net", "sh", "-c", "echo; read _"]
         holder = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -90,10 +121,12 @@ class Hosts:
         address, link = self.address[node], f"to-{node}"
         pair = f"link add name {link} type veth peer name eth0 netns {holder.pid}"
         narrow = f"route add {address} dev {link} table {_MUTED} mtu lock {_ACKNOWLEDGEMENT_BYTES}"
-        _ip([pair, f"link set {link} up", f"route add {address} dev {link} src {_ROUTER}", narrow])
-        interfaces = ["link set lo up", "link set eth0 up", f"address add {address}/32 dev eth0"]
-        route = f"route add {_SUBNET}.0/24 via {_ROUTER} dev eth0 onlink"
-        _ip([*interfaces, route], self._enter(node))
+        route = f"route add {address} dev {link} src {self._router}"
+        _ip([pair, f"link set {link} up", route, narrow])
+        self._configure("eth0", address, self._enter(node))
+        _ip(
+            [f"route add {self._subnet}.0/24 via {self._router} dev eth0 onlink"], self._enter(node)
+        )
 
     def start(
         self, node: str, command: Sequence[str], env: Mapping[str, str] | None = None
@@ -127,20 +160,43 @@ class Hosts:
             connection.settimeout(1)
             return connection.connect_ex((self.address[node], port)) == 0
 
+    def await_port(self, node: str, port: int, seconds: float) -> None:
+        """Wait until a server listens. Raises DivergedError, so that an exit is not an outage."""
+        until(f"{node} starts", lambda: not self.alive(node) or self.listens(node, port), seconds)
+        if not self.alive(node):
+            raise DivergedError(f"{node} does not start")
+
+    def _processes(self, node: str) -> set[int]:
+        """Return the processes of a machine, including those that left the server's group."""
+        holder, found = self._namespaces[node].pid, set()
+        namespace = os.readlink(f"/proc/{holder}/ns/net")
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            with suppress(OSError):  # It has exited.
+                if os.readlink(f"/proc/{pid}/ns/net") == namespace:
+                    found.add(int(pid))
+        return found - {holder}
+
     def _signal(self, node: str, number: signal.Signals) -> None:
-        if self.alive(node):
-            os.killpg(self._servers[node].pid, number)
+        """Signal every process of a machine, also one that is forked meanwhile."""
+        # A server that has just been started may not have entered its namespace yet.
+        pids, done = {self._servers[node].pid} if self.alive(node) else set(), set[int]()
+        while pids := (pids | self._processes(node)) - done:
+            for pid in pids:
+                with suppress(ProcessLookupError):
+                    os.kill(pid, number)
+            done |= pids
 
     def terminate(self, node: str) -> None:
         """Send SIGTERM, and do not wait."""
-        self._signal(node, signal.SIGTERM)
+        if self.alive(node):
+            os.killpg(self._servers[node].pid, signal.SIGTERM)
 
     def move(self, node: str) -> None:
         """Give a stopped node an address that no node has had, as a new pod gets."""
         blocked, muted = self._blocked, self._muted
         self.block([])
         self.mute([])
-        self.address[node] = f"{_SUBNET}.{next(self._unused)}"
+        self.address[node] = f"{self._subnet}.{next(self._unused)}"
         self.crash(node)
         self.block(blocked)
         self.mute(muted)
@@ -150,6 +206,7 @@ class Hosts:
         self._signal(node, signal.SIGKILL)
         if server := self._servers.pop(node, None):
             server.wait()
+        until(f"the processes of {node} exit", lambda: not self._processes(node))
         self.paused.discard(node)
         _ip([f"link delete to-{node}"])
         self._namespaces[node].communicate()

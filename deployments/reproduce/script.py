@@ -49,13 +49,18 @@ class Step:
     idle: frozenset[str] = frozenset()
     #: Seconds to wait afterwards, for timeouts that no milestone shows.
     delay: float = 0
-    #: The links that are blocked from this step on, so that a timeout expires without a fault.
+    #: The links that are blocked from this step on, as `Driver.silences` requires.
     silenced: frozenset[Link] = frozenset()
+    #: The nodes that are first started for this step.
+    starts: tuple[str, ...] = ()
 
 
 @frozen
 class Script:
-    """leader: of the initial state. restarts: nodes that the property assumes to restart at the end."""
+    """leader: of the initial state.
+
+    restarts: nodes to start at the end, because the property assumes it or because no step has.
+    """
 
     property: str
     leader: Milestone | None
@@ -105,13 +110,15 @@ def script_of(example: Counterexample, driver: Driver[Any]) -> Script:
             timeline.idle(at) | timeline.seceded(at),
             timeline.delay(at),
             timeline.silenced[at],
+            timeline.starts(at),
         )
         for at, (text, action) in enumerate(zip(texts, example.actions, strict=True), 1)
     )
     leaders = (timeline.election(0, n) for n, state in timeline.states[0].items() if state.leads)
     world = example.states[-1].world
     restarts = world.down - world.dead() if "restart" in example.plan.properties[0].after else ()
-    restarted, isolated = tuple(sorted(map(str, restarts))), timeline.seceded(len(steps))
+    absent = {*map(str, restarts), *timeline.unstarted.difference(timeline.actors)}
+    restarted, isolated = tuple(sorted(absent)), timeline.seceded(len(steps))
     return Script(trace.property, next(leaders, None), steps, restarted, isolated)
 
 
@@ -163,6 +170,8 @@ class _Timeline:
         self.inputs = ["", *(input_of(driver, action) for action in example.actions)]
         self.actors = ["", *(str(action.process) for action in example.actions)]
         self.last = len(example.actions)
+        formed = any(state.leads for state in self.states[0].values())
+        self.unstarted = set(driver.nodes() if driver.starts_on_demand and not formed else ())
         locals_ = [
             dict(zip(example.system.ids, map(memory, state.locals), strict=True))
             for state in example.states
@@ -178,6 +187,11 @@ class _Timeline:
     def phase_end(self, at: int) -> int:
         """Return the last step before the next input."""
         return next((n for n in range(at, self.last) if self.inputs[n + 1]), self.last)
+
+    def starts(self, at: int) -> tuple[str, ...]:
+        """Return the node whose first step this is, if it has not been started with the cluster."""
+        node = self.actors[at]
+        return (node,) if node in self.unstarted and self.actors.index(node) == at else ()
 
     def holders(self, at: int, write: _Write) -> set[str]:
         return {node for node, state in self.states[at].items() if write.id in state.writes}

@@ -1,5 +1,6 @@
 """Finds a model's driver and its server, and rejects what they cannot stage."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -48,16 +49,17 @@ def driver_for(model: Model, protocol: Protocol) -> Driver[Any]:
 def locate(server: Server) -> str:
     """Return the server's path. Raises UsageError if it, its client or the sandbox is unavailable."""
     check_platform()
-    paths = (shutil.which(program, path=search_path()) for program in server.programs)
-    path = next(filter(None, paths), None)
-    if path is None:
+    folders = search_path().split(os.pathsep)
+    found = (shutil.which(name, path=folder) for name in server.programs for folder in folders)
+    paths = [*filter(None, found)]
+    if not paths:
         raise UsageError(f"{server.programs[0]} is not on PATH; install it: {server.install}")
     for client in server.clients:
         if not find_spec(client):
             raise UsageError(
                 f"the Python module {client} is missing; install splitbrain's extra [reproduce]"
             )
-    return path
+    return next(filter(server.prefers, paths), paths[0])
 
 
 def _version_output(program: str, server: Server) -> str:
@@ -77,7 +79,7 @@ def _version_output(program: str, server: Server) -> str:
 def attach(driver: Driver[Any], program: str) -> str:
     """In the sandbox: create the hosts and check the version. Returns the server's name and version."""
     server = driver.server
-    driver.hosts = Hosts(driver.nodes())
+    driver.hosts = Hosts(driver.nodes(), server.loopback)
     output = driver.banner(program)
     if output is None:
         output = _version_output(program, server)

@@ -112,6 +112,8 @@ class _Stage:
     def play_step(self, step: Step) -> None:
         self.silenced = step.silenced
         self.restrain(self.cluster.held | self.held(step), self.idle(step))
+        for node in step.starts:
+            self.note(self.cluster.inject("restart", self.cast[node], frozenset()))
         if step.number in self.job.skipped:
             self.note("skipped")
         elif step.input:
@@ -215,7 +217,7 @@ def _changes(
     new = held - cluster.held
     changes = {
         "blocked {} to delay replication": [f"{a} → {b}" for a, b in new - silenced],
-        "blocked {} to let a timeout expire": [f"{a} → {b}" for a, b in new & silenced],
+        f"blocked {{}} {cluster.driver.silence_purpose}": [f"{a} → {b}" for a, b in new & silenced],
         "unblocked {}": [f"{a} → {b}" for a, b in cluster.held - held],
         "isolated {}, which exchanges no further message in the trace": [*idle - cluster.idle],
         "reconnected {}": [*cluster.idle - idle],

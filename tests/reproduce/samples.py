@@ -3,12 +3,14 @@
 import os
 import socket
 import sys
+from functools import partial
+from pathlib import Path
 
 from splitbrain.catalogue import catalogue
 from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.cluster import Cluster
 from splitbrain.reproduce.counterexample import restore
-from splitbrain.reproduce.hosts import Hosts
+from splitbrain.reproduce.hosts import Hosts, unprivileged
 from splitbrain.reproduce.servers import attach, locate
 from splitbrain.reproduce.symptoms import lost_write, no_writer
 from splitbrain.reproduce.waiting import until, within
@@ -49,9 +51,9 @@ def surroundings(port, emit):
     }
 
 
-def faults(emit):
+def faults(emit, loopback=False):
     """Report the router's decisions during a one-way partition, and the effects of other faults."""
-    hosts = Hosts(["a", "b"])
+    hosts = Hosts(["a", "b"], loopback)
 
     def forwards(a, b):
         query = f"ip route get {hosts.address[b]} from {hosts.address[a]} iif to-{a}"
@@ -68,6 +70,32 @@ def faults(emit):
     emit((hosts.alive("b"), forwards("a", "b"), os.listdir(hosts.data("b"))))
     hosts.wipe("b")
     emit(os.listdir(hosts.data("b")))
+
+
+def daemon(emit):
+    """Report the user of a process that leaves its server's group, and its state after each fault."""
+    hosts = Hosts(["a"])
+    hosts.start(
+        "a", [*unprivileged(), "setsid", "-f", "sh", "-c", "echo $(id -u) $$; exec sleep 900"]
+    )
+    log = hosts.folder("a") / "server.log"
+    user, pid = until("the daemon starts", lambda: log.read_bytes().split(), 600)
+    status = Path(f"/proc/{int(pid)}/status")
+    emit(int(user))
+    for fault, state in (
+        (partial(hosts.pause, ["a"]), b"(stopped)"),
+        (partial(hosts.pause, []), b"(sleeping)"),
+        (partial(hosts.crash, "a"), b"(zombie)"),
+    ):
+        fault()
+        emit(within(60, lambda state=state: state in status.read_bytes()))
+
+
+def exiting(emit):
+    """Wait for the port of a server that exits."""
+    hosts = Hosts(["a"])
+    hosts.start("a", ["false"])
+    hosts.await_port("a", 7000, 600)
 
 
 _EXCHANGE = """

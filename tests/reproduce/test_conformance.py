@@ -19,6 +19,10 @@ ELR, MIN_ISR_1 = {"eligible_leader_replicas_version": 1}, {"min_insync_replicas"
 BROKER, BROKERS = ({"crashes": f"n={n}", "restarts": f"n={n}"} for n in (1, 2))
 KRAFT = {"timers": "detector", "first_leader": 1, "epochs": 4}
 TIMELY = {"timing": "synchronous"}
+ZEN = {"established": 1, "minimum_master_nodes": 2, "gateway": True}
+ZEN2 = {"established": 1}
+PATRONI = {"ttl": 20, "loop_wait": 2, "retry_timeout": 4, "watchdog_mode": "off"}
+SYNCHRONOUS = PATRONI | {"synchronous_mode": True}
 SCENARIOS = {
     "redis-sentinel": [
         ({}, RESTART),
@@ -72,12 +76,37 @@ SCENARIOS = {
         (KRAFT, PARTITION | TIMELY | {"cuts": ["intersecting"]}),
         (KRAFT | {"kraft_version": 1}, NO_FAULT | TIMELY | {"pauses": 1}),
     ],
+    "elasticsearch": [
+        (ZEN, CRASHES),
+        (ZEN, PARTITIONS),
+        (ZEN | {"gateway": False}, MIXED),
+        (ZEN | {"minimum_master_nodes": -1}, PARTITION),
+        (ZEN, PAUSE),
+    ],
+    "elasticsearch-zen2": [
+        (ZEN2, CRASHES),
+        (ZEN2, PARTITIONS),
+        (ZEN2, MIXED),
+        (ZEN2 | {"initial_master_nodes": "none"}, RESTART | {"lost_disks": 1}),
+        (ZEN2, PAUSE),
+    ],
+    "patroni": [
+        (PATRONI, MIXED),
+        (SYNCHRONOUS, PARTITIONS),
+        (SYNCHRONOUS | {"nodes": 2, "synchronous_mode_strict": True}, CRASHES),
+        (PATRONI | {"failsafe_mode": True}, PARTITIONS),
+        (SYNCHRONOUS, PAUSE),
+    ],
 }
+#: Schedules of these models take minutes, so they get fewer.
+SCHEDULES = {"elasticsearch": 10, "elasticsearch-zen2": 10, "patroni": 10}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(20))
-@pytest.mark.parametrize("model", SCENARIOS)
+@pytest.mark.parametrize(
+    ("model", "seed"),
+    [(model, seed) for model in SCENARIOS for seed in range(SCHEDULES.get(model, 20))],
+)
 def test_the_model_allows_what_the_servers_do(model, seed):
     require(model)
     result = conform(model, *SCENARIOS[model][seed % len(SCENARIOS[model])], seed)

@@ -14,7 +14,7 @@ import pytest
 from splitbrain.errors import SplitbrainError
 from splitbrain.models.etcd.driver import EtcdDriver
 from splitbrain.reproduce import sandbox, servers
-from splitbrain.reproduce.hosts import Hosts
+from splitbrain.reproduce.hosts import Hosts, unprivileged
 from splitbrain.reproduce.sandbox import run_isolated
 from tests.reproduce import samples
 from tests.support.servers import require
@@ -47,11 +47,32 @@ def test_servers_have_their_own_namespaces_and_no_route_out(monkeypatch):
     assert not seen["folder"].exists()
 
 
-def test_faults_take_effect():
+@pytest.mark.parametrize("loopback", [False, True])
+def test_faults_take_effect(loopback):
     require()
     events = []
-    run_isolated(samples.faults, events.append)
+    run_isolated(partial(samples.faults, loopback=loopback), events.append)
     assert events == [(False, True), (True, True), (True, False), (False, True, ["file"]), []]
+
+
+def test_faults_reach_an_unprivileged_daemon():
+    require()
+    events = []
+    run_isolated(samples.daemon, events.append)
+    assert events == [65534, True, True, True]
+
+
+def test_a_refused_user_namespace_is_explained(install):
+    install("unshare", "echo No space left on device >&2; exit 1")
+    with pytest.raises(SplitbrainError, match=r"No space left.*nested user namespaces"):
+        unprivileged()
+
+
+@pytest.mark.extended
+def test_a_server_that_exits_is_not_awaited():
+    require()
+    with pytest.raises(SplitbrainError, match="a does not start"):
+        run_isolated(samples.exiting)
 
 
 @pytest.mark.extended
