@@ -66,9 +66,9 @@ def file_name(kernel: str, text: str) -> str:
     return f"{kernel}-{source_hash(made_from.encode()).hex()}{kernel_cache.CODE}"
 
 
-def object_code(text: str) -> bytes:
-    """The object file of a module."""
-    machine = _machine()
+def object_code(text: str, machine: Any = None) -> bytes:
+    """The object file of a module, by default for this machine."""
+    machine = machine or _machine()
     module = llvm.parse_assembly(text)
     # Without it LLVM knows neither the width of registers nor how numbers are aligned.
     module.data_layout = str(machine.target_data)
@@ -87,9 +87,12 @@ def _machine() -> Any:
     llvm.set_option("splitbrain", _OPTION)
     llvm.initialize_native_target()
     llvm.initialize_native_asmprinter()
-    return llvm.Target.from_default_triple().create_target_machine(
-        cpu=llvm.get_host_cpu_name(), features=features(), **_TARGET
-    )
+    return target_machine(llvm.get_process_triple(), llvm.get_host_cpu_name(), features())
+
+
+def target_machine(triple: str, cpu: str, features: str) -> Any:
+    """LLVM's code generator for a system and a processor."""
+    return llvm.Target.from_triple(triple).create_target_machine(cpu, features, **_TARGET)
 
 
 def main(place: str, listed: str, search: str) -> None:

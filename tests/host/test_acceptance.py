@@ -1,0 +1,47 @@
+"""What a new user runs first. `.ci/platforms` repeats these tests on other kinds of machines."""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from tests.support.places import ROOT
+from tests.support.processes import HUNG
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def splitbrain(tmp_path):
+    """Run the command in a process of its own, beside a copy of the examples."""
+    shutil.copytree(ROOT / "examples", tmp_path / "examples")
+
+    def run(words):
+        command = [sys.executable, "-m", "splitbrain", *words.split(), "--time-limit", str(HUNG)]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, check=False)
+        assert done.returncode == 12, done.stderr.decode()
+        return done.stdout.decode()
+
+    return run
+
+
+def test_acceptance_of_the_first_check(splitbrain, tmp_path):
+    readme = (ROOT / "README.md").read_text("utf-8")
+    output = splitbrain(re.search(r"(?m)^splitbrain (check .*)", readme)[1])
+    table = re.search(r"(?s)```text\n(.*?)```", readme)[1]
+    assert " ".join(output.split()).startswith(" ".join(table.split()))
+    assert "→" in output and "\r" not in output
+    assert "<svg" in (tmp_path / "split-brain.svg").read_text("utf-8")
+
+
+def test_acceptance_of_the_audit_of_the_examples(splitbrain, tmp_path):
+    output = splitbrain("audit examples/infrastructure --out report --format json")
+    verdicts = {cluster["file"]: cluster["verdict"] for cluster in json.loads(output)["clusters"]}
+    assert verdicts == VERDICTS
+    for name in ("audit.json", "audit.sarif", "audit.xml", "audit.md"):
+        report = (tmp_path / "report" / name).read_text("utf-8")
+        assert "examples/infrastructure/search" in report
+        assert not re.search(r"(examples|report)\\", report)
