@@ -87,7 +87,7 @@ class OutputFolder:
             if staged:
                 self.stageable.add(stem)
             if first:
-                judgement = evolve(judgement, picture=str(self.path / f"{stem}.svg"))
+                judgement = evolve(judgement, picture=(self.path / f"{stem}.svg").as_posix())
         return judgement
 
     def _record(self, file: Path) -> None:

@@ -13,6 +13,7 @@ from urllib.parse import quote
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement
 from splitbrain.audit.rules import RULES
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.host.files import relative
 
 SCHEMA = (
     "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
@@ -98,5 +99,5 @@ def _address(file: str) -> str:
     """The file as seen from where the command runs, which is the root of the repository in CI."""
     path = PurePath(os.path.normpath(file))
     if path.is_absolute():
-        path = PurePath(os.path.relpath(path))
+        path = PurePath(relative(path))
     return quote(path.as_posix())

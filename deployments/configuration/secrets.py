@@ -14,6 +14,7 @@ from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.vocabulary import NOTHING
+from splitbrain.host.files import portable_text
 from splitbrain.traces.characters import printable
 
 T = TypeVar("T")
@@ -223,7 +224,7 @@ class Secrets:
         """Return a result without secrets in any of its texts, however deeply they are nested.
 
         Reports are made from the masked result, so no format's escaping, wrapping or shortening can
-        hide a secret from the search.
+        hide a secret from the search. Paths get forward slashes, as on Linux.
         """
         masked: T = _Masking(self).visit(result)
         return masked
@@ -245,7 +246,7 @@ class _Masking:
 
     def _masked(self, value: Any) -> Any:
         if isinstance(value, str):
-            text = self.secrets.redact(value)
+            text = portable_text(self.secrets.redact(value))
             return value if text == value else text
         if isinstance(value, Mapping):
             changes = self._changes(value.items())

@@ -40,7 +40,11 @@ def test_acceptance_of_the_first_check(splitbrain, tmp_path):
 def test_acceptance_of_the_audit_of_the_examples(splitbrain, tmp_path):
     output = splitbrain("audit examples/infrastructure --out report --format json")
     verdicts = {cluster["file"]: cluster["verdict"] for cluster in json.loads(output)["clusters"]}
-    assert verdicts == VERDICTS
+    assert verdicts == {
+        "examples/infrastructure/search/docker-compose.yml": "violated",
+        "examples/infrastructure/metrics/install.sh": "undetermined",
+        "examples/infrastructure/logs/elasticsearch.yaml": "holds",
+    }
     for name in ("audit.json", "audit.sarif", "audit.xml", "audit.md"):
         report = (tmp_path / "report" / name).read_text("utf-8")
         assert "examples/infrastructure/search" in report
