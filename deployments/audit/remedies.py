@@ -22,6 +22,7 @@ _ADD = f"Add to {SETTINGS_FILE}:"
 _COPY = (
     "Copy the deployed settings or command output into a folder, and run: splitbrain audit FOLDER"
 )
+_ADD_SETTINGS = "Add the settings files, or the output of all commands on the system's page."
 #: The names of build scripts and source files, which seldom deploy anything.
 _CODE = re.compile(
     r"(?i)^(?:(?:gnu)?makefile|jenkinsfile|rakefile|justfile|taskfile|pom\.xml|gradlew|mvnw)"
@@ -53,6 +54,8 @@ def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | N
         return Remedy("log", problem.fix)
     if problem.cause is Cause.OTHER_CHECK:
         return Remedy("format", problem.fix)
+    if row and problem.location.file in {reply.place.file for reply in row.target.cluster.replies}:
+        return Remedy("other", _ADD_SETTINGS)
     if own and not row and problem.rule != LIMIT and _CODE.search(file.name):
         return Remedy("code", "", own)
     if file.name == "Chart.yaml" and not row:

@@ -154,3 +154,8 @@ def test_a_split_brain_is_the_first_line_and_nothing_holds(tmp_path, command):
     assert command("audit", tmp_path / "b", "--format", "json", "--jobs", 1) == 12
     (cluster,) = json.loads(command.out)["clusters"]
     assert "holds" not in {cell["verdict"] for cell in cluster["scenarios"]}
+
+
+def test_healthy_output_without_settings_is_described_and_not_excluded(command):
+    assert command("audit", INCIDENTS / "redis-healthy-info.txt") == 10
+    assert "1 master and 2 other instances" in command.out and "exclude" not in command.out
