@@ -1,0 +1,66 @@
+"""`prove`: validates a request, and loads the solver only when it is needed."""
+
+from collections.abc import Callable
+from importlib.util import find_spec
+from pathlib import Path
+from typing import Any
+
+from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.proofs.result import ProofReport
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+
+
+def prove(
+    model: Protocol,
+    property: str | None = None,
+    *,
+    proof: str | Path | None = None,
+    infer: bool = False,
+    seed: int = 0,
+    time_limit: float | None = None,
+    progress: Callable[[str], None] | None = None,
+    **world: Any,
+) -> ProofReport:
+    """Prove an invariant of a model for every number of nodes from 2, as `splitbrain prove` does.
+
+    property: its name; by default, the only invariant among the model's default properties.
+    proof: a proof file to check, instead of inferring lemmas. infer: ignore the shipped proofs.
+    seed: selects the random runs. time_limit: seconds. progress: receives short status texts.
+    world: changes to the model's environment, as in `check`. `storage` is part of the proof's
+    scope. The others apply to the ordinary check that runs first.
+
+    Raises RefusedError if a proof cannot cover the model or the request, UsageError for an invalid
+    argument, and ModelError for an invalid model.
+    """
+    if find_spec("z3") is None:
+        raise UsageError('proofs need the Z3 solver: pip install "splitbrain[proofs]"')
+    if not isinstance(model, Protocol):
+        raise UsageError(f"{model!r} is not a model: write prove(Model(), ...)")
+    if proof is not None and infer:
+        raise UsageError("a proof file is checked without inference: omit one of the two options")
+    from splitbrain.proofs.attempt import Attempt
+
+    attempt = Attempt(model, _select(model, property), world, time_limit, progress)
+    return attempt.run(None if proof is None else Path(proof), infer, seed)
+
+
+def _select(model: Protocol, name: str | None) -> Property:
+    promised = [each for each in model.promises() if isinstance(each, Property)]
+    known = {
+        each.name: each for each in (*model.properties, *promised) if isinstance(each, Property)
+    }
+    if name is None:
+        invariants = [each for each in promised if each.kind == "invariant"]
+        if len(invariants) == 1:
+            return invariants[0]
+        names = ", ".join(each.name for each in known.values() if each.kind == "invariant")
+        raise UsageError(
+            f"name the property to prove; the model's invariants are: {names or 'none'}"
+        )
+    if name not in known:
+        raise UsageError(
+            f"{type(model).__name__} has no property {name!r}{did_you_mean(str(name), known)};"
+            f" it has {', '.join(known) or 'none'}"
+        )
+    return known[name]

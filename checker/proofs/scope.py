@@ -1,0 +1,87 @@
+"""Decides which fault model a proof covers, and states it."""
+
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from typing import Any
+
+import attrs
+
+from splitbrain.errors import SplitbrainError
+from splitbrain.proofs.result import Scope
+from splitbrain.proofs.trusted.encoding import Encoding
+from splitbrain.proofs.trusted.logic import LEAST_NODES
+from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.source import location_of
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.links import unanswered_meetings
+from splitbrain.spec.protocol import BOUND, Protocol, handlers
+
+_DISK_BUDGETS = ("lost_disks", "damaged_disks", "failed_disks")
+_ONE_WAY_CUTS = {"one-way", "into", "out-of"}
+
+
+def resized(model: Protocol, sizes: Iterable[int]) -> list[Protocol]:
+    """Return the model with each number of nodes that its other parameters allow."""
+    instances = []
+    for nodes in sizes:
+        with suppress(ValueError, SplitbrainError):
+            instances.append(attrs.evolve(model, nodes=nodes))
+    return instances
+
+
+def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bool:
+    """Return whether a proof must cover write-back storage. Raises RefusedError for other faults.
+
+    instances: the model with several numbers of nodes, on which its own environment can depend.
+    changes: the requested changes to that environment.
+    """
+    environments = [each.world() or Environment() for each in instances]
+    cls = type(instances[0])
+    for environment in environments:
+        for name in _DISK_BUDGETS:
+            if changes.get(name, getattr(environment.budget, name)):
+                raise RefusedError(
+                    "" if name in changes else location_of(cls),
+                    f"a proof assumes that no disk is lost, damaged or failed, but {name} is not 0:"
+                    " set it to 0, or use `splitbrain check`",
+                )
+        is_cut = "cuts" in changes or changes.get("partitions", environment.budget.partitions)
+        if is_cut and _ONE_WAY_CUTS & set(changes.get("cuts", environment.cuts)):
+            for handler in unanswered_meetings(handlers(cls)).values():
+                raise RefusedError(
+                    location_of(getattr(cls, handler.name)),
+                    "a proof does not cover one-way cuts in a @meet: use symmetric cuts",
+                )
+    return any(changes.get("storage", each.storage) == "write-back" for each in environments)
+
+
+def ordinary_world(model: Protocol, changes: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the changes for an ordinary check. Write-back storage only matters after a crash."""
+    environment = model.world() or Environment()
+    needs_crash = changes.get("storage") == "write-back" and not environment.budget.crashes
+    crash = {"crashes": 1, "restarts": 1} if needs_crash and "crashes" not in changes else {}
+    return {**crash, **changes}
+
+
+def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Scope:
+    """Return what a proof about this encoding covers."""
+    fields = [field for field in attrs.fields(type(model)) if field.name != "nodes"]
+    parameters = ", ".join(f"{field.name}={getattr(model, field.name)!r}" for field in fields)
+    has_bounds = any(BOUND in field.metadata for field in fields)
+    covers = [
+        f"every number of nodes from {LEAST_NODES}, with unbounded terms",
+        "any timing, crashes, restarts, pauses, partitions and failure detector",
+        "a network that loses, duplicates and reorders messages",
+        "write-back and write-through storage" if write_back else "write-through storage",
+    ]
+    if parameters:
+        note = " (a bound is ignored where it is used in `limit`)" if has_bounds else ""
+        covers.append(f"the parameters {parameters}{note}")
+    excludes = ["lost, damaged or failed disks", "steps in which the model raises an exception"]
+    if not write_back:
+        excludes.insert(1, "write-back storage")
+    if unanswered_meetings(handlers(type(model))):
+        excludes.append("one-way cuts in a @meet")
+    untracked = encoding.vocabulary.layout.untracked
+    names = {f"{cls.__name__}.{name}": origin for (cls, name), origin in untracked.items()}
+    return Scope(tuple(covers), tuple(excludes), dict(sorted(names.items())))

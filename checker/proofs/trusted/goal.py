@@ -1,0 +1,83 @@
+"""Translates an invariant over views to a formula that implies it."""
+
+import inspect
+from itertools import combinations
+from types import FunctionType
+from typing import Any
+
+from splitbrain.proofs.trusted import bags, logic, operators
+from splitbrain.proofs.trusted.interpreter import Interpreter
+from splitbrain.proofs.trusted.logic import NO_NODE, NODE, Expr
+from splitbrain.proofs.trusted.paths import DeadEndError
+from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.source import location_of
+from splitbrain.proofs.trusted.steps import expect, kind_of
+from splitbrain.proofs.trusted.values import Record, Value
+from splitbrain.proofs.trusted.vocabulary import Vocabulary
+from splitbrain.spec.locality import whole_cluster
+from splitbrain.spec.properties import Property
+
+
+def check_property(prop: Property) -> None:
+    """Raise RefusedError unless a property is an invariant over views alone."""
+    if prop.kind != "invariant":
+        problem = "is not an @invariant"
+    elif prop.folds or prop.words:
+        problem = f"reads {'a history' if prop.folds else prop.words[0]}"
+    else:
+        return
+    raise RefusedError(
+        location_of(inspect.unwrap(prop.function)),
+        f"{prop.name} {problem}, but proofs support only invariants over views",
+    )
+
+
+def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property) -> Expr:
+    """Return the formula that the property returns True on every path."""
+    cx = interpreter.cx
+    function, over, is_projected = _declaration(prop)
+
+    def view(process: Expr) -> Value:
+        state = vocabulary.state(cx, vocabulary.roles[kind_of(cx, process)], process)
+        shown = expect(cx, interpreter.call_hook("view", state), None, "the view")
+        fields = shown.fields
+        if "up" in fields and not cx.branch(vocabulary.up(process)):
+            fields = {**fields, "up": False}
+        return Record(shown.cls, fields, shown.comparable and not is_projected)
+
+    def views() -> list[Value]:
+        if over == "cluster":
+            everyone = bags.processes_where(cx, lambda process: process != NO_NODE)
+            return [bags.collect(tuple, bags.transform(cx, everyone, lambda x: (view(x.expr),)))]
+        processes = [cx.arbitrary(NODE) for _ in range(2 if over == "pair" else 1)]
+        cx.assume(logic.conjunction(a != b for a, b in combinations([*processes, NO_NODE], 2)))
+        return [view(process) for process in processes]
+
+    def is_violated() -> bool:
+        arguments = views()
+        cx.location = location_of(function)
+        # A property that raises does not hold.
+        cx.path.recovering += 1
+        try:
+            result = interpreter.call(interpreter.load(function), arguments, {})
+        except DeadEndError:
+            return True
+        return not cx.branch(operators.identical(cx, result, True))
+
+    paths = [path for path, is_bad in cx.explore(is_violated) if is_bad]
+    variables = {str(variable): variable for path in paths for variable in path.variables}
+    violation = logic.merged_disjunction(path.conditions for path in paths)
+    return logic.negation(logic.exists(list(variables.values()), violation))
+
+
+def _declaration(prop: Property) -> tuple[Any, str, bool]:
+    """Return the author's function, what it ranges over, and whether it sees only some fields.
+
+    Only splitbrain's own wrapper is removed. The author's decorators are part of the property.
+    """
+    function = prop.function
+    if isinstance(function, FunctionType) and function.__code__ in whole_cluster.__code__.co_consts:
+        captured = inspect.getclosurevars(function).nonlocals
+        if captured["kind"] == "invariant":
+            return captured["function"], captured["over"], captured["fields"] is not None
+    return function, "cluster", False

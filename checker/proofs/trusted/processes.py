@@ -1,0 +1,50 @@
+"""The processes of a model: one group with `nodes` members, and any number of fixed processes."""
+
+import attrs
+import z3
+
+from splitbrain.proofs.trusted.logic import (
+    LEAST_NODES,
+    NO_NODE,
+    NODE,
+    Expr,
+    conjunction,
+    constant,
+    disjunction,
+)
+from splitbrain.spec.values import Id
+
+
+@attrs.frozen
+class Processes:
+    """group: the kind of the processes that `nodes` counts. fixed: the other processes."""
+
+    group: str
+    fixed: tuple[Id, ...]
+
+    @property
+    def kinds(self) -> tuple[str, ...]:
+        """The kinds of processes, starting with the group."""
+        return tuple(dict.fromkeys([self.group, *(id.kind for id in self.fixed)]))
+
+    def always_exists(self, id: Id) -> bool:
+        """Whether an id is a process for every number of nodes that a proof covers."""
+        return id in self.fixed or id in self._first_members()
+
+    def term(self, id: Id) -> Expr:
+        """Return the constant for a process that always exists."""
+        return constant(f"process{(*self.fixed, *self._first_members()).index(id)}", NODE)
+
+    def has_kind(self, process: Expr, kind: str) -> Expr:
+        """Return the formula that a term is a process of this kind."""
+        if kind == self.group:
+            others = [NO_NODE, *map(self.term, self.fixed)]
+            return conjunction(process != other for other in others)
+        return disjunction(process == self.term(id) for id in self.fixed if id.kind == kind)
+
+    def distinctness(self) -> Expr:
+        """Return the axiom that the processes that always exist differ from each other."""
+        return z3.Distinct(NO_NODE, *map(self.term, (*self.fixed, *self._first_members())))
+
+    def _first_members(self) -> list[Id]:
+        return [Id(self.group, number) for number in range(1, LEAST_NODES + 1)]

@@ -1,0 +1,197 @@
+"""The values of the interpreter.
+
+None, booleans, integers, strings, ranges, enum members and ids represent themselves. So do tuples,
+lists and dicts of known length, whose items can be symbolic. Everything else has a class here.
+"""
+
+from collections.abc import Sequence
+from enum import Enum
+from types import FunctionType
+from typing import Any, TypeAlias
+
+import attrs
+
+from splitbrain.proofs.trusted.logic import BOOL, NODE, NUMBER, Expr, Sort, substitute
+from splitbrain.spec.epochs import Epoch
+from splitbrain.spec.values import Id
+
+Value: TypeAlias = Any
+SORTS: dict[type, Sort] = {bool: BOOL, int: NUMBER, Epoch: NUMBER, Id: NODE}
+
+
+@attrs.frozen(eq=False)
+class Unknown:
+    """An arbitrary value. No two uses of it are related. `origin` is the location that made it."""
+
+    origin: str
+
+
+@attrs.frozen(eq=False)
+class Term:
+    """A bool, int, Epoch or Id. If it is optional, it can also be None."""
+
+    expr: Expr
+    cls: type
+    optional: bool = False
+
+
+@attrs.frozen(eq=False)
+class Choice:
+    """One of a few plain values, no two of which are equal. `expr` is of a finite sort."""
+
+    expr: Expr
+    values: tuple[Any, ...]
+
+
+@attrs.frozen(eq=False)
+class Members:
+    """The set of the processes `variable` that satisfy `formula`."""
+
+    variable: Expr
+    formula: Expr
+
+    def contains(self, process: Expr) -> Expr:
+        """Return the formula that a process is in the set."""
+        return substitute(self.formula, [(self.variable, process)])
+
+
+@attrs.frozen(eq=False)
+class Arithmetic:
+    """A computed number. With `counted`, the constant `sizes.SIZE` in it is the size of that set."""
+
+    expr: Expr
+    counted: Members | None = None
+
+
+@attrs.frozen(eq=False)
+class Record:
+    """An instance of a frozen attrs class. `comparable`: `==` compares exactly its fields."""
+
+    cls: type
+    fields: dict[str, Value]
+    comparable: bool = True
+
+
+@attrs.frozen(eq=False)
+class Item:
+    """The elements `value`, one for each assignment to `variables` that satisfies `condition`."""
+
+    variables: tuple[Expr, ...]
+    condition: Expr
+    value: Value
+
+
+@attrs.frozen(eq=False)
+class Bag:
+    """A collection whose order and multiplicities are unknown.
+
+    cls: tuple, list, set or frozenset, or `object` for another type.
+    exact: the items are its elements. Otherwise they include its elements.
+    keyed: each item has one variable, a process, and the collection has exactly one element for
+        each process that satisfies the condition of some item.
+    """
+
+    cls: type
+    items: tuple[Item, ...]
+    exact: bool = True
+    keyed: bool = False
+
+
+@attrs.frozen(eq=False)
+class Replies:
+    """The dict that a poll receives, as its pairs of a process and a reply."""
+
+    pairs: Bag
+
+
+@attrs.frozen(eq=False)
+class Iterator:
+    """An iterator that has not been read. `lazy`: it evaluates a generator expression."""
+
+    contents: tuple[Value, ...] | Bag
+    lazy: bool
+
+
+@attrs.frozen(eq=False)
+class Model:
+    """The model, which is `self` in its methods."""
+
+    instance: Any
+
+
+@attrs.frozen(eq=False)
+class Method:
+    """A bound method: a function of the model, or the name of a method of a built-in type."""
+
+    function: FunctionType | str
+    receiver: Value
+
+
+def is_plain(value: Value) -> bool:
+    """Whether a value is fully known, and Python's operators on it run no code of the model."""
+    if type(value) in (tuple, list):
+        return all(map(is_plain, value))
+    if type(value) is dict:
+        return all(map(is_plain, value.values()))
+    return value is None or type(value) in (bool, int, str, range, Id) or isinstance(value, Enum)
+
+
+def is_set(value: Value) -> bool:
+    """Whether a value is known to be a set or frozenset."""
+    return isinstance(value, Bag) and value.cls in (set, frozenset)
+
+
+def parts_of(value: Value) -> list[Value]:
+    """Return the values that a container holds."""
+    match value:
+        case Id():
+            return []
+        case tuple() | list():
+            return list(value)
+        case dict():
+            return list(value.values())
+        case Record(fields=fields):
+            return list(fields.values())
+        case Bag(items=items):
+            return [item.value for item in items]
+        case Replies(pairs=pairs):
+            return [pairs]
+    return []
+
+
+def is_data(value: Value) -> bool:
+    """Whether a value holds no function, class, iterator or model."""
+    if is_plain(value) or isinstance(value, Unknown | Term | Choice | Arithmetic):
+        return True
+    is_container = isinstance(value, tuple | list | dict | Record | Bag | Replies)
+    return is_container and all(map(is_data, parts_of(value)))
+
+
+def rename(value: Value, pairs: Sequence[tuple[Expr, Expr]]) -> Value:
+    """Replace constants of the solver throughout a value."""
+    if not pairs or is_plain(value):
+        return value
+    match value:
+        case Term() | Choice():
+            return attrs.evolve(value, expr=substitute(value.expr, pairs))
+        case Arithmetic(expr, counted):
+            return Arithmetic(substitute(expr, pairs), rename(counted, pairs))
+        case Members(variable, formula):
+            return Members(variable, substitute(formula, pairs))
+        case tuple() | list():
+            return type(value)(rename(each, pairs) for each in value)
+        case dict():
+            return {key: rename(each, pairs) for key, each in value.items()}
+        case Record():
+            return attrs.evolve(value, fields=rename(value.fields, pairs))
+        case Bag():
+            return attrs.evolve(value, items=rename(value.items, pairs))
+        case Item(variables, condition, element):
+            return Item(variables, substitute(condition, pairs), rename(element, pairs))
+        case Replies(bag):
+            return Replies(rename(bag, pairs))
+        case Method():
+            return attrs.evolve(value, receiver=rename(value.receiver, pairs))
+    if isinstance(value, Unknown | Model) or callable(value):
+        return value
+    raise TypeError(f"cannot rename {value!r}")

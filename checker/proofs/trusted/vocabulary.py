@@ -1,0 +1,300 @@
+"""The symbols of the global state, and the conversion between them and the interpreter's values.
+
+A field of a local state is a function of the process, or a relation if it is a frozenset. A class
+of messages is a relation over sender, destination and fields. Annotations only suggest the shape of
+a field. Every write is checked against it, and a field that receives anything else is untracked.
+"""
+
+import re
+import typing
+from collections.abc import Iterable
+from enum import Enum, Flag
+from types import NoneType, UnionType
+from typing import Any, Literal
+
+import attrs
+import z3
+
+from splitbrain.proofs.trusted import bags, logic, operators
+from splitbrain.proofs.trusted.logic import BOOL, NODE, Expr, Sort
+from splitbrain.proofs.trusted.paths import Context
+from splitbrain.proofs.trusted.refusal import RefusedError
+from splitbrain.proofs.trusted.source import location_of
+from splitbrain.proofs.trusted.values import (
+    SORTS,
+    Arithmetic,
+    Bag,
+    Choice,
+    Item,
+    Record,
+    Term,
+    Unknown,
+    Value,
+)
+from splitbrain.spec.values import Id, same, volatile_fields
+
+#: A field of a state or message, as its class and name.
+Field = tuple[type, str]
+
+
+@attrs.frozen
+class Shape:
+    """The values of an argument or result: those of `cls`, or exactly the listed `values`."""
+
+    cls: type
+    optional: bool = False
+    values: tuple[Any, ...] = ()
+
+    @property
+    def sort(self) -> Sort:
+        """The sort of the solver."""
+        return logic.finite_sort(len(self.values))[0] if self.values else SORTS[self.cls]
+
+    def read(self, expr: Expr) -> Value:
+        """Return the interpreter's value for a term."""
+        return Choice(expr, self.values) if self.values else Term(expr, self.cls, self.optional)
+
+    def element(self, value: Any) -> Expr | None:
+        """Return the constant for one of the listed values, or None for another value."""
+        found = [at for at, option in enumerate(self.values) if same(option, value)]
+        return logic.finite_sort(len(self.values))[1][found[0]] if found else None
+
+    def constraint(self, expr: Expr) -> Expr:
+        """Return the formula that a term of the right sort is one of the values."""
+        if self.values or self.optional or self.cls is bool:
+            return logic.TRUE
+        return expr != logic.none_of(self.sort)
+
+
+PROCESS, TRUTH = Shape(Id), Shape(bool)
+
+
+@attrs.frozen(eq=False)
+class Symbol:
+    """A function of the global state.
+
+    result: None for a relation. kinds: the kinds of process that its first argument can be, if it
+    belongs to a process.
+    """
+
+    name: str
+    arguments: tuple[Shape, ...]
+    result: Shape | None
+    kinds: tuple[str, ...]
+    function: Any
+    parameters: tuple[Expr, ...]
+
+    def __call__(self, *arguments: Expr) -> Expr:
+        """Apply the function."""
+        return self.function(*arguments)
+
+    def typing(self) -> Expr:
+        """Return the axiom that it only has values of its shapes."""
+        applied = self(*self.parameters)
+        if self.result is not None:
+            body = self.result.constraint(applied)
+        else:
+            body = logic.conjunction(map(Shape.constraint, self.arguments, self.parameters))
+            body = body if body.eq(logic.TRUE) else z3.Implies(applied, body)
+        return body if body.eq(logic.TRUE) else logic.forall(self.parameters, body)
+
+
+@attrs.define
+class Layout:
+    """What translations have found out about the fields. A change requires a new translation.
+
+    untracked: the fields that hold arbitrary values, each with the location that caused it.
+    strings: the values that have been written to each field of type `str`.
+    """
+
+    untracked: dict[Field, str] = attrs.Factory(dict)
+    strings: dict[Field, tuple[str, ...]] = attrs.Factory(dict)
+    changed: bool = False
+
+
+class Vocabulary:
+    """The symbols of one translation."""
+
+    def __init__(
+        self, roles: dict[str, type], messages: Iterable[type], layout: Layout, write_back: bool
+    ) -> None:
+        """roles: the class of the local state for each kind of process."""
+        self.roles = roles
+        self.layout = layout
+        self.symbols: dict[str, Symbol] = {}
+        #: The symbols of the tracked fields of each class of state, in memory and on disk.
+        self.memory: dict[type, dict[str, Symbol]] = {}
+        self.disk: dict[type, dict[str, Symbol]] = {}
+        #: The relation of each class of message, and its tracked fields.
+        self.sent: dict[type, Symbol] = {}
+        self.payload: dict[type, dict[str, Shape]] = {}
+        self.up = self.declare("process.up", (PROCESS,), TRUTH, tuple(roles))
+        for cls in dict.fromkeys(roles.values()):
+            self._declare_state(cls, write_back)
+        for cls in messages:
+            shapes = self._shapes(cls).items()
+            self.payload[cls] = {name: shape for name, (shape, is_set) in shapes if not is_set}
+            arguments = (PROCESS, PROCESS, *self.payload[cls].values())
+            self.sent[cls] = self.declare(f"sent.{cls.__name__}", arguments, None, (), cls)
+
+    def declare(
+        self,
+        name: str,
+        arguments: tuple[Shape, ...],
+        result: Shape | None,
+        kinds: tuple[str, ...],
+        origin: type | None = None,
+    ) -> Symbol:
+        """Add a symbol. Its name has a dot, unlike those of the logic itself."""
+        if name in self.symbols or not re.fullmatch(r"[\w.]+", name, re.ASCII):
+            raise RefusedError(
+                location_of(origin), f"{name} is not a unique name in ASCII: rename it"
+            )
+        sorts = [shape.sort for shape in arguments]
+        function = z3.Function(name, *sorts, result.sort if result else BOOL)
+        parameters = tuple(logic.constant(f"arg{at}", sort) for at, sort in enumerate(sorts))
+        self.symbols[name] = Symbol(name, arguments, result, kinds, function, parameters)
+        return self.symbols[name]
+
+    def _declare_state(self, cls: type, write_back: bool) -> None:
+        kinds = tuple(kind for kind, role in self.roles.items() if role is cls)
+        volatile = {field.name for field in volatile_fields(cls)}
+        self.memory[cls], self.disk[cls] = {}, {}
+        for name, (shape, is_set) in self._shapes(cls).items():
+            arguments, result = ((PROCESS, shape), None) if is_set else ((PROCESS,), shape)
+            if name != "id":
+                label = f"{cls.__name__}.{name}"
+                self.memory[cls][name] = self.declare(label, arguments, result, kinds, cls)
+            if name != "id" and write_back and name not in volatile:
+                label = f"{cls.__name__}.disk.{name}"
+                self.disk[cls][name] = self.declare(label, arguments, result, kinds, cls)
+
+    def _shapes(self, cls: type) -> dict[str, tuple[Shape, bool]]:
+        """Return the shape of each tracked field, and whether the field is a set of such values."""
+        try:
+            annotations = typing.get_type_hints(cls)
+        except (NameError, TypeError):
+            annotations = {field.name: field.type for field in attrs.fields(cls)}
+        shapes = {}
+        for field in attrs.fields(cls):
+            key, annotation = (cls, field.name), annotations.get(field.name)
+            is_set = typing.get_origin(annotation) is frozenset
+            annotation = typing.get_args(annotation)[0] if is_set else annotation
+            shape = _shape_of(annotation, self.layout.strings.get(key, ("",)))
+            if shape is None and field.name != "id":
+                self.layout.untracked.setdefault(key, location_of(cls))
+            if shape and key not in self.layout.untracked:
+                shapes[field.name] = shape, is_set
+        return shapes
+
+    # -- reading ---------------------------------------------------------------------------
+
+    def state(self, cx: Context, cls: type, process: Expr, from_disk: bool = False) -> Record:
+        """Return the local state of a process. from_disk: take its durable fields from the disk."""
+        fields = self._arbitrary_fields(cls) | {"id": Term(process, Id)}
+        for name, symbol in (self.memory[cls] | (self.disk[cls] if from_disk else {})).items():
+            if symbol.result is not None:
+                fields[name] = symbol.result.read(symbol(process))
+            else:
+                shape = symbol.arguments[1]
+                element = cx.variable(shape.sort)
+                item = Item((element,), symbol(process, element), shape.read(element))
+                fields[name] = Bag(frozenset, (item,))
+        return Record(cls, fields)
+
+    def message(self, cls: type, terms: Iterable[Expr]) -> Record:
+        """Return the message whose tracked fields are these terms."""
+        pairs = zip(self.payload[cls].items(), terms, strict=True)
+        tracked = {name: shape.read(term) for (name, shape), term in pairs}
+        return Record(cls, self._arbitrary_fields(cls) | tracked)
+
+    def _arbitrary_fields(self, cls: type) -> dict[str, Value]:
+        return {
+            field.name: Unknown(self.layout.untracked.get((cls, field.name), ""))
+            for field in attrs.fields(cls)
+        }
+
+    # -- writing ---------------------------------------------------------------------------
+
+    def content(self, cx: Context, field: Field, symbol: Symbol, value: Value) -> Expr:
+        """Return the value of a field as a term, or as a formula over the second parameter."""
+        if symbol.result is not None:
+            return self.term(cx, field, symbol.result, value)
+        if not (isinstance(value, Bag) and value.cls is frozenset and value.exact):
+            self._untrack(cx, field, value)
+            return logic.FALSE
+        shape, element = symbol.arguments[1], symbol.parameters[1]
+        # Conversion must be deterministic here, so computed numbers are not supported.
+        terms = bags.transform(cx, value, lambda v: (shape.read(self.term(cx, field, shape, v)),))
+        if not terms.exact:
+            self._untrack(cx, field, value)
+        return bags.any_item(terms, lambda term: term.expr == element)
+
+    def term(self, cx: Context, field: Field, shape: Shape, value: Value) -> Expr:
+        """Return a value as a term. If it does not fit, change the layout and return any term."""
+        if isinstance(value, Choice) and same(value.values, shape.values):
+            return value.expr
+        has_class = isinstance(value, Term) and value.cls is shape.cls
+        if has_class and (shape.optional or not value.optional):
+            return value.expr
+        value = operators.narrow(cx, value)
+        term = shape.element(value) if shape.values else _scalar_term(cx, shape, value)
+        if term is not None:
+            return term
+        if shape.cls is str and type(value) is str:
+            known = self.layout.strings.get(field, ("",))
+            self.layout.strings[field] = tuple(dict.fromkeys([*known, value]))
+            self.layout.changed = True
+        else:
+            self._untrack(cx, field, value)
+        return logic.constant("discarded", shape.sort)
+
+    def _untrack(self, cx: Context, field: Field, value: Value) -> None:
+        origin = value.origin if isinstance(value, Unknown) else ""
+        self.layout.untracked.setdefault(field, origin or cx.location)
+        self.layout.changed = True
+
+
+def _scalar_term(cx: Context, shape: Shape, value: Value) -> Expr | None:
+    """Return the term for a narrowed value, or None if it is not of this shape."""
+    if value is None:
+        return logic.none_of(shape.sort) if shape.optional else None
+    if operators.class_of(value) is not shape.cls:
+        return None
+    if shape.sort == NODE:
+        return bags.process_term(cx, value)
+    if isinstance(value, Arithmetic):
+        if value.counted:
+            return None
+        number = cx.arbitrary(logic.NUMBER)
+        cx.assume(z3.And(number != logic.NO_NUMBER, logic.rank(number) == value.expr))
+        return number
+    if isinstance(value, Term):
+        return value.expr
+    return logic.boolean(value) if shape.cls is bool else cx.number(value)
+
+
+def _shape_of(annotation: Any, strings: tuple[str, ...]) -> Shape | None:
+    """Return the shape that an annotation suggests, or None if such values are not tracked."""
+    options = [annotation]
+    if typing.get_origin(annotation) in (UnionType, typing.Union):
+        options = list(typing.get_args(annotation))
+    none = (None,) if NoneType in options else ()
+    options = [each for each in options if each is not NoneType]
+    if len(options) != 1:
+        return None
+    (cls,) = options
+    if typing.get_origin(cls) is Literal:
+        values = typing.get_args(cls)
+        if all(type(each) is str for each in values) or all(type(each) is int for each in values):
+            return Shape(object, values=(*values, *none))
+        return None
+    if not isinstance(cls, type):
+        return None
+    if cls is str:
+        return Shape(str, values=(*strings, *none))
+    if cls is bool and none:
+        return Shape(object, values=(False, True, None))
+    if issubclass(cls, Enum) and not issubclass(cls, Flag) and len(cls):
+        return Shape(object, values=(*cls, *none))
+    return Shape(cls, bool(none)) if cls in SORTS else None

@@ -1,0 +1,175 @@
+"""Tests the translation against Python: real initial states, steps and violations must be in it."""
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any
+
+import z3
+
+from splitbrain.proofs.structures import Fact, epoch_parts, local_facts, message_fact
+from splitbrain.proofs.trusted import logic
+from splitbrain.proofs.trusted.encoding import Encoding
+from splitbrain.proofs.trusted.lemmas import field_symbols
+from splitbrain.proofs.trusted.logic import NODE, Expr
+from splitbrain.proofs.trusted.obligations import EFFORTS
+from splitbrain.proofs.trusted.steps import PEER, SELF, Step, Transition
+from splitbrain.proofs.trusted.vocabulary import Shape, Symbol
+from splitbrain.proofs.walks import Move, State
+from splitbrain.spec.epochs import Epoch
+from splitbrain.spec.protocol import Envelope
+from splitbrain.spec.values import Id
+
+_UNCHANGED = Transition(logic.TRUE, {}, ())
+
+
+class _MisfitError(Exception):
+    """A real value is not of the shape of its field."""
+
+
+def step_of(encoding: Encoding, move: Move) -> Step | None:
+    """Return the step of the translation that corresponds to a real one."""
+    for step in encoding.steps:
+        if (step.kind, step.event) != (move.process.kind, move.event):
+            continue
+        if step.handler is None or move.event in (
+            "restart",
+            "suspect",
+            "trust",
+            "terminate",
+            "ready",
+        ):
+            return step
+        if move.envelope and step.handler.message is type(move.envelope.message):
+            return step
+        if move.handler and step.handler.name == move.handler.name:
+            return step
+    return None
+
+
+class Validator:
+    """Compares real states of a cluster with these processes to the translation."""
+
+    def __init__(self, encoding: Encoding, processes: Sequence[Id]) -> None:
+        self._encoding = encoding
+        self._owners = sorted(processes)
+        known = encoding.processes
+        self._nodes = {
+            id: known.term(id) if known.always_exists(id) else logic.constant(f"real{at}", NODE)
+            for at, id in enumerate(processes)
+        }
+        self._group = [term for id, term in self._nodes.items() if id.kind == known.group]
+        self._numbers: dict[int, Expr] = {}
+        nodes, x = [logic.NO_NODE, *self._nodes.values()], logic.constant("x", NODE)
+        self._cluster = z3.And(
+            encoding.constants(),
+            z3.Distinct(*nodes),
+            z3.ForAll([x], z3.Or([x == each for each in nodes])),
+            len(self._group) == logic.NODES,
+            *(logic.place(self._nodes[id]) == at for at, id in enumerate(self._owners)),
+        )
+
+    def allows_initial(self, state: State) -> bool:
+        """Whether the translation has this initial state."""
+        return self._is_possible(state, lambda: [self._encoding.initial, *self._sent(state.sent)])
+
+    def detects_violation(self, state: State) -> bool:
+        """Whether the goal is false in a state."""
+        return self._is_possible(state, lambda: [z3.Not(self._encoding.goal)])
+
+    def allows(self, move: Move) -> bool:
+        """Whether the translation has this step."""
+        step = step_of(self._encoding, move)
+        return step is not None and self._is_possible(move.before, lambda: self._takes(step, move))
+
+    def _takes(self, step: Step, move: Move) -> list[Expr]:
+        """Return the formulas that some transition has the effect of a real step."""
+        given = [self._nodes[move.process] == SELF, self._nodes[move.peer or move.process] == PEER]
+        delivered = [message_fact(self._encoding, move.envelope)] if move.envelope else []
+        given += [
+            self._relation(each, delivered) for each in self._encoding.vocabulary.sent.values()
+        ]
+        involved = [local for local in move.after.locals if local.id in (move.process, move.peer)]
+        effect = z3.And(*self._describe(involved, move.after.down), *self._sent(move.effect.sends))
+        options = []
+        # The translation omits paths that change nothing.
+        for transition in (_UNCHANGED, *step.transitions):
+            are_majorities = [
+                2 * z3.Sum([z3.If(members.contains(x), 1, 0) for x in self._group]) > logic.NODES
+                for members in transition.majorities
+            ]
+            options.append(z3.And(transition.guard, transition.after(effect), *are_majorities))
+        return [*given, z3.Or(options)]
+
+    def _is_possible(self, state: State, formulas: Callable[[], list[Expr]]) -> bool:
+        """Whether formulas can hold in a state."""
+        self._numbers = {}
+        try:
+            facts = [*self._describe(state.locals, state.down), *formulas()]
+        except _MisfitError:
+            return False
+        for value, number in self._numbers.items():
+            facts += [number != logic.NO_NUMBER, logic.rank(number) == value]
+        solver = z3.SimpleSolver()
+        solver.set(rlimit=EFFORTS[-1], ctrl_c=False)
+        solver.add(z3.And(self._cluster, *facts))
+        return bool(solver.check() == z3.sat)
+
+    def _describe(self, locals_: Iterable[Any], down: frozenset[Id]) -> list[Expr]:
+        """Return the formulas that some processes have exactly these local states."""
+        vocabulary, formulas = self._encoding.vocabulary, []
+        for local in locals_:
+            facts = local_facts(self._encoding, local, local.id not in down)
+            owner = self._nodes[local.id]
+            for symbol in field_symbols(self._encoding, local.id.kind).values():
+                if symbol.result is None:
+                    formulas.append(self._relation(symbol, facts, owner))
+            for name, _, value in facts:
+                if shape := vocabulary.symbols[name].result:
+                    formulas.append(vocabulary.symbols[name](owner) == self._term(shape, value))
+        return formulas
+
+    def _sent(self, envelopes: Iterable[Envelope]) -> list[Expr]:
+        """Return the formulas that these messages are in the network."""
+        vocabulary, formulas = self._encoding.vocabulary, []
+        for envelope in envelopes:
+            if symbol := vocabulary.sent.get(type(envelope.message)):
+                _, row, _ = message_fact(self._encoding, envelope)
+                formulas.append(symbol(*map(self._term, symbol.arguments, row)))
+        return formulas
+
+    def _relation(self, symbol: Symbol, facts: list[Fact], owner: Expr | None = None) -> Expr:
+        """Return the formula that a relation has exactly these rows, for one process or for all."""
+        skipped = 0 if owner is None else 1
+        parameters, shapes = symbol.parameters[skipped:], symbol.arguments[skipped:]
+        rows = [
+            map(self._term, shapes, row[skipped:]) for name, row, _ in facts if name == symbol.name
+        ]
+        is_row = logic.disjunction(
+            z3.And([a == b for a, b in zip(parameters, row, strict=True)]) for row in rows
+        )
+        return z3.ForAll(parameters, symbol(*[owner][:skipped], *parameters) == is_row)
+
+    def _term(self, shape: Shape, value: Any) -> Expr:
+        if shape.values:
+            if (element := shape.element(value)) is not None:
+                return element
+        elif value is None and shape.optional:
+            return logic.none_of(shape.sort)
+        elif value.__class__ is shape.cls:
+            if shape.cls is bool:
+                return logic.boolean(value)
+            if shape.cls is not Id:
+                return self._number(value)
+            if value in self._nodes:
+                return self._nodes[value]
+        raise _MisfitError
+
+    def _number(self, value: int | Epoch) -> Expr:
+        if isinstance(value, Epoch):
+            round_, owner = epoch_parts(value)
+            value = round_ * (len(self._owners) + 1) + (
+                self._owners.index(owner) + 1 if owner else 0
+            )
+        number = self._encoding.numbers.get(value)
+        return self._numbers.setdefault(
+            value, logic.constant(f"real{value}", logic.NUMBER) if number is None else number
+        )
