@@ -61,6 +61,7 @@ nav:
       - Properties: authors/properties.md
       - Liveness: authors/liveness.md
       - Five nodes and more: authors/reductions.md
+      - Proofs for any size: authors/proofs.md
       - Searching: authors/searching.md
       - Coming from TLA+: authors/tla.md
       - Step through a model: authors/stepping.md

@@ -38,6 +38,7 @@ for name, place, summary in (
     ("audit", "audit:audit", "Find the clusters in files or folders, and check each."),
     ("init", "init:init", "Write a commented splitbrain.toml from the files of FOLDER."),
     ("sweep", "sweep:sweep", "Check MODEL over a grid of settings and sizes."),
+    ("prove", "prove:prove_command", "Prove an invariant for any number of nodes (experimental)."),
     ("models", "models:models", "List the installed models."),
     ("show", "models:show", "Describe MODEL: parameters, properties and bugs."),
     ("bugs", "bugs:bugs", "List the catalogued bugs; `bugs show NAME` describes one."),

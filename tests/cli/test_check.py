@@ -508,6 +508,7 @@ def test_version_and_help(command: Command) -> None:
             "audit",
             "init",
             "sweep",
+            "prove",
             "models",
             "show",
             "bugs",
