@@ -154,12 +154,12 @@ class Validator:
                 return element
         elif value is None and shape.optional:
             return logic.none_of(shape.sort)
-        elif value.__class__ is shape.cls:
-            if shape.cls is bool:
+        elif type(value) is shape.cls:
+            if isinstance(value, bool):
                 return logic.boolean(value)
-            if shape.cls is not Id:
+            if isinstance(value, int | Epoch):
                 return self._number(value)
-            if value in self._nodes:
+            if isinstance(value, Id) and value in self._nodes:
                 return self._nodes[value]
         raise _MisfitError
 

@@ -82,13 +82,13 @@ class Interpreter:
         if kind is Epoch and attrs.astuple(value) == attrs.astuple(Epoch()):
             return library.first_epoch(cx)
         is_class = isinstance(value, type)
-        cls: Any = value if is_class else kind
+        cls = value if is_class else kind
         if is_one_of(cls, _LIBRARY) or not (attrs.has(cls) or isinstance(cls, EnumType)):
             raise cx.unsupported(getattr(value, "__name__", f"this constant {kind.__name__}"))
         self._audit.check(cls, cx.location, pure=True)
         if is_class or isinstance(value, Enum):
             return value
-        return Record(cls, {f.name: self.load(getattr(value, f.name)) for f in attrs.fields(cls)})
+        return Record(cls, {f.name: self.load(getattr(value, f.name)) for f in attrs.fields(kind)})
 
     def attribute(self, value: Value, name: str, after: type | None = None) -> Value:
         """Return `value.name`. With `after`, return `super(after, value).name`."""
