@@ -97,7 +97,7 @@ def locked(directory: Path) -> Iterator[None]:
 
 def _lock(directory: Path, stack: ExitStack) -> None:
     if sys.platform == "win32":
-        from msvcrt import LK_NBLCK, locking
+        from msvcrt import LK_NBLCK, LK_UNLCK, locking
 
         # Windows cannot lock a directory.
         descriptor = os.open(directory / ".lock", os.O_RDWR | os.O_CREAT)
@@ -106,6 +106,8 @@ def _lock(directory: Path, stack: ExitStack) -> None:
             locking(descriptor, LK_NBLCK, 1)
         except PermissionError as error:
             raise BlockingIOError from error
+        # Closing the file releases the lock only after some time.
+        stack.callback(locking, descriptor, LK_UNLCK, 1)
     else:
         from fcntl import LOCK_EX, LOCK_NB, flock
 

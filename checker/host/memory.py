@@ -126,9 +126,11 @@ def growth_limit(extra: int) -> Iterator[None]:
 
 def peak() -> int:
     """The peak resident memory of this process; 0 if it is unknown."""
+    if sys.platform == "win32":
+        return _ask_psutil("peak_wset")
     with suppress(ImportError, OSError):
         import resource
 
         most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
         return most if sys.platform == "darwin" else most * 1024
-    return _ask_psutil("peak_wset")
+    return 0

@@ -112,5 +112,9 @@ class Timer:
     def _fire(self, number: int, frame: FrameType | None) -> None:
         # The timer may have been stopped since the thread read the clock.
         if self._now() >= self._due:
-            self._due = self._now() + self._interval
-            self._handler(frame)
+            # A slow handler must not be interrupted by its next call.
+            self._due = inf
+            try:
+                self._handler(frame)
+            finally:
+                self._due = self._now() + self._interval

@@ -82,12 +82,12 @@ def bare_system(request, monkeypatch, tmp_path):
     monkeypatch.setattr(Path, "open", open_kernel_file)
 
 
-@pytest.mark.smoke
 def test_a_check_needs_no_facility(bare_system, command, tmp_path):
     check = "check", "two-phase-commit", "--workers", 2
     expected = command.json(*check)
     assert command(*check, "--depth", 4, "--checkpoint", tmp_path / "saved") == 20
     found = command.json(*check, "--resume", tmp_path / "saved")
+    assert found["exit_code"] == 0, command.err
     assert (found["verdict"], found["engine"]) == ("holds", "table")
     assert found["distinct"] == expected["distinct"] > 1_000
 
