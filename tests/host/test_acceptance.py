@@ -17,7 +17,8 @@ pytestmark = pytest.mark.slow
 @pytest.fixture
 def splitbrain(tmp_path):
     """Run the command in a process of its own, beside a copy of the examples."""
-    shutil.copytree(ROOT / "examples", tmp_path / "examples")
+    # Wine 8 lacks the call behind the default, copy2.
+    shutil.copytree(ROOT / "examples", tmp_path / "examples", copy_function=shutil.copyfile)
 
     def run(words):
         command = [sys.executable, "-m", "splitbrain", *words.split(), "--time-limit", str(HUNG)]
