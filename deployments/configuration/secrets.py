@@ -258,6 +258,7 @@ class _Masking:
         if attrs.has(type(value)):
             names = (f.name for f in attrs.fields(type(value)) if _is_masked(value, f.name))
             changes = self._changes((name, getattr(value, name)) for name in names)
+            changes = dict(_portable_paths(value)) | changes
             value = copy(value) if changes else value
             for name, masked in changes.items():
                 object.__setattr__(value, name, masked)
@@ -265,6 +266,16 @@ class _Masking:
 
     def _changes(self, entries: Iterable[tuple[Any, Any]]) -> dict[Any, Any]:
         return {key: new for key, old in entries if (new := self.visit(old)) is not old}
+
+
+def _portable_paths(owner: Any) -> Iterator[tuple[str, Any]]:
+    """The fields with paths that are not masked, if their separators must change."""
+    for name in {"file", "files"} & attrs.fields_dict(type(owner)).keys():
+        old = getattr(owner, name)
+        paths = old if isinstance(old, tuple) else (old,)
+        new = tuple(portable_text(path) if isinstance(path, str) else path for path in paths)
+        if new != paths:
+            yield name, new if paths is old else new[0]
 
 
 def _is_masked(owner: object, name: str) -> bool:
