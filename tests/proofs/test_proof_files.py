@@ -56,12 +56,14 @@ def test_each_stored_proof_can_be_inferred(name):
     assert (report.verdict, report.source) == (Verdict.PROVED, "inferred")
 
 
+@pytest.mark.slow
 def test_cvc5_confirms_the_exported_obligations():
     pytest.importorskip("cvc5")
     report = prove(find(str(EXAMPLE)).protocol(), proof=EXAMPLE_PROOF)
     assert cvc5_answers(report.smtlib) == {"unsat": report.obligations}
 
 
+@pytest.mark.slow
 def test_no_lemma_of_a_minimised_proof_can_be_omitted(example):
     lemmas = read_lemmas(EXAMPLE_PROOF)
     for at in range(0, len(lemmas), 4):
