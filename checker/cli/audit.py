@@ -32,9 +32,10 @@ from splitbrain.failures.evaluation import Policy
 from splitbrain.failures.preparation import Prepared
 from splitbrain.failures.searcher import DEEP_SECONDS, SECONDS, Searcher
 from splitbrain.failures.systems import installed_systems
+from splitbrain.host.memory import obtainable, resident
+from splitbrain.host.processors import cores
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
-from splitbrain.semantics.memory import cores, obtainable, resident
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
 

@@ -95,7 +95,7 @@ def _refuse_larger(plan: Plan, largest: int) -> None:
     for engine, most in (first, ("auto", few)):
         counting = attrs.evolve(request, engine=engine, limits=most)
         watchdog = Watchdog(most.seconds, most.memory)
-        found = search(Task(system, (), counting, watchdog, symmetry)).exploration
+        found = search(Task(system, (), counting, watchdog, symmetry=symmetry)).exploration
         if found.stopped is None or found.stopped.kind != "time":
             break
     if found.interrupted:

@@ -94,7 +94,8 @@ def refusing_dropped_coroutines() -> Iterator[None]:
         if str(warning.message).startswith("coroutine "):
             what = str(warning.message).splitlines()[0]
             raise NeverRunError(what, f"{warning.filename}:{warning.lineno}")
-        _show_once(str(warning.message), warning.category, warning.filename, warning.lineno)
+        category: Any = warning.category
+        _show_once(str(warning.message), category, warning.filename, warning.lineno)
 
 
 @cache

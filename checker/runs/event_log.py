@@ -57,7 +57,8 @@ def read_logs(
 
     Raises Stopped at a limit of the watchdog.
     """
-    reader, logs = _Reader(start), []
+    reader = _Reader(start)
+    logs: list[list[Line]] = []
     owners: dict[Id, int] = {}
     for at, file in enumerate(files):
         logs.append([])
