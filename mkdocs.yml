@@ -83,10 +83,12 @@ nav:
       - What audit reads: reference/audit-input.md
       - Rule ids: reference/rules.md
       - Guess ids: reference/guess-ids.md
+      - Platforms: reference/platforms.md
       - Compatibility: reference/compatibility.md
   - Development:
       - Architecture: development/how-it-works.md
       - Benchmarks: development/benchmarks.md
+      - Hunting benchmark: development/hunt-benchmark.md
       - Tests on real servers: development/server-tests.md
       - Contributing: development/contributing.md
 extra_css: [site.css]

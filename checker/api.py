@@ -20,7 +20,7 @@ from splitbrain.checks.planner import named_reductions, options_of, refuse
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import record
-from splitbrain.search.api import WALKS, Limits, Search
+from splitbrain.search.api import ENDLESS, WALKS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest, Until
 from splitbrain.spec.protocol import Protocol
@@ -120,7 +120,7 @@ def check_model(
     workers: int = 1,
     depth: int | None = None,
     seed: int = 0,
-    walks: int = WALKS,
+    walks: int | None = None,
     max_memory: int | None = None,
     spill: str | Path | None = None,
     cluster: str | None = None,
@@ -142,13 +142,15 @@ def check_model(
     if isinstance(model, type):
         call = ".model()" if hasattr(model, "__protocol__") else "()"
         raise UsageError(f"{model.__name__} is a class: write check({model.__name__}{call})")
+    named = {"--seed": seed != 0, "--walks": walks not in (None, WALKS)}
+    if walks is None:
+        walks = ENDLESS if search == "hunt" else WALKS
     limits = Limits(max_states, depth, time_limit, max_memory, walks)
     until: Until = "decided" if go_on else "violated"
     request = SearchRequest(
         search, engine, symmetry, seed, workers, limits, until, reduce=named_reductions(reduce)
     )
     _validate(request)
-    named = {"--seed": seed != 0, "--walks": walks != WALKS}
     refuse(options_of(request) | {name for name, is_given in named.items() if is_given})
     cls = type(model)
     file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)

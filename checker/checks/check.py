@@ -1,5 +1,6 @@
 """One check: a model in a world, some properties, a search, and a verdict for each property."""
 
+from collections import Counter
 from collections.abc import Mapping
 from time import monotonic
 
@@ -28,6 +29,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.fair_lassos import starved_message
 from splitbrain.search.lasso import Recovery
 from splitbrain.search.monitor import Monitor, Verdict
+from splitbrain.search.portfolio import LARGE_CLUSTER, Scout
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
 from splitbrain.search.runs import Run
 from splitbrain.search.shift_symmetry import verify_shifts
@@ -113,9 +115,10 @@ def _check(
         coverage=(*map(action_name, system.model_cache.table), *allowed_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
     )
+    task = task._replace(scout=_scout(plan, task))
     with task.watchdog:
         seeds.prepare(system, plan.properties)
-        found = _search(task)
+        found = _search(plan, task)
         searched, limits = monotonic(), system.model_cache.limits_reached()
         confirmed = confirm(plan, task, found, seeds)
         notes = (*confirm_stateful(plan, found, confirmed), *_fault_notes(system))
@@ -178,8 +181,24 @@ def _without_lost_replies(result: Result, poll: str) -> Result:
     return Result(result.property, Verdict.UNDETERMINED, reason, None)
 
 
-def _search(task: Task) -> SearchResult:
+def _scout(plan: Plan, task: Task) -> Scout | None:
+    """The hunt beside a breadth-first search that may end before it has visited every state."""
+    request, properties = plan.request, [p for p in plan.properties if not p.is_progress]
+    if request.search != "bfs" or request.until == "explored" or request.checkpoints:
+        return None
+    size = max(Counter(id.kind for id in task.system.ids).values())
+    is_hopeless = size >= LARGE_CLUSTER and not task.reductions
+    scout = Scout(plan.system, properties, request.limits.depth, task.watchdog, is_hopeless)
+    return scout if properties else None
+
+
+def _search(plan: Plan, task: Task) -> SearchResult:
     try:
+        if task.request.search == "hunt":
+            # Imported late: no other search needs processes.
+            from splitbrain.checks.hunting import hunt
+
+            return hunt(plan, task)
         if not task.reductions - {SYMMETRY}:
             return search(task)
         # Imported late: a plain check does without.

@@ -15,10 +15,12 @@ from splitbrain.search.request import (
     SYMMETRY,
 )
 
-BFS, DFS, RANDOM = "--search bfs", "--search dfs", "--search random"
+BFS, DFS = "--search bfs", "--search dfs"
+WALKS = RANDOM, HUNT = "--search random", "--search hunt"
 STORED = CHECKPOINT, SPILL, CLUSTER = "--checkpoint", "--spill", "--cluster"
 IMPLEMENTATION, EPOCH = "an implementation", "a model with Epoch"
-LIVENESS, RECOVERABILITY, ACTIONS = "liveness", "recoverability", "a property that reads actions"
+LIVENESS, RECOVERABILITY, REACHABILITY = "liveness", "recoverability", "reachability"
+ACTIONS = "a property that reads actions"
 #: Present if the other rules divide the properties among searches.
 SEVERAL = "properties that need several searches"
 
@@ -50,9 +52,12 @@ _UNCOMPILED = "--engine reference", DFS, RANDOM
 
 #: The first rule that applies gives the reason.
 RULES = (
-    Rule(("--seed", "--walks"), (BFS, DFS), REFUSED, "only --search random uses it", UsageError),
+    Rule(("--seed", "--walks"), (BFS, DFS), REFUSED,
+         "only --search random and --search hunt use it", UsageError),
+    Rule(("--max-states", "--symmetry", "--engine table", *STORED), (HUNT,), REFUSED,
+         "a hunt stores no states", UsageError),
     Rule(("--workers",), _UNCOMPILED, REFUSED,
-         "only the table engine's breadth-first search has threads", UsageError),
+         "only a hunt and the table engine's breadth-first search have workers", UsageError),
     Rule(("--symmetry", "--reduce", *STORED, "--quiescent-faults"), ("--from",), REFUSED,
          "it assumes the model's initial states"),
     Rule(STORED, (IMPLEMENTATION,), REFUSED,
@@ -64,15 +69,16 @@ RULES = (
          "its code would get messages in states in which they never arrive"),
     Rule(("--symmetry",), (IMPLEMENTATION,), REFUSED, "the state of real code cannot be renamed"),
     Rule(STORED, (EPOCH, SEVERAL), REFUSED, "only a single search without epoch shifts can be stored"),
-    Rule((*REDUCTIONS, EPOCH_SHIFT), (RANDOM,), DROPPED, "random walks do not merge states"),
+    Rule((*REDUCTIONS, EPOCH_SHIFT), WALKS, DROPPED, "random walks do not merge states"),
     Rule((SYMMETRY,), (LIVENESS,), DROPPED, "renaming would permute the fairness conditions"),
     Rule(_IN_PASSES, ("--depth",), DROPPED, "--depth counts the steps of the unreduced model"),
     Rule(_IN_PASSES, STORED, DROPPED, "a stored search cannot be repeated in passes"),
     Rule((DEFERRED_REPLIES,), (DFS, "--engine table"), DROPPED,
          "it needs its own breadth-first search in Python"),
-    Rule((RECOVERABILITY,), (DFS, RANDOM, "--depth"), UNDETERMINED,
+    Rule((RECOVERABILITY,), (DFS, *WALKS, "--depth"), UNDETERMINED,
          "only a breadth-first search without a limit on depth can decide recoverability"),
-    Rule((LIVENESS,), (RANDOM,), UNDETERMINED, "random walks cannot decide liveness"),
+    Rule((LIVENESS,), WALKS, UNDETERMINED, "random walks cannot decide liveness"),
+    Rule((REACHABILITY,), (HUNT,), UNDETERMINED, "a hunt looks only for violations"),
     Rule((LIVENESS,), ("--symmetry", DFS, ACTIONS), APART,
          "it needs a breadth-first search that labels each step with its process"),
     Rule((LIVENESS,), ("--depth",), AT_RISK, "it holds only if the depth cuts no run short"),

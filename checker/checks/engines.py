@@ -15,7 +15,6 @@ import attrs
 
 from splitbrain.checks import fallback
 from splitbrain.checks.task import Task, with_file
-from splitbrain.checks.walks import Walks
 from splitbrain.errors import KernelError
 from splitbrain.search.api import Counts, Exploration
 from splitbrain.search.exhaustive import Explorer
@@ -133,41 +132,13 @@ def _wait_for(compilation: "Compilation", task: Task) -> bool:
     return True
 
 
-def _walks(task: Task, *, compiles: bool = False) -> Walks:
-    """compiles: whether the code of the walks is worth waiting for, if it is missing."""
-
-    def has_code(walks: Task) -> bool:
-        from splitbrain.table.native.cache import compiled
-
-        with suppress(KernelError):
-            return not fallback.is_active and (
-                _compile(walks) if compiles else compiled(walks.code)
-            )
-        return False
-
-    return Walks(task, lambda walks: _reference(walks).exploration, has_code)
-
-
-def _companion(
-    task: Task, monitor: Monitor, walks: Walks, *, ahead: bool = False
-) -> Companion | None:
-    """Who takes random walks beside a breadth-first search that ends once all is decided."""
-    request = task.request
-    if (
-        request.search != "bfs"
-        or request.until == "explored"
-        or request.checkpoints
-        # What they find would make the assumptions of later passes depend on the number of workers.
-        or task.system.dead_messages
-        or all(prop.is_progress for prop in task.properties)
-    ):
-        return None
-    return Companion(walks, monitor, request, task.watchdog, walks.announce if ahead else None)
+def _companion(task: Task, monitor: Monitor) -> Companion | None:
+    return Companion(task.scout, monitor, task.request.until) if task.scout else None
 
 
 def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
     monitor = task.monitor()
-    companion = _companion(task, monitor, _walks(task))
+    companion = _companion(task, monitor)
     exhaustive = partial(
         Explorer, enough=companion.find_end if companion else None, goes_on=goes_on
     )
@@ -228,9 +199,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.search == "bfs" else 1
-    walks = _walks(task, compiles=True)
-    side_job = walks if workers > 1 and not task.request.sharding else None
-    companion = _companion(task, monitor, walks, ahead=side_job is not None)
+    companion = _companion(task, monitor)
     explorer = TableExplorer(
         task.system,
         monitor,
@@ -240,7 +209,6 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         watchdog=task.watchdog,
         enough=companion.find_end if companion else None,
         file=file,
-        side_job=side_job,
     )
     if task.unsaved is not None:
         task.unsaved.append(explorer.save)

@@ -1,6 +1,7 @@
 """Repeats a reduced search until a pass confirms its assumptions."""
 
 from collections.abc import Callable
+from functools import partial
 
 import attrs
 
@@ -8,11 +9,12 @@ from splitbrain.checks.engines import SearchResult, search
 from splitbrain.checks.task import Task
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.api import Exploration
-from splitbrain.search.deferred.explorer import DeferringExplorer
+from splitbrain.search.deferred.explorer import COST, DeferringExplorer
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lifting import lift, lift_lasso
 from splitbrain.search.livelock import Livelock
+from splitbrain.search.portfolio import Companion
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES
 from splitbrain.search.runs import Run
 from splitbrain.semantics.dead_epochs import DeadEpochs
@@ -60,8 +62,12 @@ def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExp
     monitor = task.monitor()
     explorer = DeferringExplorer(task.system, monitor, task.request, task.symmetry, loud)
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    exploration = explorer.explore(task.watchdog, task.progress_of(monitor))
-    return SearchResult(exploration, monitor, "reference"), explorer
+    companion = task.scout and Companion(task.scout, monitor, task.request.until, COST)
+    enough = companion.find_end if companion else None
+    exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
+    return SearchResult(
+        companion.complete(exploration) if companion else exploration, monitor, "reference"
+    ), explorer
 
 
 def _concluded(
@@ -74,9 +80,12 @@ def _concluded(
     routes: dict[str, Callable[[], Run]] = {}
     if explorer:
         decided = [prop for prop in task.properties if prop.name in monitor.decided]
-        routes = {prop.name: explorer.route_to(prop) for prop in decided}
+        routes = {p.name: explorer.route_to(p) for p in decided if p.name not in exploration.walked}
+    # A hunt finds runs of the unreduced model.
+    routes |= {name: partial(exploration.runs.__getitem__, name) for name in exploration.walked}
     # After a limit, another pass would get no further.
-    last = exploration.halted or (exploration.stopped and exploration.stopped.kind == "states")
+    is_limited = exploration.stopped and exploration.stopped.kind == "states"
+    last = exploration.halted or is_limited or exploration.walked
     refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
     if refuted and not last:
         return None
@@ -85,7 +94,7 @@ def _concluded(
         return found._replace(exploration=_unconfirmed(task, found, routes))
     runs = {name: route() for name, route in routes.items()}
     for prop in task.properties:
-        if run := exploration.runs.get(prop.name):
+        if prop.name not in runs and (run := exploration.runs.get(prop.name)):
             runs[prop.name] = lift(task.system, run, settled=prop.kind == "at_rest")
     for name, recovery in monitor.recoveries.items():
         monitor.recoveries[name] = attrs.evolve(
@@ -114,7 +123,8 @@ def _unconfirmed(
     """Of a pass that a limit has ended, only the runs that the model really has are a result."""
     monitor, runs = found.monitor, {name: route() for name, route in routes.items()}
     for prop in task.properties:
-        if (run := found.exploration.runs.get(prop.name)) and prop.kind != "at_rest":
+        run = found.exploration.runs.get(prop.name)
+        if run and prop.name not in runs and prop.kind != "at_rest":
             try:
                 runs[prop.name] = lift(task.system, run)
             except NotApplicableError:
@@ -126,5 +136,5 @@ def _unconfirmed(
 
 def _undecided(task: Task, found: SearchResult, reason: StopReason) -> SearchResult:
     _unreduce(task)
-    exploration = attrs.evolve(found.exploration, stopped=reason, runs={}, livelock=None)
+    exploration = attrs.evolve(found.exploration, stopped=reason, runs={}, walked={}, livelock=None)
     return found._replace(exploration=exploration, monitor=task.monitor())

@@ -39,7 +39,10 @@ class PlannedSearch(NamedTuple):
     def narrow(self, plan: Plan) -> Plan:
         """The plan of this search alone, with the options that an engine reads."""
         options = {"search": self.strategy, "symmetry": SYMMETRY in self.reductions}
-        return attrs.evolve(plan, properties=self.properties).searched(**options)
+        limits = plan.request.limits
+        if self.strategy == "hunt" and limits.seconds is None:
+            limits = attrs.evolve(limits, seconds=api.HUNT_SECONDS)
+        return attrs.evolve(plan, properties=self.properties).searched(**options, limits=limits)
 
 
 class Schedule(NamedTuple):
@@ -136,6 +139,7 @@ def options_of(request: SearchRequest) -> set[str]:
         "--symmetry": request.symmetry,
         "--reduce": request.reduce,
         "--depth": limits.depth is not None,
+        "--max-states": limits.states is not None,
         c.CHECKPOINT: request.checkpoints,
         c.SPILL: sharding and sharding.spill,
         c.CLUSTER: sharding and sharding.cluster,
@@ -165,7 +169,8 @@ def _features(plan: Plan, options: Collection[str]) -> set[str]:
 
 
 def _kind(prop: Property) -> str:
-    return c.LIVENESS if prop.is_liveness else c.RECOVERABILITY if prop.is_progress else ""
+    kinds = {"recoverable": c.RECOVERABILITY, "reachable": c.REACHABILITY}
+    return c.LIVENESS if prop.is_liveness else kinds.get(prop.kind, "")
 
 
 def _reason(effect: c.Effect, subject: str, present: set[str]) -> str:

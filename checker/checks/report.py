@@ -236,7 +236,7 @@ def merged(
         seconds=sum(each.seconds for each in explorations),
         stored=last.exploration.stored if len(reports) == 1 else None,
         livelock=next(filter(None, (each.livelock for each in explorations)), None),
-        walked=frozenset(name for each in explorations for name in each.walked),
+        walked={name: length for each in explorations for name, length in each.walked.items()},
     )
     resting = next((report for report in reports if report.exploration.livelock), last)
     unsearched = Result(NO_FAILURE, Verdict.UNDETERMINED, str(stopped), None)

@@ -7,6 +7,7 @@ import attrs
 
 from splitbrain.search.api import WALK_DEPTH, Counts, Limits, Progress
 from splitbrain.search.monitor import Monitor
+from splitbrain.search.portfolio import Scout
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.stop_reason import StopReason
@@ -25,7 +26,8 @@ class Task(NamedTuple):
 
     reductions: those that the planner applies. coverage: the names of actions that are counted from 0.
     watchdog: see `splitbrain.search.exhaustive.Explorer`. unsaved: gets what writes tables to a file,
-    to be called once their answers are confirmed; None where no tables are kept.
+    to be called once their answers are confirmed; None where no tables are kept. scout: hunts beside a
+    breadth-first search.
     """
 
     system: System
@@ -37,6 +39,7 @@ class Task(NamedTuple):
     progress: Progress | None = None
     coverage: tuple[str, ...] = ()
     unsaved: list[Callable[[], None]] | None = None
+    scout: Scout | None = None
 
     @property
     def code(self) -> str:

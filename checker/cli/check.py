@@ -177,7 +177,7 @@ def check_command(
     code = pictures.exit_code(sweep.exit_code if sweep else report.exit_code)
     _print_result(code, report, selected, pictures, sweep, as_json or with_traces)
     if not (as_json or with_traces):
-        _suggest_walks(plan, named, report)
+        _suggest_hunt(plan, named, report)
     _suggest_spill(plan, named, report)
     _print_resumption(plan, report)
     return code
@@ -269,17 +269,13 @@ def _reduce_hint(plan: Plan, named: set[str]) -> str:
     return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
 
 
-def _suggest_walks(plan: Plan, named: set[str], report: Report) -> None:
+def _suggest_hunt(plan: Plan, named: set[str], report: Report) -> None:
     """Print how to look beyond a search that ended without a verdict."""
     is_open = not report.exploration.complete and report.verdict is Verdict.UNDETERMINED
-    if (
-        is_open
-        and plan.request.search != "random"
-        and is_allowed(plan.searched(search="random"), named)
-    ):
+    hunt = plan.searched(search="hunt", limits=attrs.evolve(plan.request.limits, states=None))
+    if is_open and plan.request.search in ("bfs", "dfs") and is_allowed(hunt, named):
         click.echo(
-            "to search deeper: --search random --depth 100 (finds counterexamples, not always the"
-            " shortest, and never reports holds)"
+            "to search deeper: --search hunt (finds counterexamples, and never reports holds)"
         )
 
 

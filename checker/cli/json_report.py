@@ -66,6 +66,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "stored_bytes": exploration.stored,
         "coverage": counts.coverage,
         "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
+        "never_reached": report.missing,
         "notes": list(report.notes),
         "without_effect": report.idle_budgets,
         "livelock": livelock_of(report, pictures),
@@ -105,7 +106,7 @@ def walked(report: Report) -> dict[str, Any]:
         "views_seen": counts.views,
         "last_new_view_in_walk": counts.last_view,
     }
-    return facts if report.plan.request.search == "random" else dict.fromkeys(facts)
+    return facts if report.plan.request.search in ("random", "hunt") else dict.fromkeys(facts)
 
 
 def settings_of(selected: Selection) -> dict[str, Any]:

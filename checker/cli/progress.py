@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 
 from splitbrain.host.memory import resident
-from splitbrain.search.api import Counts
+from splitbrain.search.api import HUNTING, Counts
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -134,6 +134,14 @@ class Ticker:
         now, counts, phase = self._clock(), self._counts, self._phase
         if phase not in SWIFT:
             phase += _lasting(now - self._phase_begun)
+        if self._phase == HUNTING:
+            return [
+                (1, HUNTING),
+                *([(0, "violated (Ctrl-C shows it)")] if counts.violated else []),
+                (0, f"{number(counts.walks)} walks"),
+                (2, f"{number(counts.transitions)} steps"),
+                (3, f"{number(counts.views)} distinct local states"),
+            ]
         if not counts.distinct or not self._moments:
             return [(0, phase)]
         then = self._moments[0]

@@ -11,7 +11,7 @@ import click
 from splitbrain.checks.planner import options_of, refuse
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores
-from splitbrain.search.api import WALK_DEPTH, WALKS, Limits
+from splitbrain.search.api import ENDLESS, HUNT_SECONDS, WALK_DEPTH, WALKS, Limits
 from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -74,10 +74,10 @@ SEARCH_GROUPS = {
 _OPTIONS = [
     click.option(
         "--search",
-        type=click.Choice(["bfs", "dfs", "random"]),
+        type=click.Choice(["bfs", "dfs", "random", "hunt"]),
         default="bfs",
         show_default=True,
-        help="Breadth first finds the shortest counterexample.",
+        help="bfs finds the shortest counterexample; hunt finds bugs in scopes too large to search.",
     ),
     click.option(
         "--continue",
@@ -96,7 +96,7 @@ _OPTIONS = [
         "--workers",
         type=click.IntRange(1, 64),
         metavar="N",
-        help="Threads of the table engine; by default all cores. Results do not depend on it.",
+        help="Threads, or processes of a hunt; by default all cores. Results do not depend on it.",
     ),
     click.option(
         "--symmetry/--no-symmetry",
@@ -120,12 +120,14 @@ _OPTIONS = [
         callback=_profile,
         help="Print the CPU time of each handler and property to stderr; best with --workers 1.",
     ),
-    click.option("--seed", type=int, metavar="N", help="Seed of --search random.  [default: 0]"),
+    click.option(
+        "--seed", type=int, metavar="N", help="Seed of random walks or a hunt.  [default: 0]"
+    ),
     click.option(
         "--walks",
         type=click.IntRange(1),
         metavar="N",
-        help=f"Number of walks of --search random.  [default: {WALKS}]",
+        help=f"Number of walks.  [default: {WALKS}; no limit for a hunt]",
     ),
     click.option(
         "--max-states",
@@ -138,9 +140,15 @@ _OPTIONS = [
         "--depth",
         type=click.IntRange(0),
         metavar="N",
-        help=f"Maximum trace length.  [default: no limit; {WALK_DEPTH} for random walks]",
+        help="Maximum trace length.  "
+        f"[default: no limit; {WALK_DEPTH} for random walks; a hunt chooses]",
     ),
-    click.option("--time-limit", "seconds", type=Seconds(), help="Stop after this time."),
+    click.option(
+        "--time-limit",
+        "seconds",
+        type=Seconds(),
+        help=f"Stop after this time.  [default: no limit; {HUNT_SECONDS:g} for a hunt]",
+    ),
     click.option(
         "--max-memory",
         "memory",
@@ -168,6 +176,7 @@ def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
     named |= {"--workers"} if given.get("workers", 1) != 1 else set()
     excluded = {SYMMETRY} if given.get("symmetry") is False else set()
     given["reduce"] = frozenset(REDUCTIONS if given.get("reduce") else ()) - excluded
+    limits.setdefault("walks", ENDLESS if given["search"] == "hunt" else WALKS)
     given.setdefault("workers", cores())
     limits.setdefault("memory", resident() + int(obtainable() * SHARE))
     request = SearchRequest(**given, limits=Limits(**limits))

@@ -56,7 +56,10 @@ def print_report(
     console.print()
     for path in (path for paths in written.values() for path in paths):
         console.print(f"written: {escape(path)}", soft_wrap=True)
-    _print_search(console, report)
+    if report.plan.request.search == "hunt":
+        _print_hunt(console, report)
+    else:
+        _print_search(console, report)
 
 
 def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) -> None:
@@ -133,7 +136,7 @@ def _shortened(report: Report, result: Result) -> str:
     """How a run was found that may not be a shortest one."""
     if result.found is None:
         return ""
-    beside = " found by random walks," if result.property.name in report.exploration.walked else ""
+    beside = " found by a hunt," if result.property.name in report.exploration.walked else ""
     steps = len(result.run or ()) - 1
     less = f" shortened from {result.found};" if result.found > steps else ""
     return f",{beside}{less} there may be a shorter one"
@@ -260,6 +263,22 @@ def _print_reductions(console: Console, report: Report) -> None:
     elif report.symmetry_checked < 1:
         share = f"{100 * report.symmetry_checked:.2g} %"
         console.print(f"symmetry was verified on {share} of the model evaluations")
+
+
+def _print_hunt(console: Console, report: Report) -> None:
+    counts = report.exploration.counts
+    console.print(
+        f"seed {report.plan.request.seed}: {counted(counts.walks, 'walk')},"
+        f" {counted(counts.transitions, 'step')}, {counted(counts.views, 'distinct local state')},"
+        f" {report.seconds.total:.1f} s"
+    )
+    _print_reductions(console, report)
+    if report.missing:
+        console.print(f"never reached: {', '.join(report.missing)}")
+    for note in report.notes:
+        console.print(escape(note))
+    if report.verdict is Verdict.UNDETERMINED:
+        console.print("no violation was found, which proves nothing: a hunt is not exhaustive")
 
 
 def _print_search(console: Console, report: Report) -> None:

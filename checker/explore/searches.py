@@ -4,6 +4,7 @@ Only there can the watchdog end a search whose model does not return. Cancelling
 """
 
 from _thread import interrupt_main
+from collections.abc import Iterator
 from contextlib import suppress
 from queue import Empty, SimpleQueue
 from threading import Lock
@@ -13,13 +14,17 @@ import attrs
 
 from splitbrain.checks.check import Report
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import is_allowed
 from splitbrain.errors import UsageError
 from splitbrain.runs.continuation import check_from
 from splitbrain.runs.recording import record
-from splitbrain.search.api import Counts
+from splitbrain.search.api import HUNTING, Counts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.runs import Run
 from splitbrain.traces.trace import Trace
+
+#: The states of the first search, and the walks of the hunt that follows it.
+SMALL, WALKS = 10_000, 2_000
 
 
 @attrs.define
@@ -41,18 +46,33 @@ class Search:
     def progress(self) -> str:
         """How far it has come."""
         counts = self.counts
+        if counts.phase == HUNTING:
+            return f"Hunting: {counts.walks:,} walks, {counts.transitions:,} steps"
         return f"{counts.phase.capitalize()}: {counts.distinct:,} states, depth {counts.depth}"
 
     def perform(self) -> None:
         """Search. Raises KeyboardInterrupt if it is interrupted."""
         try:
-            report = check_from(self.run, self.plan, lambda counts: setattr(self, "counts", counts))
-            if report.exploration.interrupted:
-                raise KeyboardInterrupt
+            for plan in self._attempts():
+                report = check_from(self.run, plan, lambda counts: setattr(self, "counts", counts))
+                if report.exploration.interrupted:
+                    raise KeyboardInterrupt
+                if report.decisive or report.exploration.complete:
+                    break
             self.message = self._conclude(report)
         except Exception as error:
             # The page shows it, and the explorer keeps running.
             self.message = f"The search failed: {error}"
+
+    def _attempts(self) -> Iterator[Plan]:
+        """A small search, whose counterexample is a shortest one; a hunt; and the whole search."""
+        limits = self.plan.request.limits
+        if limits.states is None or limits.states > SMALL:
+            yield self.plan.searched(limits=attrs.evolve(limits, states=SMALL))
+            hunt = attrs.evolve(limits, states=None, walks=WALKS)
+            if is_allowed(plan := self.plan.searched(search="hunt", limits=hunt)):
+                yield plan
+        yield self.plan
 
     def _conclude(self, report: Report) -> str:
         states = f"{report.exploration.counts.distinct:,}"

@@ -1,6 +1,6 @@
 """The interface of every search: transition systems, limits, counts and results."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Literal, Protocol
 
 import attrs
@@ -10,14 +10,20 @@ from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 
-Search = Literal["bfs", "dfs", "random"]
+Search = Literal["bfs", "dfs", "random", "hunt"]
 
 
 Progress = Callable[["Counts"], None]
+#: Called with the number of states after each breadth-first level. Returns a reason to stop.
+Enough = Callable[[int], StopReason | None]
 
 
 #: The default number of random walks, and their maximum length.
 WALKS, WALK_DEPTH = 100, 100
+#: The phase of a hunt, in `Counts`.
+HUNTING = "hunting"
+#: The default time limit of a hunt, and the number of its walks unless that is limited.
+HUNT_SECONDS, ENDLESS = 60.0, 2**62
 
 
 class TransitionSystem(Protocol):
@@ -67,7 +73,8 @@ class Counts:
 
     coverage: how often each action was taken. walks: random walks started. views: for random walks,
     the distinct pairs of a process and its view; last_view: the last walk, from 1, that found a new
-    one. phase: "searching", "filling tables", "compiling", "checking symmetry" or "writing".
+    one. A hunt counts distinct local states as views. phase: HUNTING, "searching",
+    "filling tables", "compiling", "checking symmetry" or "writing".
     violated: whether a property is violated while others are undecided. bounded: for a complete
     search, the states outside the model's state constraints.
     """
@@ -102,8 +109,8 @@ class Exploration:
     stored: int | None = None
     failure: Failure | None = None
     livelock: Livelock | Unsought | None = None
-    #: The properties whose runs were found by random walks beside the search.
-    walked: frozenset[str] = frozenset()
+    #: The properties whose runs a hunt has found, with their lengths before they were shortened.
+    walked: Mapping[str, int] = attrs.field(factory=dict)
 
     @property
     def complete(self) -> bool:

@@ -70,6 +70,13 @@ class Monitor:
         #: Values of local properties for whole clusters, by the `id()` of each argument.
         self._combined: dict[tuple[Any, ...], tuple[bool | str, Any]] = {}
 
+    def sharing(self, properties: Iterable[Property]) -> "Monitor":
+        """A new monitor of these properties, with the values that this one has memoised."""
+        other = Monitor(self.system, properties, tuple(self._at))
+        other.values, other._combined = self.values, self._combined
+        other.representatives = self.representatives
+        return other
+
     def on_state(self, state: Any) -> list[str]:
         """The names of the properties that this state decides."""
         if not (self._open or self._silent or self.recoverable):

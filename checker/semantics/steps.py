@@ -26,6 +26,8 @@ from splitbrain.spec.values import Id
 
 #: The steps of one process, which do not depend on the others' states.
 Step = tuple[Action, Effect]
+#: Restricts the steps to those with one name at one process.
+Only = tuple[str, Any] | None
 
 
 class Steps:
@@ -72,11 +74,11 @@ class Steps:
 
     # -- steps of processes ----------------------------------------------------------------
 
-    def deliveries(self, state: ClusterState) -> Iterator[Move]:
-        """Deliveries of messages."""
+    def deliveries(self, state: ClusterState, only: Envelope | None = None) -> Iterator[Move]:
+        """Deliveries of messages. only: one message that may arrive next."""
         world, locals_ = state.world, state.locals
         calm = not (world.blocked or world.down or world.paused)
-        for envelope in self._network.deliverable(state.flight):
+        for envelope in (only,) if only else self._network.deliverable(state.flight):
             dst = envelope.dst
             # A partition applies at delivery, not at sending.
             if not calm and ((envelope.src, dst) in world.blocked or not world.steps(dst)):
@@ -98,10 +100,12 @@ class Steps:
             for effect in self._model_cache.deliver(local, envelope, *shared)
         )
 
-    def timeouts(self, state: ClusterState, limited: bool = True) -> Iterator[Move]:
-        """Timeouts. limited: here and below, whether each `limit` applies."""
+    def timeouts(
+        self, state: ClusterState, limited: bool = True, only: Only = None
+    ) -> Iterator[Move]:
+        """Timeouts. Here and below, limited: whether each `limit` applies; only: see `Only`."""
         fired = self._fired[limited]
-        for handler, id, local, shared in self._each(state, self._timeouts, all_lanes=True):
+        for handler, id, local, shared in self._each(state, self._timeouts, only, all_lanes=True):
             for action, effect in fired(handler, local, *shared):
                 yield action, self._after(state, id, effect, state.flight, state.world)
 
@@ -120,22 +124,22 @@ class Steps:
             not limited or self._model_cache.within_limit(handler, local)
         )
 
-    def requests(self, state: ClusterState) -> Iterator[Move]:
+    def requests(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """Client requests."""
         if not state.world.budget.requests:
             return
         world = self._spending(state.world, "requests")
-        for handler, id, local, shared in self._each(state, self._requests):
+        for handler, id, local, shared in self._each(state, self._requests, only):
             for effect in self._model_cache.local_event(handler, local, *shared):
                 if self._no_ops or effect.changes(local):
                     action = _action("request", handler.name, id, effect, reads=_read(shared))
                     yield action, self._after(state, id, effect, state.flight, world)
 
     def polls(
-        self, state: ClusterState, limited: bool = True, lossy: bool = True
+        self, state: ClusterState, limited: bool = True, lossy: bool = True, only: Only = None
     ) -> Iterator[Move]:
         """Polls, of whose replies some may be lost."""
-        for handler, id, local, shared in self._each(state, self._polls):
+        for handler, id, local, shared in self._each(state, self._polls, only):
             if not self._may_fire(handler, local, limited):
                 continue
             answers = [
@@ -155,9 +159,11 @@ class Steps:
                         action = _action("poll", handler.name, id, effect, reads=reads)
                         yield action, self._after(state, id, effect, state.flight, world)
 
-    def meetings(self, state: ClusterState, limited: bool = True) -> Iterator[Move]:
+    def meetings(
+        self, state: ClusterState, limited: bool = True, only: Only = None
+    ) -> Iterator[Move]:
         """Steps that two processes take together."""
-        for handler, id, local, shared in self._each(state, self._meets):
+        for handler, id, local, shared in self._each(state, self._meets, only):
             if not self._may_fire(handler, local, limited):
                 continue
             for peer in self._peers(state.world, handler.link)[id]:
@@ -169,20 +175,20 @@ class Steps:
                     action = _action("meet", handler.name, id, effect, peer=peer, reads=reads)
                     yield action, self._after(state, id, effect, state.flight, state.world)
 
-    def reports(self, state: ClusterState) -> Iterator[Move]:
+    def reports(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """True reports of the failure detector."""
         if self._environment.detector == "none":
             return
         reach = self.reach(state.world, state.world.detector)
         for kind, peers in (("suspect", reach.silent), ("trust", reach.heard)):
-            yield from self._reported(state, kind, peers, state.world)
+            yield from self._reported(state, kind, peers, state.world, only)
 
-    def false_reports(self, state: ClusterState) -> Iterator[Move]:
+    def false_reports(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """False suspicions of healthy processes."""
         if state.world.budget.suspicions:
             world = self._spending(state.world, "suspicions")
             trusted = self.reach(state.world, world.detector).heard
-            yield from self._reported(state, "suspect", trusted, world)
+            yield from self._reported(state, "suspect", trusted, world, only)
 
     def _reported(
         self,
@@ -190,8 +196,9 @@ class Steps:
         kind: str,
         peers: Sequence[tuple[Id, Sequence[Id]]],
         world: World,
+        only: Only = None,
     ) -> Iterator[Move]:
-        for id, reported in peers:
+        for id, reported in [each for each in peers if only == (kind, each[0])] if only else peers:
             local = state.locals[self._index[id]]
             shared = self._joining(state, id, self._shares(kind, local))
             for peer in reported if shared is not None else ():
@@ -237,18 +244,22 @@ class Steps:
 
     # -- faults of processes and messages --------------------------------------------------
 
-    def restarts(self, state: ClusterState) -> Iterator[Move]:
+    def restarts(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """Restarts of crashed processes."""
         for id, after in self._returns(state.world):
+            if only and only[1] != id:
+                continue
             local = state.locals[self._index[id]]
             shared = self._joining(state, id, self._shares("restart", local), after)
             for effect in self._model_cache.restart(local, *shared) if shared is not None else ():
                 action = _action("restart", "restart", id, effect, reads=_read(shared or ()))
                 yield action, self._after(state, id, effect, state.flight, after)
 
-    def harms(self, state: ClusterState) -> Iterator[Move]:
+    def harms(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """Faults of processes and their disks."""
         for kind, id, after in self._harms(state.world):
+            if only and only != (kind, id):
+                continue
             # A crash resets the volatile fields at once.
             for effect in self._model_cache.harmed(
                 kind, state.locals[self._index[id]], self._no_ops
@@ -279,7 +290,7 @@ class Steps:
     # -- building successors ---------------------------------------------------------------
 
     def _each(
-        self, state: ClusterState, table: tuple[Handler, ...], all_lanes: bool = False
+        self, state: ClusterState, table: tuple[Handler, ...], only: Only, all_lanes: bool = False
     ) -> Iterator[tuple[Handler, Id, Any, tuple[Any, ...]]]:
         """Each handler with each process that can take a step, its local state, and the components that
         the handler takes. all_lanes: add the components, which have timers too."""
@@ -287,6 +298,9 @@ class Steps:
             return
         stepping = self.reach(state.world).stepping
         lanes = (*stepping, *self._model_cache.components) if all_lanes else stepping
+        if only:
+            table = tuple([handler for handler in table if handler.name == only[0]])
+            lanes = (only[1],) if only[1] in lanes else ()
         for handler in table:
             for id in lanes:
                 shared = self._joining(state, id, handler.shares) if handler.shares else NOTHING

@@ -56,6 +56,8 @@ class StopReason:
                 return f"memory limit {format_bytes(self.amount)}"
             case "states" | "depth":
                 return f"{self.kind.removesuffix('s')} limit {self.amount}"
+            case "walks" if self.steps is None:
+                return f"walk limit {self.amount}"
             case "walks":
                 return (
                     f"random walks are not exhaustive ({self.amount} walks of {self.steps} steps)"

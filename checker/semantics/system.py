@@ -5,7 +5,7 @@ Steps are enumerated in the same fixed order for every model: by kind, process a
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import cache
+from functools import cache, partial
 from itertools import chain, product
 from typing import Any
 
@@ -179,12 +179,66 @@ class System:
         changes = [_changed(state, *change) for change in self._changes(world)]
         if not world.budget.partitions:
             return moves + changes
-        cuts = self.cuts(world, partitions)
+        return Successors(moves, self.cuts(world, partitions), partial(self.cut, state), changes)
 
-        def cut(pairs: frozenset[Pair]) -> Move:
-            return _changed(state, *_action_of(world.cut(pairs)))
+    def moves_of(
+        self, state: ClusterState, kind: str, name: str, subject: Id | Envelope | None
+    ) -> list[Move]:
+        """The successors by one event, except a cut, without calling the model for any other.
 
-        return Successors(moves, cuts, cut, changes)
+        They may be self-loops. subject: the process, or a message that may arrive next.
+        """
+        steps, only = self._steps, (name, subject)
+        if self.bounds and not self.is_within(state):
+            return []
+        if isinstance(subject, Envelope):
+            if kind == "deliver":
+                return [*steps.deliveries(state, subject)]
+            losses = steps.losses(state, self.spends_drops)
+            return [move for move in losses if (move[0].kind, move[0].envelope) == (kind, subject)]
+        moves: Iterable[Move]
+        match kind:
+            case "timeout" | "poll" | "meet" if self._waits(state):
+                moves = ()
+            case "timeout":
+                moves = steps.timeouts(state, only=only)
+            case "poll":
+                moves = steps.polls(state, only=only)
+            case "meet":
+                moves = steps.meetings(state, only=only)
+            case "request":
+                moves = steps.requests(state, only)
+            case "suspect" | "trust":
+                moves = chain(steps.reports(state, only), steps.false_reports(state, only))
+            case "restart":
+                moves = steps.restarts(state, only)
+            case "expire":
+                moves = chain(steps.expiries(state), steps.early_expiries(state))
+            case "drift":
+                moves = steps.drifts(state)
+            case _ if kind in HARMS:
+                moves = steps.harms(state, only)
+            case _:
+                moves = (_changed(state, *change) for change in self._changes(state.world))
+        return [move for move in moves if (move[0].name, move[0].process) == only]
+
+    def _waits(self, state: ClusterState) -> bool:
+        """Whether synchronous timing holds the timers back."""
+        if self.environment.timing != "synchronous":
+            return False
+        return any(after != state for _, after in self._steps.deliveries(state))
+
+    def cuts_within(self, world: World, blocked: frozenset[Pair]) -> Sequence[frozenset[Pair]]:
+        """The partitions that one more cut can make, of those that block only these pairs."""
+        known = self.partitions
+        if isinstance(known, Partitions):
+            return self.cuts(world, [known[at] for at in known.within(blocked)])
+        return self.cuts(world, [pairs for pairs in known if pairs <= blocked])
+
+    @staticmethod
+    def cut(state: ClusterState, pairs: frozenset[Pair]) -> Move:
+        """The successor by one of `cuts`."""
+        return _changed(state, *_action_of(state.world.cut(pairs)))
 
     def cuts(
         self, world: World, partitions: Sequence[frozenset[Pair]] | None = None

@@ -73,12 +73,6 @@ class Watchdog:
         self._told = self._reason is not None
         return self._reason
 
-    def allows(self, factor: float) -> bool:
-        """Whether the limits leave room for so many times the time and memory used so far."""
-        if self._seconds is not None and factor * (monotonic() - self._begun) > self._seconds:
-            return False
-        return self._memory is None or factor * resident() <= self._memory
-
     def _look(self) -> None:
         now = monotonic()
         if self.interrupted:

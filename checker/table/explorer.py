@@ -1,7 +1,6 @@
 """One search by the table engine, with the interface and the results of the reference explorer."""
 
 from collections.abc import Callable
-from copy import copy
 from typing import TYPE_CHECKING, cast
 
 import attrs
@@ -15,13 +14,12 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.table.encoding.capacities import NORMAL, Capacities
-from splitbrain.table.search.base import SearchContext, SideJob, TableSearch, Workspace, run_search
+from splitbrain.table.search.base import SearchContext, TableSearch, Workspace, run_search
 from splitbrain.table.search.rest import find_rest
 from splitbrain.table.search.table_files import TableFile
 from splitbrain.table.tabulate.properties import PropertyTables
 
 if TYPE_CHECKING:
-    from splitbrain.table.search.random_walks import RandomWalks
     from splitbrain.table.shards.search import ShardedSearch
 
 
@@ -40,6 +38,7 @@ def kind(search: Search) -> type[TableSearch]:
             from splitbrain.table.search.random_walks import RandomWalks
 
             return RandomWalks
+    raise ValueError(f"the table engine has no search {search!r}")
 
 
 class TableExplorer:
@@ -60,23 +59,18 @@ class TableExplorer:
         enough: Callable[[int], StopReason | None] | None = None,
         capacities: Capacities = NORMAL,
         file: TableFile | None = None,
-        side_job: SideJob | None = None,
     ) -> None:
         """symmetry: states that it says are renamings of each other count as one. watchdog, enough: see
-        `splitbrain.search.exhaustive.Explorer`. file: where its tables are kept, if they are.
-        side_job: see `SideJob`."""
+        `splitbrain.search.exhaustive.Explorer`. file: where its tables are kept, if they are."""
         limits = request.limits
         self.monitor = monitor
         self.counts = Counts()
         self._file = file
         #: What the search has filled in, once it has ended.
         self._tables: PropertyTables | None = None
-        #: The walks that `walk_ahead` has begun.
-        self._begun: RandomWalks | None = None
         self._context = SearchContext(
             system, monitor, request, symmetry, progress,
             watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities,
-            side_job=side_job,
         )  # fmt: skip
 
     def begin(self) -> TableSearch:
@@ -87,41 +81,22 @@ class TableExplorer:
             return ShardedSearch(self._context, self.counts)
         return self.kind(self._context.request.search)(self._context, self.counts)
 
-    def again(self, request: SearchRequest) -> "TableExplorer":
-        """Return another search for the same properties, of which this one has decided none. It begins
-        with the tables that this one has filled."""
-        made = copy(self)
-        made.counts, made._begun = Counts(), None
-        made._context = attrs.evolve(self._context, request=request, tables=self._tables)
-        return made
-
     def _prepare(self, workspace: Workspace) -> None:
-        """Begin with the tables of earlier searches, if there are any and the search has none yet."""
+        """Begin with the tables of earlier searches, if there are any."""
         if self._file:
             self._file.is_whole = False
-            if self._context.tables is None:
-                self._file.restore(workspace)
+            self._file.restore(workspace)
 
     def save(self) -> None:
         """Keep the tables for other searches: to be called once the model's answers are confirmed."""
         if self._file and self._tables:
             self._file.save(self._tables)
 
-    def walk_ahead(self, pause: Callable[[], bool]) -> bool:
-        """Take random walks until paused; `explore` completes them. Returns whether any are left.
-
-        After an exception this explorer must be discarded.
-        """
-        if self._begun is None:
-            self._begun = cast("RandomWalks", self.begin())
-            self._prepare(self._begun.workspace)
-        return self._begun.exhaust(pause) is None
-
     def explore(self) -> Exploration:
         """Run the search to its end, a limit or an interrupt (what was found is kept)."""
         request = self._context.request
         try:
-            search = self._begun or self.begin()
+            search = self.begin()
         except MemoryError:
             return Exploration(self.counts, StopReason("memory"), 0.0, {})
         livelock: Livelock | Unsought | None = None
@@ -148,7 +123,7 @@ class TableExplorer:
                 self._file.finish(search.workspace)
             return stopped
 
-        found = run_search(search, finish, (lambda _: None) if self._begun else self._prepare)
+        found = run_search(search, finish, self._prepare)
         exploration = attrs.evolve(found, livelock=livelock)
         if sharded and sharded.is_detached:
             exploration = sharded.conclude(exploration)

@@ -63,3 +63,11 @@ def test_no_hint_advises_a_refused_option(command, monkeypatch):
     assert "--reduce" not in command.err
     command("check", "two-phase-commit", "--property", "everybody_can_decide", "--max-states", 5)
     assert "to search deeper" not in command.out
+
+
+@pytest.mark.parametrize(
+    "option", [("--symmetry",), ("--max-states", 9), ("--engine", "table"), ("--spill", "unused")]
+)
+def test_a_hunt_refuses_what_needs_stored_states(command, option):
+    assert command("check", "paxos", "--search", "hunt", *option) == 2
+    assert "a hunt stores no states" in command.err

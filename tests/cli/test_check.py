@@ -356,11 +356,11 @@ def test_what_grows_without_an_end_is_named(command: Command, tmp_path: Path) ->
     assert "still grew" not in command.out
 
 
-def test_where_the_scope_is_too_large_random_walks_are_named(command: Command) -> None:
+def test_where_the_scope_is_too_large_a_hunt_is_named(command: Command) -> None:
     assert command("check", RAFT, "--max-states", "100") == 20
-    assert "--search random" in command.out
+    assert "--search hunt" in command.out
     assert command("check", RAFT, "--search", "random", "--walks", "1") == 20
-    assert "--search random" not in command.out
+    assert "--search hunt" not in command.out
 
 
 @pytest.mark.parametrize("search", [[], ["--search", "bfs"], ["--search", "dfs"]])
@@ -371,7 +371,7 @@ def test_what_is_for_random_walks_alone_says_so(
     """Also where the value is what would be taken anyway."""
     assert command("check", ring, *search, *option) == 2
     name = option[0]
-    assert f"only --search random uses it: omit {name}" in command.err
+    assert f"--search hunt use it: omit {name}" in command.err
     assert command.out == ""
 
 

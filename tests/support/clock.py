@@ -6,7 +6,7 @@ from importlib import import_module
 _MODULES = (
     "checks.check",
     "checks.engines",
-    "search.portfolio",
+    "checks.hunting",
     "search.reference",
     "semantics.watchdog",
     "table.search.clock",

@@ -259,19 +259,15 @@ def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) 
     done = subprocess.run(command, capture_output=True, text=True, check=True)
     loaded = done.stderr.split()
     assert len(loaded) > 5
-    # Walks go beside a large breadth-first search, which compiles them when they are due.
-    later = ["random_walks.walk"] if search == "bfs" else []
-    assert [kernel for kernel in loaded if not compiling.is_needed(kernel, search)] == later
-    assert ("random_walks.walk" in loaded) == (search != "dfs")
+    assert all(compiling.is_needed(kernel, search) for kernel in loaded)
+    assert ("random_walks.walk" in loaded) == (search == "random")
 
 
 #: Runs the command, then names the kernels that this loaded.
 LOADED = """\
 import sys
 from splitbrain.cli.main import run
-from splitbrain.search import portfolio
 from splitbrain.table.native import cache as compiling
-portfolio.FIRST, portfolio.Companion._may_wait = 1, lambda *_: False
 run(sys.argv[1:])
 print(*compiling._loaded, file=sys.stderr)
 """

@@ -23,7 +23,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property, invariant, step
-from splitbrain.table.encoding.capacities import NORMAL, TINY, Capacities
+from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.kernels import evaluate as looking
 from splitbrain.table.kernels import random_walks as w
 from splitbrain.table.search import random_walks as walking
@@ -51,24 +51,6 @@ def walks(model: Any, many: int = 50, **more: Any) -> Question:
 def test_protocols_of_the_peers(model: Any, symmetry: bool, until: Until) -> None:
     for seed in (-1, 2**64 + 5):
         assert_agreement(walks(model, 15, symmetry=symmetry, until=until, seed=seed))
-
-
-@pytest.mark.sampled(1)
-@pytest.mark.parametrize("capacities", [NORMAL, TINY], ids=["normal", "tiny"])
-def test_walks_may_go_on_with_the_tables_of_others(capacities: Capacities) -> None:
-    """They find, and count, what walks with tables of their own do."""
-    safety = tuple(p for p in BROKEN.promises() if p.name == "election_safety")
-    few, many = (
-        attrs.evolve(walks(BROKEN, n, seed=n, capacities=capacities), properties=safety)
-        for n in (3, 100)
-    )
-    first, alone = few.engine(), many.engine()
-    assert first.explore().runs == {}
-    second = first.again(many.request)
-    found, expected_ = second.explore(), alone.explore()
-    assert found.runs == expected_.runs != {}
-    assert found.stopped == expected_.stopped
-    assert attrs.asdict(found.counts) == attrs.asdict(expected_.counts)
 
 
 @step()

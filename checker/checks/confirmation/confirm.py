@@ -40,6 +40,10 @@ def confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> Co
     confirmed = Confirmed(exploration)
     witnesses_shown = all(prop.kind == "reachable" for prop in plan.properties)
     try:
+        for name in exploration.walked:
+            from splitbrain.search.hunt.minimising import repeated
+
+            exploration.runs[name] = repeated(task.system, exploration.runs[name])
         # What a limit has ended rests on the runs it has found, not on all that it was told.
         if not exploration.halted:
             ask_again(task.system, found.monitor)
@@ -57,7 +61,9 @@ def confirm(plan: Plan, task: Task, found: SearchResult, seeds: HashSeeds) -> Co
             elif run := exploration.runs.get(prop.name):
                 walk_again(plan.system(), prop, run)
                 reduced = task.reductions - {SYMMETRY}
-                if plan.request.search != "bfs" or prop.name in exploration.walked or reduced:
+                if prop.name in exploration.walked:
+                    confirmed.lengths[prop.name] = exploration.walked[prop.name]
+                elif plan.request.search != "bfs" or reduced:
                     confirmed.lengths[prop.name] = len(run) - 1
                     if prop.kind != "reachable" or witnesses_shown:
                         exploration.runs[prop.name] = shorten(task.system, prop, run)

@@ -8,12 +8,11 @@ import os
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
-from functools import cache
-from io import BytesIO
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.checks.confirmation.repeater import Call, Differences, Job, conditions, named_calls
 from splitbrain.errors import ModelError
+from splitbrain.loading.transfer import MARK, TransferError, interpreter, pickled
 from splitbrain.search.determinism import behaviour, place_of
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import is_shipped_check, model_files
@@ -35,12 +34,6 @@ MORE_SEEDS = range(1_000, 1_006)
 UNDER_ALL_SEEDS = 256
 #: The most differing calls that are examined.
 SUSPECTS = 64
-#: Set in those processes, so that a module that runs a check at import starts no further ones.
-MARK = "SPLITBRAIN_REPEATING"
-
-
-class NotRepeatedError(Exception):
-    """Another process cannot reproduce the model."""
 
 
 class HashSeeds:
@@ -69,7 +62,7 @@ class HashSeeds:
             return
         try:
             self._verify(system, monitor, watchdog)
-        except (NotRepeatedError, OSError) as error:
+        except (TransferError, OSError) as error:
             name = type(system.protocol).__name__
             print(
                 f"warning: {name} was not checked for a dependence on the order of sets: {error}",
@@ -105,7 +98,7 @@ class HashSeeds:
                     " uses, write sorted(...), break ties in the key of min() and max(), or return"
                     f" one outcome for each choice\n  called with {', '.join(map(str, call[1]))}"
                 )
-        raise NotRepeatedError(
+        raise TransferError(
             f"{_place(system, monitor, suspects[0])} has another result in a new process, as if its"
             " module had been changed after the import"
         )
@@ -148,7 +141,7 @@ def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[
     from subprocess import TimeoutExpired
 
     # The calls share most of their values, so one copy of all costs less than one for each process.
-    payload, files = _pickled(job), model_files(type(job.protocol))
+    payload, files = pickled(job), model_files(type(job.protocol))
     for at, process in enumerate(processes):
         assert process.stdin is not None
         # A process that has ended gives no answer, which is reported below.
@@ -165,7 +158,7 @@ def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[
                 output = process.communicate(timeout=0.1)[0]
         answer = json.loads(output) if output else f"exit code {process.returncode}"
         if isinstance(answer, str):
-            raise NotRepeatedError(f"a new process cannot load it ({answer})")
+            raise TransferError(f"a new process cannot load it ({answer})")
         results.append(dict(answer))
     return results
 
@@ -175,10 +168,9 @@ def _repeater(seed: int) -> "Iterator[Popen[bytes]]":
     # Imported late, here and below: shipped models start no process.
     from subprocess import DEVNULL, PIPE, Popen
 
-    path = os.pathsep.join(map(os.path.abspath, sys.path))
-    environment = os.environ | {"PYTHONHASHSEED": str(seed), "PYTHONPATH": path, MARK: "1"}
     code = f"import gc; gc.disable(); import {Job.__module__} as r; r.main()"
-    command = [sys.executable, "-P", "-c", code]
+    command, environment = interpreter(code)
+    environment["PYTHONHASHSEED"] = str(seed)
     process = Popen(command, stdin=PIPE, stdout=PIPE, stderr=DEVNULL, env=environment)
     try:
         yield process
@@ -191,23 +183,3 @@ def _repeater(seed: int) -> "Iterator[Popen[bytes]]":
 
 def _sample(items: list[Any]) -> list[Any]:
     return items[:: len(items) // (MemoisedCall.SAMPLES + 1) + 1]
-
-
-def _pickled(job: object) -> bytes:
-    """Modules are named, so that they run again. Code that no module exports travels by value."""
-    from cloudpickle import Pickler
-
-    cached = type(cache(len))
-
-    class WithCaches(Pickler):  # type: ignore[misc]
-        def reducer_override(self, value: Any) -> Any:
-            if isinstance(value, cached):
-                return cache, (value.__wrapped__,)
-            return super().reducer_override(value)
-
-    stream = BytesIO()
-    try:
-        WithCaches(stream).dump(job)
-    except Exception as error:
-        raise NotRepeatedError(f"it cannot be sent to a new process ({error})") from error
-    return stream.getvalue()

@@ -5,13 +5,10 @@ import os
 import pickle
 import sys
 from collections import Counter
-from collections.abc import Mapping, Sequence
-from importlib.machinery import ModuleSpec
-from importlib.util import spec_from_file_location
-from types import ModuleType
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from splitbrain.loading.source_import import SourceLoader, install_finder
+from splitbrain.loading.transfer import prepare_process
 from splitbrain.search.determinism import behaviour, holds
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.environment import Environment
@@ -55,35 +52,6 @@ def named_calls(system: System) -> dict[str, MemoisedCall]:
     return named
 
 
-class _Files:
-    """Imports modules from the files that the checking process loaded them from."""
-
-    def __init__(self, files: Mapping[str, str]) -> None:
-        self._files = {name: file for name, file in files.items() if file.endswith(".py")}
-
-    def find_spec(
-        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        if name.partition(".")[0] == "splitbrain":
-            return None
-        if file := self._files.get(name):
-            return spec_from_file_location(name, file, loader=SourceLoader(name, file))
-        return None
-
-
-class _Parents:
-    """Supplies the packages that those modules have only in name, as pytest's do."""
-
-    def __init__(self, files: Mapping[str, str]) -> None:
-        self._names = list(files)
-
-    def find_spec(
-        self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        is_parent = any(each.startswith(f"{name}.") for each in self._names)
-        return ModuleSpec(name, None, is_package=True) if is_parent else None
-
-
 def repeat(job: Job, share: slice) -> Differences:
     """Repeat the shared calls, and this process's share of the others."""
     system = System(job.protocol, job.environment, job.folds, False, job.observed)
@@ -106,11 +74,8 @@ def repeat(job: Job, share: slice) -> Differences:
 
 def main() -> None:
     """Read a job from stdin, and write its differences, or why it cannot be loaded, as JSON."""
-    output = os.fdopen(os.dup(1), "w", encoding="utf-8")
-    os.dup2(2, 1)  # The model may print.
     files, payload, share = pickle.load(sys.stdin.buffer)
-    install_finder()
-    sys.meta_path[:] = [_Files(files), *sys.meta_path, _Parents(files)]
+    output = prepare_process(files)
     try:
         answer: Any = [*repeat(pickle.loads(payload), share).items()]
     except (Exception, SystemExit) as error:

@@ -7,7 +7,7 @@ from time import monotonic
 from typing import Any
 
 from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
-from splitbrain.search.api import Counts, Exploration, Progress
+from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
 from splitbrain.search.deferred.expansion import Expansion, Finding
@@ -24,8 +24,9 @@ from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import same_items
 
-#: A state costs about a hundred times as much here as in the compiled search. Beyond this many states,
-#: a pass continues only if the reduction can make up for that.
+#: A state costs about so many times as much here as in the compiled search.
+COST = 100
+#: Beyond this many states, a pass continues only if the reduction can make up for that.
 TRIAL = 1_000
 #: The gain grows exponentially with the number of peers that reply.
 LEAST_PROCESSES = 4
@@ -56,11 +57,13 @@ class DeferringExplorer:
         #: For each decided property, the stored state that decides it.
         self._deciding: dict[Property, State] = {}
 
-    def explore(self, watchdog: Watchdog, progress: Progress | None) -> Exploration:
+    def explore(
+        self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
+    ) -> Exploration:
         """Search. The result has no runs: see `route_to`."""
         begun = monotonic()
         try:
-            stopped = self._exhaust(watchdog, progress)
+            stopped = self._exhaust(watchdog, progress, enough)
         except KeyboardInterrupt:
             stopped = StopReason("interrupted")
         except MemoryError:
@@ -73,7 +76,9 @@ class DeferringExplorer:
         self.counts.coverage |= self._expansion.steps.coverage
         return Exploration(self.counts, stopped, monotonic() - begun, {})
 
-    def _exhaust(self, watchdog: Watchdog, progress: Progress | None) -> StopReason | None:
+    def _exhaust(
+        self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
+    ) -> StopReason | None:
         counts, parents, canonical = self.counts, self._parents, self._canonical
         for initial in self._system.initial_states():
             parents[canonical[self._cells.encode(initial)]] = None
@@ -100,6 +105,8 @@ class DeferringExplorer:
                 counts.frontier = 0
                 return None
             level, counts.depth = following, counts.depth + 1
+            if enough and (stopped := enough(len(parents))):
+                return stopped
 
     def _require_gain(self) -> None:
         expanded = self.counts.distinct - self.counts.frontier

@@ -22,7 +22,7 @@ _BREADTH_FIRST = "bfs", "recovery", "liveness"
 _PROGRESS = "recovery", "liveness"
 #: Which kinds of search need the kernels of a module; every kind needs those of all others. "recovery"
 #: is a breadth-first search that also looks whether the cluster recovers, and "liveness" also for fair
-#: cycles. A large one compiles the random walks beside it when it first takes them.
+#: cycles.
 _NEEDED_BY = {
     "bfs": _BREADTH_FIRST, "evaluate": _BREADTH_FIRST, "escapes": _BREADTH_FIRST,
     "screening": _BREADTH_FIRST,

@@ -41,15 +41,6 @@ from splitbrain.table.tabulate.tables import SystemTables
 MOST_STATES = 2**31 - 2**24
 
 
-class SideJob(Protocol):
-    """Python work for the main thread while the other workers of a breadth-first search expand."""
-
-    is_pending: bool
-
-    def advance(self, pause: Callable[[], bool]) -> None:
-        """Work until the job is done or `pause` returns true."""
-
-
 @attrs.frozen
 class SearchContext:
     """What a search works with; its options stand in `request`. See `TableExplorer` for the rest."""
@@ -62,9 +53,6 @@ class SearchContext:
     watchdog: Watchdog
     enough: Callable[[int], StopReason | None] | None = None
     capacities: Capacities = NORMAL
-    #: Those of an earlier search of this system by this monitor, if there was one.
-    tables: PropertyTables | None = None
-    side_job: SideJob | None = None
 
 
 class TableSearch(Protocol):
@@ -106,8 +94,8 @@ class Workspace:
         self.limits = attrs.evolve(limits, states=min(limits.states or MOST_STATES, MOST_STATES))
         self.request = attrs.evolve(context.request, limits=self.limits)
         self.system, self.monitor, self.symmetry = context.system, context.monitor, context.symmetry
-        self.capacities, self.counts, self.side_job = context.capacities, counts, context.side_job
-        property_tables = context.tables or self._begin_tables()
+        self.capacities, self.counts = context.capacities, counts
+        property_tables = self._begin_tables()
         self.tables = property_tables.tables
         #: Whether a breadth-first search need not execute every step.
         self.steps_may_sleep = self.request.sleep_sets is not False and may_sleep(

@@ -96,9 +96,7 @@ class ChunkExpansion:
     @property
     def chunk_size(self) -> int:
         """How many states the next chunk is to have."""
-        job = self._workspace.side_job
-        # During a side job, the buffers of the other workers must hold all successors.
-        return self._pace * (self._pool.workers - bool(job and job.is_pending))
+        return self._pace * self._pool.workers
 
     @property
     def sizes(self) -> memoryview:
@@ -230,11 +228,6 @@ class ChunkExpansion:
         block = min(max(count // (8 * len(workers)), LEAST), BLOCK)
         arguments = [self._arguments(worker, first, count, block) for worker in workers]
 
-        job = self._workspace.side_job
-
-        def is_needed() -> bool:
-            return taken[0] >= count or any(w.has_unread or w.is_blocked for w in others)
-
         def work() -> int:
             if not others:
                 return int(b.expand_block(*arguments[0], here.top, count))
@@ -246,10 +239,6 @@ class ChunkExpansion:
                     taken[0] = count
                     break
                 self._misses.resolve_deferred(workers, resolved)
-                if job and job.is_pending:
-                    job.advance(is_needed)
-                    if not any(worker.is_blocked for worker in others):
-                        continue
                 # Where nothing is missing, it need not look so often.
                 blocks = 1 if len(resolved) > before else 2 * blocks
                 if blocks > 1:

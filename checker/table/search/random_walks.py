@@ -1,6 +1,6 @@
 """Random walks by the table engine: the same ones that the reference explorer takes."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from splitbrain.errors import SplitbrainError
@@ -79,10 +79,10 @@ class RandomWalks:
         status = self._status.flat
         return self._repeat(status[w.LENGTH], self._here.row(0)) if status[w.WALK] else ()
 
-    def exhaust(self, pause: Callable[[], bool] = lambda: False) -> StopReason | None:
-        """Take all remaining walks. Returns why that is no complete search, or None if paused."""
+    def exhaust(self) -> StopReason | None:
+        """Take all remaining walks. Returns why that is no complete search."""
         workspace, status, worker = self.workspace, self._status.flat, self._worker
-        while not pause():
+        while True:
             answer = self._walk()
             self._store.size = status[w.SIZE]
             match answer:
@@ -111,7 +111,6 @@ class RandomWalks:
             if answer not in (w.PAUSED, evaluate.MISSING):
                 decided = len(workspace.monitor.decided)
                 workspace.retries.check(answer, *status, len(self._shown), decided)
-        return None
 
     def _resolve(self) -> None:
         """Resolve what is missing to go on, or to tell whether the state is at rest."""

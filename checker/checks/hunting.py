@@ -1,0 +1,245 @@
+"""Runs `--search hunt`: divides the walks among processes, and reports the earliest findings.
+
+Each process takes the walks whose numbers have one remainder. A finding counts once all earlier walks
+are done, and this process then takes its walk again, so no result depends on the number of workers.
+"""
+
+import json
+import os
+import pickle
+import sys
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import ExitStack
+from itertools import count
+from subprocess import DEVNULL, PIPE
+from time import monotonic
+from typing import Any, NamedTuple
+
+import attrs
+
+from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.task import Task
+from splitbrain.errors import ModelError
+from splitbrain.host.pipes import open_pipes
+from splitbrain.host.processes import child
+from splitbrain.loading.transfer import MARK, TransferError, interpreter, pickled, prepare_process
+from splitbrain.search.api import HUNTING, Counts, Exploration
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.hunter import Finding, Hunter
+from splitbrain.search.portfolio import with_findings
+from splitbrain.search.sources import model_files
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+
+#: The seconds for which this process hunts alone, and those between two reports of a worker.
+ALONE, INTERVAL = 1.0, 0.1
+
+
+class Job(NamedTuple):
+    """What a worker needs. properties: these decide the system. wanted: the names of those to test."""
+
+    protocol: Protocol
+    environment: Environment
+    properties: tuple[Property, ...]
+    wanted: list[str]
+    seed: int
+    depth: int | None
+
+
+def hunt(plan: Plan, task: Task) -> SearchResult:
+    """Hunt until a limit or, as the request says, until a finding."""
+    begun, monitor = monotonic(), task.monitor()
+    with ExitStack() as stack:
+        team = _Team(plan, task, stack)
+        try:
+            stopped = team.run()
+        except KeyboardInterrupt:
+            stopped = StopReason("interrupted")
+        except MemoryError:
+            stopped = StopReason("memory")
+        except Stopped as error:
+            stopped = error.reason
+    exploration = Exploration(team.counts(), stopped, monotonic() - begun, {})
+    exploration = with_findings(exploration, monitor, team.findings)
+    return SearchResult(exploration, monitor, "reference", 1 + len(team.workers))
+
+
+class _Team:
+    def __init__(self, plan: Plan, task: Task, stack: ExitStack) -> None:
+        self._plan, self._task, self._stack, request = plan, task, stack, task.request
+        wanted = [p for p in plan.properties if not p.is_progress and p.kind != "reachable"]
+        names = [prop.name for prop in wanted]
+        self._job = Job(
+            attrs.evolve(plan.protocol), plan.environment, plan.properties, names, request.seed,
+            request.limits.depth,
+        )  # fmt: skip
+        self._hunter = Hunter(plan.system, wanted, request.seed, request.limits.depth)
+        self.workers: list[_Worker] = []
+        #: The next walk of each remainder that this process takes, and the distance between its walks.
+        self._own, self._stride = [0], 1
+        #: For each property, the earliest walk so far that is known to violate it.
+        self._earliest: dict[str, int] = {}
+        self.findings: dict[str, Finding] = {}
+        self._walks, self._local_states = 0, set[int]()
+
+    def run(self) -> StopReason:
+        """Hunt. Returns why it has ended."""
+        request, begun = self._task.request, monotonic()
+        names = {*self._job.wanted, NO_FAILURE.name}
+        # A search from the end of a run has an initial state that only this process knows.
+        may_share = request.workers > 1 and type(self._plan) is Plan and MARK not in os.environ
+        while not (stopped := self._task.watchdog.stop_reason()):
+            if may_share and monotonic() - begun >= ALONE:
+                may_share = False
+                self._share(request.workers)
+            number = min(self._own)
+            ends = self._earliest.values() if request.until == "violated" else ()
+            is_needed = number < min([request.limits.walks, *ends])
+            if is_needed:
+                self._note(self._hunter.walk(number, names - self.findings.keys()), number)
+                self._own[self._own.index(number)] += self._stride
+                self._walks += 1
+                self._local_states.update(self._hunter.new_local_states())
+            for worker in self.workers:
+                self._receive(worker, 0 if is_needed else INTERVAL / len(self.workers))
+            waiting = [worker.next for worker in self.workers if not worker.has_ended]
+            done = min(*self._own, *waiting, request.limits.walks)
+            if stopped := self._accept_before(done):
+                return stopped
+            if done == request.limits.walks:
+                return StopReason("walks", done)
+            if self._task.progress:
+                self._task.progress(self.counts())
+        # At a limit, a finding counts although an earlier walk might still have replaced it.
+        return (stopped.kind == "time" and self._accept_before(request.limits.walks)) or stopped
+
+    def _note(self, names: Any, number: int) -> None:
+        for name in names:
+            self._earliest[name] = min(self._earliest.get(name, number), number)
+
+    def _share(self, workers: int) -> None:
+        """Start the other processes. If that fails, this one takes all walks."""
+        try:
+            message = model_files(type(self._job.protocol)), pickled(self._job)
+            for at in range(1, workers):
+                self.workers.append(_Worker(self._stack, message, self._own[0] + at, workers))
+        except (TransferError, OSError) as error:
+            print(f"warning: the hunt has fewer workers than requested: {error}", file=sys.stderr)
+        first, self._stride = self._own[0], workers
+        self._own += range(first + 1 + len(self.workers), first + workers)
+
+    def _receive(self, worker: "_Worker", seconds: float) -> None:
+        if worker.has_ended:
+            return
+        for report in worker.reports(seconds):
+            self._note(report["found"], report["last"])
+            self._local_states.update(report["local_states"])
+        if worker.has_ended:
+            print(
+                "warning: a worker has ended; this process takes its walks",
+                file=sys.stderr,
+            )
+            self._own.append(worker.next)
+
+    def _accept_before(self, done: int) -> StopReason | None:
+        """Accept the findings of the walks before this one. Returns why they end the hunt, if so."""
+        request = self._task.request
+        for number in sorted({n for n in self._earliest.values() if n < done}):
+            names = [name for name, n in self._earliest.items() if n == number]
+            self._accept(number, [name for name in names if name not in self.findings])
+            if NO_FAILURE.name in names or request.until == "violated":
+                return StopReason("violated")
+        if request.until != "explored" and self.findings.keys() >= {*self._job.wanted} != set():
+            return StopReason("violated")
+        return None
+
+    def _accept(self, number: int, names: list[str]) -> None:
+        """Take a walk again, and shorten its findings."""
+        found = self._hunter.walk(number, names) if names else {}
+        for name in names:
+            if name not in found:
+                raise ModelError(
+                    f"{type(self._job.protocol).__name__} is not deterministic: walk {number + 1}"
+                    f" violated {name} only once. Look for clocks, random numbers and set order"
+                )
+            self.findings[name] = self._hunter.minimised(name, found[name], self._task.watchdog)
+
+    def counts(self) -> Counts:
+        """The sums over all processes."""
+        coverage = Counter(dict.fromkeys(self._task.coverage, 0))
+        for each in (self._hunter.coverage, *(worker.coverage for worker in self.workers)):
+            coverage.update(each)
+        return Counts(
+            transitions=coverage.total(),
+            depth=max([self._hunter.deepest, *(worker.deepest for worker in self.workers)]),
+            coverage=dict(coverage),
+            walks=self._walks + sum(worker.walks for worker in self.workers),
+            views=len(self._local_states),
+            phase=HUNTING,
+            violated=bool(self.findings),
+        )
+
+
+class _Worker:
+    """Another process, and the counts of its last report. next: the first walk that it has not done."""
+
+    def __init__(self, stack: ExitStack, message: tuple[Any, ...], first: int, stride: int) -> None:
+        command, environment = interpreter(f"import {__name__} as h; h.serve()")
+        streams: dict[str, Any] = {"stdin": PIPE, "stdout": PIPE, "stderr": DEVNULL}
+        process = stack.enter_context(child(command, env=environment, **streams))
+        assert process.stdin and process.stdout
+        self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
+        stack.callback(self._pipes.close)
+        self._pipes.send(pickle.dumps((*message, first, stride)))
+        self._unread, self._first, self._stride = b"", first, stride
+        self.next, self.deepest, self.has_ended = first, 0, False
+        self.coverage: dict[str, int] = {}
+
+    @property
+    def walks(self) -> int:
+        return (self.next - self._first) // self._stride
+
+    def reports(self, seconds: float) -> Iterator[dict[str, Any]]:
+        """Those that have arrived, after waiting at most so long."""
+        while chunk := self._pipes.receive(seconds):
+            self._unread, seconds = self._unread + chunk, 0
+        *lines, self._unread = self._unread.split(b"\n")
+        self.has_ended = chunk == b""
+        for report in map(json.loads, lines):
+            self.next, self.deepest = report["last"] + self._stride, report["deepest"]
+            self.coverage = report["coverage"]
+            yield report
+
+
+def serve() -> None:
+    """In a worker: read a job from stdin, and hunt until the process is killed."""
+    files, payload, first, stride = pickle.load(sys.stdin.buffer)
+    output = prepare_process(files)
+    job: Job = pickle.loads(payload)
+    wanted = [prop for prop in job.properties if prop.name in job.wanted]
+    hunter = Hunter(
+        lambda: System.checking(job.protocol, job.environment, job.properties),
+        wanted,
+        job.seed,
+        job.depth,
+    )
+    names, reported = {*job.wanted, NO_FAILURE.name}, monotonic()
+    for number in count(first, stride):
+        found = hunter.walk(number, names)
+        names -= found.keys()
+        if found or monotonic() - reported >= INTERVAL:
+            report = {
+                "last": number,
+                "found": [*found],
+                "local_states": hunter.new_local_states(),
+                "coverage": hunter.coverage,
+                "deepest": hunter.deepest,
+            }
+            print(json.dumps(report), file=output, flush=True)
+            reported = monotonic()

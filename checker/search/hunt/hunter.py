@@ -1,0 +1,119 @@
+"""Takes numbered walks and evaluates the properties on them.
+
+A walk depends only on the seed and its number, so any process can take it again.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from random import Random
+from typing import NamedTuple
+from zlib import adler32, crc32
+
+from splitbrain.errors import CallError
+from splitbrain.search.failure import NO_FAILURE, Failure, failed_action, find_failure
+from splitbrain.search.hunt.events import Repertoire
+from splitbrain.search.hunt.minimising import Minimiser
+from splitbrain.search.hunt.strategies import Strategy
+from splitbrain.search.hunt.walk import Walk, WalkEndedError
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.runs import Run
+from splitbrain.semantics.state import Action, ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Watchdog
+from splitbrain.spec.properties import Property
+from splitbrain.spec.values import order_key
+
+#: The default length of a walk for each process, and the least one.
+STEPS_PER_PROCESS, LEAST_LENGTH = 40, 200
+#: After so many steps the memoised calls are discarded, so that memory does not grow with time.
+RENEWAL = 200_000
+
+
+class Finding(NamedTuple):
+    """A run that decides a property, or in which the model fails. length: before it was shortened."""
+
+    run: Run
+    length: int
+    failure: Failure | None = None
+
+
+class Hunter:
+    """steps, deepest, coverage: of all walks so far."""
+
+    def __init__(
+        self,
+        new_system: Callable[[], System],
+        properties: Sequence[Property],
+        seed: int,
+        length: int | None = None,
+    ) -> None:
+        self._new_system, self._properties, self._seed = new_system, properties, seed
+        self.steps = self.deepest = 0
+        self.coverage = Counter[str]()
+        self._renew()
+        usual = max(STEPS_PER_PROCESS * len(self._system.ids), LEAST_LENGTH)
+        self._length = usual if length is None else length
+
+    def _renew(self) -> None:
+        self._system = system = self._new_system()
+        self._repertoire, self._starts = Repertoire(system), [*system.initial_states()]
+        self._memory, self._renewed = Monitor(system, (), system.folds), self.steps
+        self._reported = 0
+
+    def new_local_states(self) -> list[int]:
+        """Digests of the local states that walks have reached since the last call. They are the same in
+        every process, and may repeat."""
+        locals_ = self._repertoire.locals[self._reported :]
+        self._reported += len(locals_)
+        texts = (repr(order_key(local)).encode(errors="replace") for local in locals_)
+        return [crc32(text) << 32 | adler32(text) for text in texts]
+
+    def walk(self, number: int, names: Collection[str]) -> dict[str, Finding]:
+        """Take a walk. Returns its findings for the named properties, which may include NO_FAILURE."""
+        if self.steps > self._renewed + RENEWAL:
+            self._renew()
+        system, random = self._system, Random(f"{self._seed} {number}")
+        properties = [prop for prop in self._properties if prop.name in names]
+        monitor = self._memory.sharing(properties)
+        sees_all = any(prop.words or prop.kind == "at_rest" for prop in properties)
+        found: dict[str, Finding] = {}
+
+        def note(decided: list[str]) -> None:
+            for name in decided:
+                found[name] = Finding(tuple(walk.run), len(walk.run) - 1)
+
+        def observe(before: ClusterState, action: Action, after: ClusterState) -> None:
+            self.coverage[action.name] += 1
+            if sees_all or after.locals is not before.locals or after.world is not before.world:
+                note(monitor.on_step(before, after, action) + monitor.on_state(after))
+
+        walk = Walk(system, random.choice(self._starts), random, self._length, observe)
+        try:
+            note(monitor.on_state(walk.state))
+            with suppress(WalkEndedError):
+                strategy = Strategy(walk, self._repertoire)
+                strategy.run()
+                if any(prop.kind == "at_rest" for prop in self._properties):
+                    strategy.finish()
+        except CallError as error:
+            if NO_FAILURE.name in names:
+                run = (*walk.run, (failed_action(error, system, walk.state), walk.state))
+                failure = Failure(run, error.place, error.what, str(error))
+                found[NO_FAILURE.name] = Finding(run, len(run) - 1, failure)
+        self.steps += walk.steps
+        self.deepest = max(self.deepest, len(walk.run) - 1)
+        return found
+
+    def minimised(self, name: str, finding: Finding, watchdog: Watchdog) -> Finding:
+        """A finding of the last walk without the steps that it does not need."""
+        system, failure = self._system, finding.failure
+        wanted = [prop for prop in self._properties if failure or prop.name == name]
+        run = Minimiser(system, self._memory.sharing(wanted), failure, watchdog).minimise(
+            finding.run
+        )
+        if failure:
+            # A replay reports the first call that fails in the last state.
+            monitor = Monitor(system, [p for p in wanted if p.kind != "reachable"], system.folds)
+            failure = find_failure(system, monitor, run[:-1]) or failure
+        return Finding(failure.run if failure else run, finding.length, failure)
