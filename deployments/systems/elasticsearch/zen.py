@@ -28,7 +28,7 @@ from splitbrain.models.systems.elasticsearch.voters import MAX_VOTERS, SINGLE, V
 QUORUM = "minimum_master_nodes"
 ASSUMPTIONS = (
     "every node discovers the others, no timeout fires early, and a ping round is atomic",
-    "a write is a cluster state update, such as creating an index",
+    "a write is a cluster state update, such as creating an index template",
 )
 
 
