@@ -12,7 +12,7 @@ from attrs import frozen
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.secrets import Secrets
 from tests.support.systems import write
-from tests.systems.etcd.test_rollouts import pods
+from tests.systems.etcd.deployments import pods
 
 SERVICE = """\
   {name}:

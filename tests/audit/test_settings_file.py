@@ -15,7 +15,7 @@ from splitbrain.errors import UsageError
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT
 from tests.support.systems import SYSTEMS, write
-from tests.systems.etcd.test_rollouts import pods
+from tests.systems.etcd.deployments import pods
 
 needs_helm = pytest.mark.skipif(not shutil.which("helm"), reason="helm is not installed")
 SERVERS = " ".join(f"server.{n}=zk{n}:2888:3888;2181" for n in "123")

@@ -7,7 +7,6 @@ are a stream of several replies.
 
 import io
 import json
-from pathlib import Path
 
 import pytest
 
@@ -15,8 +14,8 @@ from splitbrain.configuration.formats.replies import split_replies
 from splitbrain.configuration.sources import Source
 from splitbrain.errors import ConfigurationError
 from tests.support.systems import audited, configured, inventory, judged, write
+from tests.systems.replies import OUTPUT, real
 
-OUTPUT = Path(__file__).parent / "output"
 FORMATS = ("simple", "table", "json", "fields")
 DOWN, LEADER, OFFLINE = "health/member-down", "health/no-leader", "health/data-offline"
 BLOCKED, REPLICAS = "health/writes-blocked", "health/too-few-replicas"
@@ -66,10 +65,6 @@ DAMAGED = {
     "kraft-one-down-status": (DOWN, "2 of 3 voters", {"nodes": 2}),
 }
 HEALTHY = sorted({path.stem for path in OUTPUT.iterdir()} - DAMAGED.keys())
-
-
-def real(name):
-    return (OUTPUT / f"{name}.txt").read_text()
 
 
 def row_of(folder, text):

@@ -17,7 +17,7 @@ import pytest
 
 from tests.support.processes import HUNG
 from tests.systems.etcd.etcd_servers import Members, free_ports
-from tests.systems.test_present_state import STATES, state_of
+from tests.systems.replies import STATES, state_of
 
 pytestmark = pytest.mark.slow
 JARS = os.environ.get("CLASSPATH", "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar")

@@ -6,7 +6,7 @@ import pytest
 
 from splitbrain.failures.gates import parallel_rollout
 from tests.support.systems import audited, judged, write
-from tests.systems.etcd.test_rollouts import chart, pods
+from tests.systems.etcd.deployments import chart, pods
 
 
 def http(path, port=2379):

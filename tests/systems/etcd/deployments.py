@@ -68,3 +68,34 @@ def play(variables=LIST, tasks="", inventory=None):
         "ExecStart=/usr/bin/etcd --listen-peer-urls http://0.0.0.0:2380\n",
         "templates/etcd.conf.j2": variables,
     }
+
+
+def chart(text, tag="3.6.4"):
+    image = f"image: {{repository: bitnami/etcd, tag: {tag}}}"
+    return {"values.yaml": f"{image}\nreplicaCount: 3\n{text}\n"}
+
+
+def pods(hook=(), script="", env=(), **keys):
+    listed = ",".join(f"e-{n}=http://e-{n}.e:2380" for n in range(3))
+    flags = f"--name=$(POD) --initial-cluster={listed} --listen-peer-urls=http://0.0.0.0:2380"
+    container = {
+        "name": "etcd",
+        "image": IMAGE,
+        "command": f"etcd {flags} --initial-advertise-peer-urls=http://$(POD).e:2380".split(),
+        "env": [{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}, *env],
+        "volumeMounts": [{"name": "s", "mountPath": "/scripts"}],
+        **({"lifecycle": {"preStop": {"exec": {"command": hook}}}} if hook else {}),
+        **keys,
+    }
+    pod = {"containers": [container], "volumes": [{"name": "s", "configMap": {"name": "s"}}]}
+    spec = {"replicas": 3, "serviceName": "e", "template": {"spec": pod}}
+    objects = [
+        {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "e"}, "spec": spec},
+        {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": "s"},
+            "data": {"stop.sh": script},
+        },
+    ]
+    return {"a.yaml": "\n---\n".join(f"# etcd\n{json.dumps(item, indent=1)}" for item in objects)}

@@ -1,7 +1,5 @@
 """Stop hooks, readiness probes, and the warning about pre-vote."""
 
-import json
-
 import pytest
 
 from splitbrain import Simulation, check
@@ -11,7 +9,7 @@ from splitbrain.failures.searcher import Searcher
 from splitbrain.models.etcd.model import Etcd
 from splitbrain.models.etcd_membership.model import EtcdMembership
 from tests.support.systems import audited, write
-from tests.systems.etcd.deployments import IMAGE, compose
+from tests.systems.etcd.deployments import chart, compose, pods
 
 REMOVE = "etcdctl member remove $(cat /d/id)"
 BITNAMI_HOOK = ["/opt/bitnami/scripts/etcd/prestop.sh"]
@@ -21,37 +19,6 @@ def values_of(tmp_path, files):
     (prepared,) = audited(write(tmp_path, files))
     assert not prepared.problems
     return next(prepared.checks[0].cases())
-
-
-def chart(text, tag="3.6.4"):
-    image = f"image: {{repository: bitnami/etcd, tag: {tag}}}"
-    return {"values.yaml": f"{image}\nreplicaCount: 3\n{text}\n"}
-
-
-def pods(hook=(), script="", env=(), **keys):
-    listed = ",".join(f"e-{n}=http://e-{n}.e:2380" for n in range(3))
-    flags = f"--name=$(POD) --initial-cluster={listed} --listen-peer-urls=http://0.0.0.0:2380"
-    container = {
-        "name": "etcd",
-        "image": IMAGE,
-        "command": f"etcd {flags} --initial-advertise-peer-urls=http://$(POD).e:2380".split(),
-        "env": [{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}, *env],
-        "volumeMounts": [{"name": "s", "mountPath": "/scripts"}],
-        **({"lifecycle": {"preStop": {"exec": {"command": hook}}}} if hook else {}),
-        **keys,
-    }
-    pod = {"containers": [container], "volumes": [{"name": "s", "configMap": {"name": "s"}}]}
-    spec = {"replicas": 3, "serviceName": "e", "template": {"spec": pod}}
-    objects = [
-        {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "e"}, "spec": spec},
-        {
-            "apiVersion": "v1",
-            "kind": "ConfigMap",
-            "metadata": {"name": "s"},
-            "data": {"stop.sh": script},
-        },
-    ]
-    return {"a.yaml": "\n---\n".join(f"# etcd\n{json.dumps(item, indent=1)}" for item in objects)}
 
 
 HOOKS = {
