@@ -5,7 +5,6 @@ import sys
 from collections.abc import Sequence
 from contextlib import redirect_stdout
 from itertools import islice
-from pathlib import Path
 from typing import Any
 
 import click
@@ -33,6 +32,7 @@ from splitbrain.failures.preparation import Prepared
 from splitbrain.failures.searcher import DEEP_SECONDS, SECONDS, Searcher
 from splitbrain.failures.systems import installed_systems
 from splitbrain.host.memory import obtainable, resident
+from splitbrain.host.ospath import Path
 from splitbrain.host.processors import cores
 from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest

@@ -2,7 +2,6 @@
 
 import sys
 from contextlib import redirect_stdout
-from pathlib import Path
 
 import click
 
@@ -11,6 +10,7 @@ from splitbrain.audit.settings_file import settings_in
 from splitbrain.configuration.declared import SETTINGS_FILE
 from splitbrain.errors import UsageError
 from splitbrain.failures.systems import installed_systems
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 

@@ -2,33 +2,15 @@
 
 import errno
 import os
-import re
 import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-#: A word of a message that may be a path, with its drive but without its line number.
-_WORD = r"(?:\b[A-Za-z]:)?[^\s:;,'\"`()\[\]=]+"
-
 
 def portable(path: str | os.PathLike[str]) -> str:
     """A path as reports and stored files spell it: with forward slashes on every platform."""
     return os.fspath(path).replace(os.sep, "/")
-
-
-def portable_text(text: str) -> str:
-    """A text in which the paths of existing files and folders are portable. Other backslashes stay."""
-    if os.sep == "/" or os.sep not in text:
-        return text
-    if _is_path(text):
-        return portable(text)
-    return re.sub(_WORD, lambda word: portable(word[0]) if _is_path(word[0]) else word[0], text)
-
-
-def _is_path(text: str) -> bool:
-    # To look for a network path would contact its server.
-    return os.sep in text and not re.match(r"[/\\]", text) and os.path.lexists(text)
 
 
 def relative(path: str | os.PathLike[str], start: str | os.PathLike[str] = ".") -> str:

@@ -4,10 +4,8 @@ An entry accepts one verdict on one cluster, so a cluster that was undetermined 
 reported again. With `rules`, it accepts only errors of those rule ids.
 """
 
-import os
 import tomllib
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 from typing import Any
 
 from attrs import evolve, frozen
@@ -15,6 +13,8 @@ from attrs import evolve, frozen
 from splitbrain.audit.judgement import EXIT, NO_VERDICT, Judgement
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC, UNREACHABLE
 from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.versions import version_problem
 
 VERSION = 1
@@ -68,7 +68,7 @@ def _entry(path: Path, number: int, row: Any) -> Accepted:
 
 def unread_files(baseline: Path, entries: Sequence[Accepted]) -> set[str]:
     """Return the real paths of the files that are accepted without a verdict."""
-    return {os.path.realpath(baseline.parent / e.file) for e in entries if e.verdict == NO_VERDICT}
+    return {ospath.realpath(baseline.parent / e.file) for e in entries if e.verdict == NO_VERDICT}
 
 
 def accept(
@@ -76,9 +76,9 @@ def accept(
 ) -> tuple[list[Judgement], list[Accepted]]:
     """Return the judgements with the accepted ones marked, and the entries that match none."""
     marked, unused = list(judgements), []
-    files = [{*map(os.path.realpath, judgement.files)} for judgement in judgements]
+    files = [{*map(ospath.realpath, judgement.files)} for judgement in judgements]
     for entry in entries:
-        file = os.path.realpath(baseline.parent / entry.file)
+        file = ospath.realpath(baseline.parent / entry.file)
         in_file = {n: judgement for n, judgement in enumerate(judgements) if file in files[n]}
         matches = [n for n in _named(entry.cluster, in_file) if _covers(entry, judgements[n])]
         for number in matches:

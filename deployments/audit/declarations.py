@@ -4,7 +4,6 @@ import re
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from itertools import product
-from pathlib import Path
 
 from attrs import evolve
 
@@ -20,6 +19,7 @@ from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.settings import Guess, Platform
 from splitbrain.errors import UsageError
 from splitbrain.failures.preparation import Prepared, parse_option, prepare_within
+from splitbrain.host.ospath import Path
 
 
 def _covers(scope: Scope, row: Prepared) -> bool:

@@ -5,7 +5,6 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from splitbrain.audit.checking import describe
 from splitbrain.audit.judgement import toml_string
@@ -22,6 +21,7 @@ from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import read_file
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Limit on the suggestions of one kind, and on the size of a file that is scanned.

@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Collection, Mapping
-from pathlib import Path
 
 from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.configuration.diagnostics import Place
@@ -10,6 +9,7 @@ from splitbrain.configuration.scenarios import DEEP_SCENARIOS, OPTIONAL_SCENARIO
 from splitbrain.configuration.secrets import MASK, is_secret_name
 from splitbrain.failures.cells import HEADINGS, Cell, rows
 from splitbrain.failures.jobs import option_text
+from splitbrain.host.ospath import Path
 
 _MAX_LINE = 200
 

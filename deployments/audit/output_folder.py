@@ -4,13 +4,13 @@ import os
 import re
 from collections.abc import Iterable, Sequence
 from itertools import count
-from pathlib import Path
 
 from attrs import define, evolve, field
 
 from splitbrain.audit.judgement import Judgement
 from splitbrain.configuration.discovery.walking import OUTPUT_MANIFEST, manifest_entry, read_lines
 from splitbrain.errors import UsageError
+from splitbrain.host.ospath import Path
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.naming import rename
 from splitbrain.traces.render import render

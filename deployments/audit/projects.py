@@ -3,7 +3,6 @@
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
-from pathlib import Path
 
 from attrs import evolve, field, frozen
 
@@ -30,6 +29,8 @@ from splitbrain.configuration.sources import STANDARD_INPUT
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import UsageError
 from splitbrain.failures.preparation import Prepared
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 
@@ -179,7 +180,7 @@ def _read(names: Sequence[str], request: Request, options: Sequence[str]) -> lis
 
     def add(name: str) -> None:
         file = None if request.isolated else find_settings("." if name == STANDARD_INPUT else name)
-        waiting.setdefault(os.path.abspath(file.parent) if file else "", (file, []))[1].append(name)
+        waiting.setdefault(ospath.abspath(file.parent) if file else "", (file, []))[1].append(name)
 
     for name in names:
         is_chart = os.path.basename(name) == "Chart.yaml" and os.path.isfile(name)

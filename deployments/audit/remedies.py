@@ -4,7 +4,6 @@ import os
 import re
 import shlex
 from collections.abc import Iterator
-from pathlib import Path
 
 from splitbrain.audit.judgement import NO_VERDICT, Judgement, Remedy, toml_string
 from splitbrain.configuration.cluster import Node
@@ -15,6 +14,8 @@ from splitbrain.configuration.limits import RULE as LIMIT
 from splitbrain.configuration.platforms.kubernetes.kustomization import NAMES
 from splitbrain.configuration.settings import ON_DOCKER, Platform
 from splitbrain.failures.preparation import Prepared
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 #: The rule id of a declaration to which nothing belongs.
 UNMATCHED = "input/declaration"
@@ -41,13 +42,13 @@ def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | N
         return None
     problem, nodes = judgement.diagnostics[0], row.target.cluster.nodes if row else ()
     file = Path(row.target.cluster.place.file if row else problem.location.file)
-    relative = Path(os.path.relpath(file, root)).as_posix()
+    relative = Path(ospath.relpath(file, root)).as_posix()
     own: tuple[str, ...] = (relative,) * (file.exists() and not relative.startswith("../"))
     folder = tuple(f"{os.path.dirname(name)}/" for name in own if "/" in name)
     # A kustomization reads its resources even if they are excluded.
     scopes = dict.fromkeys(node.workload.scope.partition(" (")[0] for node in nodes if own)
     builders = (Path(s) for s in scopes if Path(s).name in NAMES and Path(s).is_file())
-    own = (*own, *(Path(os.path.relpath(path, root)).as_posix() for path in builders))
+    own = (*own, *(Path(ospath.relpath(path, root)).as_posix() for path in builders))
     if problem.rule == UNMATCHED:
         return Remedy("declaration", f"Correct or remove {problem.location}.")
     if problem.cause is Cause.LOG:
@@ -97,4 +98,4 @@ def _unset(node: Node, places: set[Place]) -> Iterator[str]:
 
 
 def _quoted(path: Path) -> str:
-    return shlex.quote(os.path.join(".", path) if str(path).startswith("-") else str(path))
+    return shlex.quote(ospath.join(".", path) if str(path).startswith("-") else str(path))

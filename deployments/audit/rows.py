@@ -1,6 +1,5 @@
 """Applies the relations of `grouping.relations` to prepared clusters and unread files."""
 
-import os
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
@@ -15,6 +14,7 @@ from splitbrain.configuration.grouping.entries import Entry, of_problem
 from splitbrain.configuration.grouping.relations import Effect, Link, related
 from splitbrain.configuration.settings import Guess, with_id
 from splitbrain.failures.preparation import Prepared
+from splitbrain.host import ospath
 
 
 def one_row_each(
@@ -30,7 +30,7 @@ def one_row_each(
     entries = [*rows, *filter(None, (of_problem(p, inventory.systems) for p in unread))]
     for entry in (entry for entry in entries if entry.problems):
         places = (entry.place, *(problem.location for problem in entry.problems))
-        entry.accepted = any(os.path.realpath(place.file) in accepted for place in places)
+        entry.accepted = any(ospath.realpath(place.file) in accepted for place in places)
     # A problem names the files that are listed because of it, so that a baseline accepts them too.
     parts: dict[Diagnostic, list[Place]] = defaultdict(list)
     for link in related(entries):

@@ -3,7 +3,6 @@
 Code hosts show it at the lines of a pull request.
 """
 
-import os
 from collections.abc import Iterator
 from hashlib import sha256
 from pathlib import PurePath
@@ -13,6 +12,7 @@ from urllib.parse import quote
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement
 from splitbrain.audit.rules import RULES
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.host import ospath
 from splitbrain.host.files import relative
 
 SCHEMA = (
@@ -97,7 +97,7 @@ def _location(place: Place) -> dict[str, Any]:
 
 def _address(file: str) -> str:
     """The file as seen from where the command runs, which is the root of the repository in CI."""
-    path = PurePath(os.path.normpath(file))
+    path = PurePath(ospath.normpath(file))
     if path.is_absolute():
         path = PurePath(relative(path))
     return quote(path.as_posix())

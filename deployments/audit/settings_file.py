@@ -7,7 +7,6 @@ import json
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
 
 from attrs import define, field, frozen
 from pathspec import GitIgnoreSpec
@@ -34,6 +33,8 @@ from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.failures.preparation import Target, parse_option
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 from splitbrain.traces.versions import version_problem
 
@@ -114,7 +115,7 @@ class Settings:
 
 def is_within(path: str | Path, folder: str | Path) -> bool:
     """Whether a path is a folder, or lies below it."""
-    return Path(os.path.abspath(path)).is_relative_to(os.path.abspath(folder))
+    return Path(ospath.abspath(path)).is_relative_to(ospath.abspath(folder))
 
 
 def settings_in(folder: Path) -> Path | None:
@@ -127,16 +128,16 @@ def settings_in(folder: Path) -> Path | None:
 
 def find_settings(name: str) -> Path | None:
     """Return the closest settings file in or above a path; absolute only if the path is."""
-    path = Path(os.path.abspath(name))
+    path = Path(ospath.abspath(name))
     found = next(filter(None, map(settings_in, (path, *path.parents))), None)
-    return found if not found or os.path.isabs(name) else Path(os.path.relpath(found))
+    return found if not found or ospath.isabs(name) else Path(ospath.relpath(found))
 
 
 def read_settings(file: Path, systems: Sequence[SystemSpec]) -> Settings:
     """Read a settings file. Raises UsageError, with the line."""
     name = printable(str(file))
     try:
-        if not is_within(os.path.realpath(file), os.path.realpath(file.parent)):
+        if not is_within(ospath.realpath(file), ospath.realpath(file.parent)):
             raise ValueError("it is a link to a file outside its folder")
         if not file.is_file() or file.stat().st_size > _MAX_BYTES:
             raise ValueError(f"it is not a regular file of at most {_MAX_BYTES:,} bytes")
@@ -182,10 +183,10 @@ class _Reader:
     def path(self, entry: Located, text: str = "") -> Path:
         """Return a path of the tree. Neither its text nor its links may lead out of it."""
         text = text or entry.text(required=True)
-        path = Path(os.path.normpath(self.root / text))
-        if "\0" in text or os.path.isabs(text) or ".." in re.split(r"[/\\]", text):
+        path = Path(ospath.normpath(self.root / text))
+        if "\0" in text or ospath.isabs(text) or ".." in re.split(r"[/\\]", text):
             entry.reject(f"{text!r} must be relative to this file's folder, without '..'")
-        if not is_within(os.path.realpath(path), os.path.realpath(self.root)):
+        if not is_within(ospath.realpath(path), ospath.realpath(self.root)):
             entry.reject(f"{text!r} is a link that leads out of this file's folder")
         if not os.path.exists(path):
             entry.reject(f"{text!r} does not exist")
@@ -197,7 +198,7 @@ class _Reader:
         return path
 
     def glob(self, entry: Located, exclude: Sequence[str]) -> Iterator[Path]:
-        if "*" not in (pattern := entry.text(required=True)) or os.path.isabs(pattern):
+        if "*" not in (pattern := entry.text(required=True)) or ospath.isabs(pattern):
             yield self.path(entry)
             return
         try:

@@ -1,7 +1,6 @@
 """What the deployment formats resolve to, before start commands are interpreted."""
 
 from collections.abc import Callable, Mapping
-from pathlib import Path
 
 from attrs import define, field, frozen
 
@@ -11,6 +10,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.process import Process, Storage
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source
+from splitbrain.host.ospath import Path
 
 #: A workload with more replicas is not expanded, and gets no verdict.
 MAX_REPLICAS = 100

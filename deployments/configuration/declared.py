@@ -1,12 +1,12 @@
 """What the user declares about a tree, in `splitbrain.toml` or with options, for the readers."""
 
 from collections.abc import Callable, Mapping
-from pathlib import Path
 
 from attrs import field, frozen
 
 from splitbrain.configuration.diagnostics import Place
 from splitbrain.configuration.settings import Note, Setting
+from splitbrain.host.ospath import Path
 
 SETTINGS_FILE = "splitbrain.toml"
 #: The id of a note that states a declaration, and the form of a declared image.

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve
 
@@ -12,6 +11,7 @@ from splitbrain.configuration.images import tag_version
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Platform, Setting, Workload
 from splitbrain.configuration.workspace import Workspace, read_file
+from splitbrain.host.ospath import Path
 
 _OF_ROLE = ("templates", "files")
 

@@ -14,7 +14,6 @@ from splitbrain.configuration.schema import Value
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.vocabulary import NOTHING
-from splitbrain.host.files import portable_text
 from splitbrain.traces.characters import printable
 
 T = TypeVar("T")
@@ -224,7 +223,7 @@ class Secrets:
         """Return a result without secrets in any of its texts, however deeply they are nested.
 
         Reports are made from the masked result, so no format's escaping, wrapping or shortening can
-        hide a secret from the search. Paths get forward slashes, as on Linux.
+        hide a secret from the search.
         """
         masked: T = _Masking(self).visit(result)
         return masked
@@ -246,7 +245,7 @@ class _Masking:
 
     def _masked(self, value: Any) -> Any:
         if isinstance(value, str):
-            text = portable_text(self.secrets.redact(value))
+            text = self.secrets.redact(value)
             return value if text == value else text
         if isinstance(value, Mapping):
             changes = self._changes(value.items())
@@ -258,7 +257,6 @@ class _Masking:
         if attrs.has(type(value)):
             names = (f.name for f in attrs.fields(type(value)) if _is_masked(value, f.name))
             changes = self._changes((name, getattr(value, name)) for name in names)
-            changes = dict(_portable_paths(value)) | changes
             value = copy(value) if changes else value
             for name, masked in changes.items():
                 object.__setattr__(value, name, masked)
@@ -266,16 +264,6 @@ class _Masking:
 
     def _changes(self, entries: Iterable[tuple[Any, Any]]) -> dict[Any, Any]:
         return {key: new for key, old in entries if (new := self.visit(old)) is not old}
-
-
-def _portable_paths(owner: Any) -> Iterator[tuple[str, Any]]:
-    """The fields with paths that are not masked, if their separators must change."""
-    for name in {"file", "files"} & attrs.fields_dict(type(owner)).keys():
-        old = getattr(owner, name)
-        paths = old if isinstance(old, tuple) else (old,)
-        new = tuple(portable_text(path) if isinstance(path, str) else path for path in paths)
-        if new != paths:
-            yield name, new if paths is old else new[0]
 
 
 def _is_masked(owner: object, name: str) -> bool:

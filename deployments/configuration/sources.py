@@ -5,13 +5,13 @@ import re
 import sys
 from collections.abc import Mapping
 from contextlib import suppress
-from pathlib import Path
 from stat import S_ISREG
 
 from attrs import field, frozen
 
 from splitbrain.configuration.diagnostics import InputError, Place
 from splitbrain.errors import UsageError
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Size limit of one file. It leaves room for rendered charts with their CRDs.

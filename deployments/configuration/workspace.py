@@ -5,7 +5,6 @@ import re
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from itertools import pairwise
-from pathlib import Path
 
 from attrs import define, field, frozen
 
@@ -22,6 +21,8 @@ from splitbrain.configuration.process import Storage
 from splitbrain.configuration.sources import MOST_BYTES, Source, read_source
 from splitbrain.configuration.vocabulary import Vocabulary
 from splitbrain.errors import UsageError
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 
@@ -76,7 +77,7 @@ class Workspace:
 
         Raises UnknownValueError, located at `reference`, if it is outside the root.
         """
-        path = Path(os.path.normpath(path))
+        path = Path(ospath.normpath(path))
         try:
             real = self._resolve(path)
             roots = filter(None, (self.root, *self.other_roots))
@@ -102,7 +103,7 @@ class Workspace:
 
     def generated_entry(self, path: Path) -> Source | list[str] | None:
         """Return a file that a script writes, which is then used, or the names in such a folder."""
-        path = Path(os.path.normpath(path))
+        path = Path(ospath.normpath(path))
         if isinstance(entry := self.generated.get(path), Source):
             self.used |= {str(path), entry.file}
         return entry
@@ -131,7 +132,7 @@ class Workspace:
     def read(self, path: Path) -> Source:
         """Return a file that `find` has located, and mark it as used. Raises InputError."""
         self.used.add(printable(str(path)))
-        if problem := self.refused.get(os.path.abspath(printable(str(path)))):
+        if problem := self.refused.get(ospath.abspath(printable(str(path)))):
             raise UnknownValueError(problem.location, problem.message, problem.fix)
         if path not in self._cache:
             self._cache[path] = read_file(path)
@@ -194,11 +195,11 @@ class Siblings:
         if self.workspace.root is None:
             return None
         file, parts = Path(self.place.file), Path(path.replace("\\", "/")).parts
-        for start in range(1, len(parts)) if os.path.isabs(path) else (0,):
+        for start in range(1, len(parts)) if ospath.isabs(path) else (0,):
             found = self.workspace.find(file.parent.joinpath(*parts[start:]), self.place)
             if found and not (start and found == file):
                 return found
-        if not os.path.isabs(path):
+        if not ospath.isabs(path):
             # The folders of several nodes are often started from the one above, which they share.
             with suppress(InputError):
                 above = self.workspace.find(file.parent.joinpath("..", *parts), self.place)

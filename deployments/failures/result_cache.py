@@ -7,9 +7,9 @@ from contextlib import suppress
 from functools import cache
 from hashlib import sha256
 from importlib import import_module
-from pathlib import Path
 
 from splitbrain.failures.jobs import Job, JobResult
+from splitbrain.host.ospath import Path
 from splitbrain.loading.entry_points import find_entry_point
 from splitbrain.table.native import private_files
 

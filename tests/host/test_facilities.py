@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from splitbrain.host import memory, processes, processors
-from splitbrain.host.files import locked, portable_text, sync
+from splitbrain.host.files import locked, sync
 from splitbrain.host.pages import LARGE_PAGE
 from splitbrain.implementation.driver import Driver, DriverError
 from splitbrain.table.native.buffer import Block
@@ -127,15 +127,6 @@ def test_a_system_without_semaphores_names_the_remedy(monkeypatch, command):
 def test_an_unreadable_list_of_groups_is_no_limit(tmp_path, text):
     (tmp_path / "own").write_text(text)
     assert list(memory.group_room(tmp_path / "own", tmp_path)) == []
-
-
-def test_only_the_paths_in_a_message_get_forward_slashes(monkeypatch):
-    existing = {r"a\b.yml", r"C:\my files\c.yml", r"\\server\share"}
-    with monkeypatch.context() as windows:
-        windows.setattr(os, "sep", "\\")
-        windows.setattr(os.path, "lexists", existing.__contains__)
-        texts = [*map(portable_text, (r"x\n (a\b.yml:3) \\server\share", r"C:\my files\c.yml"))]
-    assert texts == [r"x\n (a/b.yml:3) \\server\share", "C:/my files/c.yml"]
 
 
 def test_a_lock_excludes_others_until_it_is_released(tmp_path):

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Sequence
 from contextlib import suppress
-from pathlib import Path, PurePath
+from pathlib import PurePath
 
 from attrs import evolve
 
@@ -26,6 +26,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Workspace, read_file
 from splitbrain.errors import ConfigurationError
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: A key that no file has. It marks values that are given under the name of their chart.

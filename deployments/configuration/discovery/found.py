@@ -1,13 +1,13 @@
 """The result of searching files for the nodes of supported systems."""
 
 from collections.abc import Iterator
-from pathlib import Path
 
 from attrs import define, field
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Cause, Diagnostic
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host.ospath import Path
 
 
 @define

@@ -4,7 +4,6 @@ import os
 import re
 from collections import defaultdict
 from collections.abc import Callable, Sequence
-from pathlib import Path
 
 from attrs import define, evolve, field
 
@@ -17,6 +16,7 @@ from splitbrain.configuration.settings import Platform
 from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 
 @define

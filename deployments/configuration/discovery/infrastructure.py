@@ -8,7 +8,6 @@ import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
-from pathlib import Path
 
 from attrs import evolve
 
@@ -29,6 +28,7 @@ from splitbrain.configuration.shell.text import LimitError
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 _Evaluation = Callable[[Workspace, Programs], list[Machine]]
 

@@ -3,7 +3,6 @@
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import Factory, define, field
 
@@ -46,6 +45,8 @@ from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.vocabulary import union
 from splitbrain.configuration.workspace import Siblings, Workspace, read_file
 from splitbrain.errors import ConfigurationError, UsageError
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 
@@ -104,7 +105,7 @@ class Inventory:
                 return self
             except LimitExceeded as stop:
                 problem = stop.diagnostic
-            if (file := os.path.abspath(problem.location.file)) in self._refused:
+            if (file := ospath.abspath(problem.location.file)) in self._refused:
                 raise InputError(problem.location, problem.message, problem.fix)
             self._refused[file] = problem
             self.found, self.files = Found(problems=[*self._refused.values()]), 0
@@ -174,8 +175,8 @@ class Inventory:
         rest = {path: root for path, root in self.walked.items() if str(path) not in workspace.used}
         report_overlooked(rest, self.systems, self.found)
         self.found.drop_repeated_problems()
-        read = {os.path.abspath(file) for file in (*workspace.used, *(s.file for s in named if s))}
-        self.omitted = {p: why for p, why in self.omitted.items() if os.path.abspath(p) not in read}
+        read = {ospath.abspath(file) for file in (*workspace.used, *(s.file for s in named if s))}
+        self.omitted = {p: why for p, why in self.omitted.items() if ospath.abspath(p) not in read}
 
     def mentions(self) -> Iterator[Diagnostic]:
         """Yield for each text that names a system why it would have no row."""
@@ -191,7 +192,7 @@ class Inventory:
 
     def _skip_assertions(self, names: Sequence[str]) -> None:
         """A resource with only a status counts only if its file is named."""
-        named = {*map(os.path.normpath, names)}
+        named = {*map(ospath.normpath, names)}
         for problem in [p for p in self.found.problems if p.cause is Cause.ONLY_STATUS]:
             if os.path.exists(problem.location.file) and problem.location.file not in named:
                 self.found.problems.remove(problem)
@@ -215,7 +216,7 @@ class Inventory:
         extension = Path(self.expected.files[0]).suffix if self.expected else ""
         if name not in self._given:
             try:
-                self._given[name] = read_source(os.path.normpath(name), extension)
+                self._given[name] = read_source(ospath.normpath(name), extension)
             except InputError as error:
                 self._given[name] = error
         if isinstance(source := self._given[name], InputError):
@@ -224,10 +225,10 @@ class Inventory:
         return None if self._is_refused(source.file) else source
 
     def _is_refused(self, file: str | Path) -> bool:
-        return os.path.abspath(printable(str(file))) in self._refused
+        return ospath.abspath(printable(str(file))) in self._refused
 
     def _is_new(self, path: str | Path) -> bool:
-        self._seen.add(os.path.abspath(path))
+        self._seen.add(ospath.abspath(path))
         new, self.files = len(self._seen) > self.files, len(self._seen)
         self.progress(self.files)
         return new

@@ -4,7 +4,6 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from functools import cache, lru_cache, partial
-from pathlib import Path
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
@@ -16,6 +15,7 @@ from splitbrain.configuration.scanning import Scan, contains
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import lower_text
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Documentation, schemas, logs, backups, and the tests of a program with their CI services.

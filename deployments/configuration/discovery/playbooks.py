@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import cache, partial
-from pathlib import Path
 
 from attrs import evolve
 
@@ -45,6 +44,8 @@ from splitbrain.configuration.settings import Guess, Platform, Setting, Workload
 from splitbrain.configuration.shell.text import LimitError
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: The steps that a playbook gets if it is unlikely to give a verdict.
@@ -77,9 +78,9 @@ def search(playbooks: Sequence[Source], discovery: Discovery) -> Found:
     covered.update(_unused_roles(runs, playbooks, found, discovery))
     # A playbook may reach its roles through a link, while the tree has them under their own name.
     # A link to a file is another use of it, with the variables of its own folder.
-    real = {os.path.realpath(file) for file in covered}
+    real = {ospath.realpath(file) for file in covered}
     paths = (path for path in discovery.workspace.walked if real and not path.is_symlink())
-    covered |= {str(path) for path in paths if os.path.realpath(path) in real}
+    covered |= {str(path) for path in paths if ospath.realpath(path) in real}
     return evolve(found, covered=covered | clients | {*_disabled(runs, discovery)})
 
 
@@ -163,12 +164,12 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
     """Run each playbook that no other imports on each of its inventories."""
     programs = Assembler(discovery.systems, discovery.workspace).programs
     imported = {
-        os.path.normpath(Path(source.file).parent / name)
+        ospath.normpath(Path(source.file).parent / name)
         for source in playbooks
         for name in _IMPORT.findall(source.text)
     }
     generated = cache(partial(generated_inventories, discovery.workspace))
-    for source in (s for s in playbooks if os.path.normpath(s.file) not in imported):
+    for source in (s for s in playbooks if ospath.normpath(s.file) not in imported):
         if _is_scaffold(Path(source.file)):
             continue
         project = Project(discovery.workspace, source.place(), Budget())
@@ -218,8 +219,8 @@ def _is_run_by_vagrant(playbook: Path, inventory: Path, project: Project) -> boo
     for path in project.workspace.by_name.get("Vagrantfile", ()):
         code = re.sub(r"(?m)^\s*#.*", "", project.read(path).text)
         names = re.findall(r"""\.(?:playbook|inventory_path) *= *["']([^"']+)""", code)
-        given = {os.path.normpath(path.parent / name) for name in names}
-        if "extra_vars" in code and given >= {*map(os.path.normpath, (playbook, inventory))}:
+        given = {ospath.normpath(path.parent / name) for name in names}
+        if "extra_vars" in code and given >= {*map(ospath.normpath, (playbook, inventory))}:
             return True
     return False
 

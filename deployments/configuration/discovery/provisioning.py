@@ -19,6 +19,7 @@ from splitbrain.configuration.platforms import helm, scripts
 from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host import ospath
 from splitbrain.traces.characters import printable
 
 #: Files that are read only for this search.
@@ -133,7 +134,7 @@ def unread(
         charts = (
             s for s in own if any(system.mentioned(m[0]) for m in helm.TERRAFORM.finditer(s.text))
         )
-        folders |= {os.path.normpath(os.path.dirname(source.file)) for source in charts}
+        folders |= {ospath.normpath(os.path.dirname(source.file)) for source in charts}
         on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
         configured = _provides(own, {*Cluster(on_hosts).files, *failed})
         for source in (source for source in own if source.file not in reported):
@@ -168,7 +169,7 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
     for accounted in (helm.TERRAFORM, _PULL, _PROVIDERS):
         code = accounted.sub(lambda match: " " * len(match[0]), code)
     for module in _MODULE.finditer(code):
-        if os.path.normpath(os.path.join(os.path.dirname(source.file), module[1])) in read:
+        if ospath.normpath(ospath.join(os.path.dirname(source.file), module[1])) in read:
             code = code.replace(module[0], " " * len(module[0]))
     if format.startswith("Ansible"):
         code = _TASK.sub(

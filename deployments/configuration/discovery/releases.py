@@ -1,10 +1,8 @@
 """The Helm charts, overlays and declared Compose projects of a tree, each read as one deployment."""
 
-import os
 import re
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
-from pathlib import Path
 
 from attrs import define, evolve, field
 
@@ -18,6 +16,8 @@ from splitbrain.configuration.secrets import Secrets
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import did_you_mean
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: A value of any key that has the form of an image with a version. HOST:PORT has not.
@@ -57,8 +57,8 @@ class Releases:
     def charts(self, folders: Iterable[Path]) -> Found:
         """Read charts with their default values, unless they have a declared release."""
         found = Found()
-        declared = {os.path.abspath(r.folder) for r in self.discovery.workspace.declared.charts}
-        for folder in (folder for folder in folders if os.path.abspath(folder) not in declared):
+        declared = {ospath.abspath(r.folder) for r in self.discovery.workspace.declared.charts}
+        for folder in (folder for folder in folders if ospath.abspath(folder) not in declared):
             found.add(self._chart(ChartRelease(folder)))
         return found
 

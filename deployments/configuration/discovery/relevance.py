@@ -4,7 +4,6 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache, partial
-from pathlib import Path
 
 from splitbrain.configuration.container import Deployment
 from splitbrain.configuration.platforms import (
@@ -19,6 +18,7 @@ from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.sources import PROSE, Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import ConfigurationError
+from splitbrain.host.ospath import Path
 
 _WORD = re.compile(r"\*?[\w.-]+")
 _EDITS = re.compile(r"\b(?:sed|envsubst|yq|perl|awk|patch|tee|python3?)\b|>(?!&| ?/dev/)")

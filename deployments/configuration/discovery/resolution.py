@@ -5,7 +5,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from pathlib import Path, PurePath
+from pathlib import PurePath
 
 from attrs import Factory, define, evolve, field
 
@@ -47,6 +47,8 @@ from splitbrain.configuration.sources import PROSE, Source
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 
 def is_loaded(source: Source, found: Found) -> bool:
@@ -237,7 +239,7 @@ class Resolver:
         if nodes:
             used |= self.workspace.used
         elif container.build and isinstance(container.build.dockerfile, PurePath):
-            used.add(os.path.normpath(container.build.dockerfile))
+            used.add(ospath.normpath(container.build.dockerfile))
         self.workspace.used = used
         return nodes
 

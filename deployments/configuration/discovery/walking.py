@@ -6,7 +6,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from fnmatch import translate
 from hashlib import file_digest
-from pathlib import Path
 
 from attrs import define, evolve, field, frozen
 from pathspec import GitIgnoreSpec, PathSpec
@@ -16,6 +15,8 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place, unknown
 from splitbrain.configuration.discovery import provisioning
 from splitbrain.configuration.sources import PROSE
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Folders that are not searched, with the reason.
@@ -105,7 +106,8 @@ class Walk:
         markers = [system.distribution.marker for system in self.systems if system.distribution]
         count, charts = 0, dict[str, _Chart]()
         for here, folders, names in os.walk(root, onerror=self._unlisted):
-            absolute = os.path.abspath(here)
+            here = str(Path(here))
+            absolute = ospath.abspath(here)
             git = inherited.pop(here).enter(absolute)
             chart = self._chart(Path(here), names, charts.pop(here, None))
             written, subfolders, kept = _written_files(Path(here), names), set(folders), set()
@@ -130,8 +132,8 @@ class Walk:
                 elif is_folder or name in written or is_candidate(name) or settings.match(name):
                     self.omitted[path] = reason
             folders[:] = sorted(kept.intersection(folders))
-            inherited |= {os.path.join(here, name): git for name in folders}
-            charts |= {os.path.join(here, name): chart for name in folders if chart}
+            inherited |= {str(Path(here, name)): git for name in folders}
+            charts |= {str(Path(here, name)): chart for name in folders if chart}
             for name in sorted(kept.intersection(names)):
                 self.seen.append(path := Path(here, name))
                 if not (is_candidate(name) or settings.match(name)):
@@ -145,9 +147,9 @@ class Walk:
 
     def _exclusions(self, root: Path) -> list[tuple[str, _Ignores]]:
         """Return the user's patterns, each with its reason. Naming a folder overrides the file's."""
-        given = tuple((os.path.abspath(base), _patterns(self.exclude)) for base in (root, "."))
-        declared = ((os.path.abspath(self.declared.root or "."), _patterns(self.declared.exclude)),)
-        applies = self.declared.exclude and not _is_ignored(f"{os.path.abspath(root)}/", declared)
+        given = tuple((ospath.abspath(base), _patterns(self.exclude)) for base in (root, "."))
+        declared = ((ospath.abspath(self.declared.root or "."), _patterns(self.declared.exclude)),)
+        applies = self.declared.exclude and not _is_ignored(f"{ospath.abspath(root)}/", declared)
         return [
             *([("--exclude", given)] if self.exclude else []),
             *([("excluded in the settings file", declared)] if applies else []),
@@ -195,10 +197,10 @@ def _unsearched_folder(
     if _TESTS.fullmatch(path.name) and not is_environment:
         return "tests and their data"
     if path.is_symlink():
-        inside = Path(os.path.realpath(path)).is_relative_to(os.path.realpath(root))
+        inside = Path(ospath.realpath(path)).is_relative_to(ospath.realpath(root))
         return "" if inside else "a link to a folder elsewhere"
     return "build output or a vendored release" * _is_derived(
-        os.path.join(".", path.parent), path.name, markers
+        ospath.join(".", path.parent), path.name, markers
     )
 
 
@@ -305,7 +307,7 @@ def _read_index(git: Path) -> bytes:
 
 def _outer_rules(root: Path) -> _GitRules:
     """Return the rules of the enclosing repository, unless they ignore the named folder itself."""
-    absolute, rules = Path(os.path.abspath(root)), _GitRules()
+    absolute, rules = Path(ospath.abspath(root)), _GitRules()
     for folder in reversed(absolute.parents):
         if rules.repository or os.path.exists(folder / ".git"):
             rules = rules.enter(str(folder))
@@ -314,7 +316,7 @@ def _outer_rules(root: Path) -> _GitRules:
 
 def is_git_ignored(folder: Path, root: Path) -> bool:
     """Whether the `.gitignore` files in `root` and below may keep a folder's settings out of Git."""
-    absolute, rules = Path(os.path.abspath(folder)), _GitRules()
+    absolute, rules = Path(ospath.abspath(folder)), _GitRules()
     for parent in (p for p in reversed(absolute.parents) if p.is_relative_to(root.resolve())):
         rules = rules.enter(str(parent))
     return any(_is_ignored(f"{absolute}/{name}", rules.ignores) for name in ("", "a.json", "a.hcl"))

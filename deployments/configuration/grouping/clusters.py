@@ -19,6 +19,7 @@ from splitbrain.configuration.rules.quorum import is_local, parse_address
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.errors import ConfigurationError
+from splitbrain.host import ospath
 
 #: How many folders may lie between a host's folder and its settings file.
 _HOST_DEPTH = 4
@@ -114,12 +115,10 @@ def cluster_of(system: SystemSpec, nodes: Sequence[Node], model: str = "") -> Cl
 
 
 def _member(index: int, system: SystemSpec, node: Node, running: set[str]) -> _Member:
-    path = os.path.abspath(node.place.file)
+    path = ospath.abspath(node.place.file)
     scope = node.workload.scope if node.workload.scope in running else ""
     variant = variant_of(path)
-    return _Member(
-        index, node, membership(system, node), scope, (*path.split(os.sep)[:-1],), variant
-    )
+    return _Member(index, node, membership(system, node), scope, (*path.split("/")[:-1],), variant)
 
 
 def _merge(groups: Sequence[_Group], keys: Callable[[_Group], Iterable[Hashable]]) -> list[_Group]:

@@ -5,7 +5,6 @@ import re
 from collections.abc import Sequence
 from enum import IntEnum, auto
 from functools import cached_property
-from pathlib import Path
 
 from attrs import define
 
@@ -16,6 +15,8 @@ from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.settings import DEFINITIONS, Platform
 from splitbrain.configuration.sources import lower_text, variant_of
 from splitbrain.configuration.system import CheckSpec, SystemSpec
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 #: Folders that sort the files of one project by their kind.
 _SUBFOLDER = re.compile(
@@ -69,7 +70,7 @@ class Entry:
             # A role's Compose template may have been read as it is, and not for a playbook's hosts.
             unrendered = self.problems and re.search(r"/templates/.*\.j2$", file)
             scope = self.cluster.nodes[0].workload.scope
-            if unrendered and os.path.abspath(scope) == os.path.abspath(file):
+            if unrendered and ospath.abspath(scope) == ospath.abspath(file):
                 return Kind.LAUNCHER
             return min(map(_kind, self.servers), default=Kind.DEPLOYMENT)
         if self.rendered_name == self.system.files[0]:
@@ -81,7 +82,7 @@ class Entry:
         """The folder of its project. A machine's is that of its Vagrantfile or root module."""
         workloads = (node.workload for node in self.cluster.nodes[:1])
         file = next((w.scope for w in workloads if w.platform in DEFINITIONS), "")
-        folder = Path(os.path.abspath(file or _MODULE.sub("main.tf", self.place.file))).parent
+        folder = Path(ospath.abspath(file or _MODULE.sub("main.tf", self.place.file))).parent
         while folder != Path.cwd() and _SUBFOLDER.fullmatch(folder.name.lower()):
             folder = folder.parent
         return folder.parts

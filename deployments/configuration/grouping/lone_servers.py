@@ -1,10 +1,8 @@
 """Single servers that look like members of one cluster, although nothing that was read joins them."""
 
-import os
 import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
-from pathlib import Path
 
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Place
@@ -12,6 +10,8 @@ from splitbrain.configuration.grouping.clusters import membership
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import lower_text
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: The number in the name of one host's folder or file.
@@ -52,7 +52,7 @@ def _listed(
     clusters: Sequence[Cluster], files: Collection[Path]
 ) -> Iterator[tuple[list[Cluster], str]]:
     """Find the first list of addresses, below the deployment's folder, that names several."""
-    folder = os.path.commonpath([Path(c.place.file).absolute().parent for c in clusters])
+    folder = ospath.commonpath([Path(c.place.file).absolute().parent for c in clusters])
     for path in (path for path in files if path.absolute().is_relative_to(folder)):
         for number, line in enumerate(lower_text(path).split("\n"), 1):
             for addresses in () if _MONITORING.search(line) else _ADDRESSES.findall(line):

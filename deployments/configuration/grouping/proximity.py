@@ -13,6 +13,7 @@ from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import Cause
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import variant_of
+from splitbrain.host import ospath
 
 #: How many folders below their common folder two files of one project may lie.
 _REACH = 4
@@ -21,7 +22,7 @@ _REACH = 4
 def folder(group: Sequence[Node]) -> PurePath:
     """Return the absolute folder of a group's first server, or else of its first fragment."""
     node = next((node for node in group if not node.fragment), group[0])
-    return _parent(os.path.abspath(node.place.file))
+    return _parent(ospath.abspath(node.place.file))
 
 
 @lru_cache(maxsize=4096)
@@ -58,7 +59,7 @@ def join_hosts(
         members = [membership(node) for node in group if node.count and not node.fragment]
         peers = frozenset(peer for member in members for peer in member.peers)
         if len(members) < len(peers) and all(member.name for member in members):
-            key = peers, variant_of(os.path.abspath(group[0].place.file))
+            key = peers, variant_of(ospath.abspath(group[0].place.file))
             parts[key].append((group, [member.name for member in members]))
     for (first, names), *others in parts.values():
         names = names + [name for _, own in others for name in own]
@@ -78,7 +79,7 @@ def without_init_scripts(nodes: Sequence[Node]) -> list[Node]:
         return frozenset((s.name, s.text, s.place) for s in node.document.settings.values())
 
     def roles(file: str) -> str:
-        match = re.match(r"(.*/roles)/[^/]+/templates/", os.path.abspath(file))
+        match = re.match(r"(.*/roles)/[^/]+/templates/", ospath.abspath(file))
         return match[1] if match else ""
 
     def repeats(node: Node) -> bool:

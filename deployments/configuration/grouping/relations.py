@@ -10,7 +10,6 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from enum import Enum
 from itertools import takewhile
-from pathlib import Path
 
 from attrs import frozen
 
@@ -21,6 +20,7 @@ from splitbrain.configuration.grouping.clusters import group
 from splitbrain.configuration.grouping.entries import LAUNCHERS, Entry, Kind
 from splitbrain.configuration.sources import lower_text
 from splitbrain.configuration.system import SystemSpec
+from splitbrain.host.ospath import Path
 
 #: Limit on the entries that one is compared with.
 _MAX_ENTRIES = 300

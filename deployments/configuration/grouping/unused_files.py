@@ -7,7 +7,6 @@ from collections import defaultdict
 from collections.abc import Sequence
 from contextlib import suppress
 from fnmatch import fnmatchcase
-from pathlib import Path
 
 from attrs import evolve
 
@@ -20,6 +19,7 @@ from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import CheckSpec, SystemSpec
 from splitbrain.errors import ConfigurationError
+from splitbrain.host.ospath import Path
 
 _PLACEHOLDER = re.compile(r"\$\{[^}]*\}|\$\w+|\{+[^{}]*\}+|<[^<>]*>|[%@]+\w+[%@]+|\b[A-Z_]{2,}\b")
 _COPIES = {"sample", "example", "template", "bak", "bk", "orig", "dist"}

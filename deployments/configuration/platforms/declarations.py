@@ -4,7 +4,6 @@ import os
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 from attrs import evolve
 
@@ -20,6 +19,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Limit on the containers of a manifest, or of a Compose project over all its profiles.
@@ -77,7 +78,7 @@ def collecting(diagnostics: list[Diagnostic]) -> Iterator[None]:
 
 def path_of(source: Source) -> Path:
     """Return the path of a source in the form that `Workspace.find` gives."""
-    return Path(os.path.normpath(source.file))
+    return Path(ospath.normpath(source.file))
 
 
 def resolved(value: Tree) -> str:
@@ -102,7 +103,7 @@ def read_reference(reference: Tree, folder: Path, workspace: Workspace) -> Sourc
 
 def command_folder(name: Tree) -> Path:
     """Return the folder of the command that names a file, or the one above if only that has it."""
-    folder = Path(os.path.normpath(name.place.file)).parent
+    folder = Path(ospath.normpath(name.place.file)).parent
     return next((f for f in (folder, folder.parent) if os.path.lexists(f / name.text)), folder)
 
 

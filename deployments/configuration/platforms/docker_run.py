@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 from posixpath import normpath
 
 from attrs import evolve
@@ -25,6 +24,7 @@ from splitbrain.configuration.shell.text import (
     to_setting,
     to_source,
 )
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 _FLAGS = re.compile(

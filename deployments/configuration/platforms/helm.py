@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import reduce
 from itertools import pairwise
-from pathlib import Path
 
 from attrs import evolve, frozen
 
@@ -18,6 +17,8 @@ from splitbrain.configuration.platforms.declarations import command_folder, path
 from splitbrain.configuration.platforms.kubernetes import kustomization
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _COMMAND = re.compile(r"(?m)^(?![ \t@]*echo)[^#\n]*?\bhelm3? ((?:\\\n|[^\n;&|#])*)")
 _OWN_FOLDER = re.compile(
@@ -111,7 +112,7 @@ def _in_repository(name: Tree) -> Tree:
     folder = Path(name.place.file).parent
     for root in (folder, *folder.parents) if match else ():
         if match and os.path.isfile(root / match[1]):
-            return evolve(name, data=os.path.relpath(root / match[1], folder), missing=())
+            return evolve(name, data=ospath.relpath(root / match[1], folder), missing=())
     return Tree(name.place)
 
 

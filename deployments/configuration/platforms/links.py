@@ -6,7 +6,6 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from fnmatch import fnmatchcase
-from pathlib import Path
 
 from attrs import define, evolve, field
 
@@ -21,6 +20,8 @@ from splitbrain.configuration.platforms.declarations import path_of
 from splitbrain.configuration.settings import Guess, Setting, with_id
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 _BUILD = re.compile(r"\b(?:docker|podman) (?:image |buildx )?build ((?:\\\n|[^\n;&|`])*)")
@@ -241,7 +242,7 @@ def _recipe(build: Build) -> tuple[str, ...]:
     file = build.dockerfile
     arguments = sorted(f"{name}={value.text}" for name, value in build.arguments.items())
     return (
-        os.path.normpath(file) if isinstance(file, Path) else str(file.place()),
+        ospath.normpath(file) if isinstance(file, Path) else str(file.place()),
         build.target,
         *arguments,
     )
@@ -330,7 +331,7 @@ def with_templates(container: Container, workspace: Workspace) -> Container:
     for mount in container.mounts:
         path = mount.path
         with suppress(InputError):
-            if path and path.suffix and Path(os.path.normpath(path)) not in workspace.generated:
+            if path and path.suffix and Path(ospath.normpath(path)) not in workspace.generated:
                 names = (path, *(path.with_name(f"{path.name}.{word}") for word in _SAMPLES))
                 found = [file for name in names if (file := workspace.find(name, mount.place))]
                 if len(found) == 1 and found[0].name != path.name:

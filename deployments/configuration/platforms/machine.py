@@ -3,7 +3,6 @@
 import posixpath
 import re
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 
 from attrs import define, evolve, field
 
@@ -26,6 +25,7 @@ from splitbrain.configuration.shell.text import (
     split_lines,
 )
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 #: Vagrant uploads a script to /tmp, where it may find files that were uploaded before.
 _SCRIPT = "/tmp/provisioning-script"

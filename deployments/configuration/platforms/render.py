@@ -7,7 +7,6 @@ import subprocess
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from splitbrain.configuration.declared import ChartRelease
@@ -20,6 +19,8 @@ from splitbrain.configuration.platforms.kubernetes.kustomization import (
 )
 from splitbrain.configuration.sources import MOST_BYTES, Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 MAX_SECONDS = 60.0
@@ -45,7 +46,7 @@ def build(folder: Path, workspace: Workspace) -> Source:
     """Build a kustomization. Every line is located at its main file. Raises InputError."""
     main = kustomization.read_in(folder, Place(printable(str(folder)), 1), workspace)
     _require_local(main, workspace)
-    command = ["kustomize", "build", os.path.abspath(folder)]
+    command = ["kustomize", "build", ospath.abspath(folder)]
     return Source(main.file, _run(command, main.place()), line=1, name="rendered.yaml")
 
 
@@ -57,7 +58,7 @@ def template(release: ChartRelease, workspace: Workspace) -> Source:
     # Helm gets copies, because it splits a path at commas and fetches one that looks like a URL.
     copies = {f"values-{number}.yaml": source.text for number, source in enumerate(values)}
     command = [
-        *("helm", "template", release.name or "release-name", os.path.abspath(folder)),
+        *("helm", "template", release.name or "release-name", ospath.abspath(folder)),
         *([f"--namespace={release.namespace}"] if release.namespace else []),
         *(f"--values={name}" for name in copies),
         *release.values.options,
@@ -69,7 +70,7 @@ def template(release: ChartRelease, workspace: Workspace) -> Source:
 
 def fetch_command(chart: Path) -> str:
     """Return the command that fetches a chart's dependencies."""
-    return f"helm dependency update {shlex.quote(printable(os.path.join('.', chart)))}"
+    return f"helm dependency update {shlex.quote(printable(ospath.join('.', chart)))}"
 
 
 def _helm_options(folder: Path, place: Place, workspace: Workspace) -> list[str]:
@@ -91,7 +92,7 @@ def _require_local(main: Source, workspace: Workspace) -> None:
     while waiting:
         source, folder = waiting.pop()
         # kustomize resolves `..` after following links.
-        folder = folder if str(folder.resolve()) == os.path.abspath(folder) else folder.resolve()
+        folder = folder if str(folder.resolve()) == ospath.abspath(folder) else folder.resolve()
         for document in load(source, unique_keys=True):
             for key, reference in kustomization.references(document):
                 found = _follow(key, reference, folder, workspace)
@@ -136,7 +137,7 @@ def _run(command: list[str], place: Place, files: Mapping[str, str] | None = Non
                 Path(scratch, name).write_text(text, "utf-8")
             with output.open("wb") as stdout, errors.open("wb") as stderr:
                 process = subprocess.Popen(
-                    [os.path.abspath(program), *command[1:]],
+                    [ospath.abspath(program), *command[1:]],
                     stdin=subprocess.DEVNULL,
                     stdout=stdout,
                     stderr=stderr,

@@ -4,7 +4,6 @@ import os
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from pathlib import Path
 
 from attrs import evolve
 
@@ -27,6 +26,8 @@ from splitbrain.configuration.shell.text import (
 )
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _SUBCOMMANDS = (
     "build",
@@ -74,7 +75,7 @@ def load(
     """
     state = processes.host_state(workspace, source.place())
     state.files = evolve(state.files, directory=_directory(source, state.files))
-    state.script, state.arguments = os.path.abspath(source.file), None
+    state.script, state.arguments = ospath.rooted(source.file), None
     if re.match(r"#![^\n]*\b(?:da)?sh\b", source.text):
         state.options = frozenset({"xpg_echo"})
     packages.install(_preinstalled(source.text, programs), state, programs, source.place())
@@ -282,7 +283,7 @@ def _command(launch: Launch) -> Iterator[Command]:
     if folder := files.provided.local(files.directory):
         words = (word.text for word in launch.words)
         relative = (
-            os.path.relpath(w, files.directory) if files.provided.local(w) else w for w in words
+            ospath.relpath(w, files.directory) if files.provided.local(w) else w for w in words
         )
         source = Source(
             str(folder / "command"), render(" ".join(relative)), places=(launch.state.place,)

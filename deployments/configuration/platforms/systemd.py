@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 
 from attrs import evolve
 
@@ -27,6 +26,7 @@ from splitbrain.configuration.shell.text import (
 )
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 _QUOTED = r""""((?:\\.|[^"\\])*)"|'([^']*)'"""

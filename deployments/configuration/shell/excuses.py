@@ -1,7 +1,6 @@
 """Guesses about unread commands and undecided conditions, for the systems that are spared."""
 
 from collections.abc import Callable
-from pathlib import Path
 
 from attrs import evolve
 
@@ -11,6 +10,7 @@ from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.shell.filesystem import File
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import flatten
+from splitbrain.host.ospath import Path
 
 #: The end of a script, and the assumptions made.
 Result = tuple[State, tuple[str, ...]]

@@ -4,7 +4,6 @@ import os
 import posixpath
 import re
 from functools import lru_cache
-from pathlib import Path
 from posixpath import normpath
 
 from attrs import evolve, field, frozen
@@ -21,6 +20,8 @@ from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.process import Storage, Volume
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings, Workspace, read_file
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: A file, the names in a directory, or nothing.
@@ -67,15 +68,15 @@ class Provided:
     @property
     def home(self) -> str:
         """The absolute folder of a host's script."""
-        return os.path.dirname(os.path.abspath(self.place.file))
+        return os.path.dirname(ospath.rooted(self.place.file))
 
     def local(self, path: str) -> Path | None:
         """Return the workspace's spelling of a host's path, if it is inside the workspace."""
         root = self.workspace.root
-        if root is None or self.guest or below(path, os.path.abspath(root)) is None:
+        if root is None or self.guest or below(path, ospath.rooted(root)) is None:
             return None
-        relative = os.path.relpath(path, self.home)
-        return Path(os.path.normpath(Path(self.place.file).parent / relative))
+        relative = ospath.relpath(path, self.home)
+        return Path(ospath.normpath(Path(self.place.file).parent / relative))
 
     def mount(self, path: str) -> Mount | None:
         """Return the innermost mount that covers a path."""

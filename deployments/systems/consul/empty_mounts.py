@@ -3,7 +3,6 @@
 import re
 from collections.abc import Sequence
 from itertools import chain
-from pathlib import Path
 from posixpath import dirname, normpath
 
 from attrs import evolve
@@ -19,6 +18,7 @@ from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.sources import PROSE
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 _STOCK = r"(?:.*/)?(?:library|hashicorp|bitnami\w*)/consul|consul"

@@ -4,7 +4,6 @@ import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve
 
@@ -19,6 +18,8 @@ from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Document, Setting, Workload, items
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.consul.role_values import with_role_values
 from splitbrain.models.systems.consul.settings import ADDRESSES, AUTO_JOIN, EXPECT, JOINS, SCHEMA
 from splitbrain.models.systems.consul.templates import for_server
@@ -177,7 +178,7 @@ def _host_folder(document: Document, files: Files) -> str:
 
 
 def _is_drop_in(source: Source) -> bool:
-    return os.path.dirname(os.path.abspath(source.file)).endswith(".d")
+    return os.path.dirname(ospath.abspath(source.file)).endswith(".d")
 
 
 def _neighbours(source: Source, files: Files) -> Iterator[tuple[str, Document]]:

@@ -5,8 +5,6 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import product
-from os.path import commonpath
-from pathlib import Path
 
 from attrs import evolve
 
@@ -15,6 +13,7 @@ from splitbrain.configuration.diagnostics import Cause, InputError, unknown
 from splitbrain.configuration.settings import DEFINITIONS, Guess, Platform
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
+from splitbrain.host.ospath import Path, commonpath
 from splitbrain.models.systems.consul.empty_mounts import on_host
 from splitbrain.models.systems.consul.files import is_server
 from splitbrain.models.systems.consul.launch import CLIENT, absent_folder

@@ -3,13 +3,13 @@
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.workspace import Workspace, read_file
+from splitbrain.host.ospath import Path
 
 _VALUE = r"(?:[\w.:/-]|\$\$?\w+|\$\$?\{\w+\})+"
 _FLAG = re.compile(rf" *(--?(?:(?:retry-)?join(?:-wan)?|recursor))[= ]{_VALUE} *")

@@ -1,7 +1,6 @@
 """The constants of an Ansible role, for a template that no playbook with an inventory renders."""
 
 import re
-from pathlib import Path
 
 from attrs import evolve
 
@@ -9,6 +8,7 @@ from splitbrain.configuration.process import Files
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
+from splitbrain.host.ospath import Path
 
 #: A setting that decides a verdict, whose whole value is a variable.
 _SETTING = re.compile(

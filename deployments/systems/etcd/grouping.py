@@ -4,7 +4,6 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve
 
@@ -16,6 +15,7 @@ from splitbrain.configuration.settings import Guess, Platform, with_id
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
 from splitbrain.errors import ConfigurationError
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.etcd import growth
 from splitbrain.models.systems.etcd.embedded import KUBEADM, SIGNS
 from splitbrain.models.systems.etcd.kubeadm import SINGLE, STACKED

@@ -23,6 +23,7 @@ from splitbrain.configuration.settings import Document, Note, Workload, items
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.errors import ConfigurationError
+from splitbrain.host import ospath
 from splitbrain.models.systems.eureka.servers import Server
 from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
 from splitbrain.models.systems.eureka.topology import clusters
@@ -179,7 +180,7 @@ def _profiles(
     nodes = []
     for group in [group for group in groups if own in group] if own else chosen:
         first = group[0].node
-        scope = f"{os.path.abspath(first.place.file)}:{first.place.line} {first.workload.name}"
+        scope = f"{ospath.abspath(first.place.file)}:{first.place.line} {first.workload.name}"
         for server in group:
             notes = (*server.node.workload.notes, *[note] * bool(unchecked and group in chosen))
             node = evolve(

@@ -3,11 +3,9 @@
 Their packaged settings are those of the Maven or Gradle module from which they are built.
 """
 
-import os
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve, frozen
 
@@ -29,6 +27,8 @@ from splitbrain.configuration.settings import Setting, require_variables
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings, Workspace
 from splitbrain.errors import ConfigurationError
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.eureka import inputs
 from splitbrain.models.systems.eureka.servers import SERVER_NAME
 from splitbrain.models.systems.eureka.settings import APPLICATION, PRESERVATION, SCHEMA
@@ -95,9 +95,9 @@ def _names(process: Process) -> list[str]:
 def _module(process: Process, workspace: Workspace) -> Module | None:
     """Return the module with the process's name, or with its start command, or the only server."""
     place, names = process.workload.place, _names(process)
-    command = Path(os.path.abspath((process.argv[0].place if process.argv else place).file))
+    command = Path(ospath.abspath((process.argv[0].place if process.argv else place).file))
     for modules in _modules(Path(place.file).parent, workspace, place):
-        folders = {Path(os.path.abspath(module.folder)): module for module in modules}
+        folders = {Path(ospath.abspath(module.folder)): module for module in modules}
         by_name = [
             [m for f, m in folders.items() if canonical(f.name) == canonical(n)] for n in names
         ]

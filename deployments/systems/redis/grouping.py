@@ -4,7 +4,6 @@ import os
 import re
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
-from pathlib import Path
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import InputError
@@ -12,6 +11,8 @@ from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Guess, Platform
 from splitbrain.configuration.sources import variant_of
 from splitbrain.configuration.system import Grouping
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.redis import roles
 from splitbrain.models.systems.redis.cluster.mentions import MENTION, add_mentions
 from splitbrain.models.systems.redis.cluster.topology import members
@@ -259,11 +260,11 @@ def _host_key(group: Group) -> Hashable:
 
 def _instances(sentinels: Group, unwatched: Sequence[Group], role: str) -> Group:
     """Return the nearest instances that the monitored address leads to."""
-    addresses, file = _monitored(sentinels), os.path.abspath(sentinels[0].place.file)
+    addresses, file = _monitored(sentinels), ospath.abspath(sentinels[0].place.file)
     ranked: dict[int, list[Group]] = defaultdict(list)
     for group in unwatched:
-        other = os.path.abspath(group[0].place.file)
-        distance = os.path.relpath(file, os.path.commonpath([file, other])).count(os.sep)
+        other = ospath.abspath(group[0].place.file)
+        distance = ospath.relpath(file, ospath.commonpath([file, other])).count("/")
         fits = role in _possible_roles(group) and _roles(group).isdisjoint(_roles(sentinels))
         near = other != file and distance <= 2 and variant_of(file) == variant_of(other)
         if fits and near and any(_leads_to(address, group) for address in addresses):

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.conclusions import Membership
@@ -11,6 +10,7 @@ from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Platform
 from splitbrain.configuration.sources import Source
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.redis.command import REPLICATE
 from splitbrain.models.systems.redis.settings import (
     ADDED_REPLICA,

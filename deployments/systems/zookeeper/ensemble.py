@@ -2,12 +2,12 @@
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
 
 from attrs import frozen
 
 from splitbrain.configuration.diagnostics import ContradictionError, InputError
 from splitbrain.configuration.rules.quorum import is_local
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.zookeeper.members import Entry
 from splitbrain.models.systems.zookeeper.servers import Server
 from splitbrain.models.zab.layout import Rule

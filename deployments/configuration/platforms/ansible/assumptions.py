@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
 from attrs import evolve
@@ -14,6 +13,7 @@ from splitbrain.configuration.platforms.ansible.task import FREE, Task
 from splitbrain.configuration.shell.filesystem import File
 from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import flatten
+from splitbrain.host.ospath import Path
 
 
 def spare_settings(before: State, after: State, is_relevant: Callable[[str], bool]) -> bool:

@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator
 from contextlib import suppress
-from pathlib import Path
 
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.platforms.ansible.scope import Scope
@@ -10,6 +9,7 @@ from splitbrain.configuration.platforms.ansible.task import FREE, Task, parse
 from splitbrain.configuration.platforms.ansible.values import FAILURES, to_text
 from splitbrain.configuration.shell.text import known
 from splitbrain.configuration.sources import Source
+from splitbrain.host.ospath import Path
 
 _FOLDERS = {
     "template": "templates",

@@ -1,10 +1,8 @@
 """The inventories that Terraform writes with a `local_file`."""
 
-import os
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve
 
@@ -19,6 +17,8 @@ from splitbrain.configuration.platforms.terraform.root import declared, roots, v
 from splitbrain.configuration.shell.text import UNKNOWN, LimitError, known, names
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _NAME = re.compile(r"(?i)(?:host|inventor)[^/]*(?:/[^/]+)?$|\.ini$")
 #: An attribute with one name or address of a machine.
@@ -44,7 +44,7 @@ def _written(file: Instance) -> Iterator[Inventory]:
         name, configuration = known(to_text(file.argument("filename"))), file.module.configuration
         if not (file.counted and _NAME.search(name)):
             return
-        path = Path(os.path.normpath(configuration.folder / name))
+        path = Path(ospath.normpath(configuration.folder / name))
         text = UNKNOWN.sub(lambda m: _filled(m, file), to_text(file.argument("content")))
         source = Source(str(path), text, places=(file.block.place,) * (text.count("\n") + 1))
         inventory = Inventory(path, writer=file.block.place)
@@ -65,7 +65,7 @@ def _filled(unknown: re.Match[str], file: Instance) -> str:
 def _is_near(inventory: Inventory, project: Project) -> bool:
     """Whether it is written where the playbook's own inventories would be."""
     return Path(project.place.file).parent in inventory.path.parents[:3] or (
-        inventory.path in map(Path, map(os.path.normpath, project.option("inventory")))
+        inventory.path in map(Path, map(ospath.normpath, project.option("inventory")))
     )
 
 

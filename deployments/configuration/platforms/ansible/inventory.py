@@ -8,7 +8,6 @@ from contextlib import suppress
 from fnmatch import fnmatchcase
 from functools import partial
 from itertools import islice
-from pathlib import Path
 from typing import Any
 
 from attrs import define, evolve, field
@@ -25,6 +24,7 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.ansible.project import Project, mapping
 from splitbrain.configuration.shell.text import limit
 from splitbrain.configuration.sources import Source
+from splitbrain.host.ospath import Path
 
 _NAME = re.compile(
     r"(?i).*(?:host|inventor).*|inv|targets|clusters|env\w*|prod\w*|stag\w*|dev\w*|.*\.(?:ini|inv)"

@@ -5,7 +5,6 @@ import re
 import shlex
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
 from attrs import evolve, frozen
@@ -34,6 +33,7 @@ from splitbrain.configuration.shell.text import (
     origin,
     split_lines,
 )
+from splitbrain.host.ospath import Path
 
 #: Modules that name a path without changing a settings file there.
 _HARMLESS = re.compile(

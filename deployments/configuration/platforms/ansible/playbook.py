@@ -5,7 +5,6 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Container, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from pathlib import Path
 from typing import Any
 
 from attrs import Factory, define, evolve, field
@@ -52,6 +51,7 @@ from splitbrain.configuration.shell.state import State
 from splitbrain.configuration.shell.text import Text, is_known, known, placeholder
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 _INCLUDES = ("include", "include_tasks", "import_tasks", "include_role", "import_role")
 #: If one of these cannot be evaluated, any system may be affected.

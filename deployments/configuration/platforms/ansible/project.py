@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from fnmatch import fnmatchcase
 from functools import cached_property, lru_cache
-from pathlib import Path
 from typing import Any
 
 from attrs import define, field
@@ -19,6 +18,8 @@ from splitbrain.configuration.platforms.expressions import is_unknown
 from splitbrain.configuration.shell.text import UNKNOWN, is_known
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 SUFFIXES = ("", ".yml", ".yaml", ".json")
 _PROJECT_MARKS = (".git", "ansible.cfg", "roles", "group_vars", "inventory", "inventories", "hosts")
@@ -44,7 +45,7 @@ class Project:
         with suppress(InputError):
             return (
                 self.workspace.find(path, self.place)
-                if os.path.exists(os.path.normpath(path))
+                if os.path.exists(ospath.normpath(path))
                 else None
             )
         return None

@@ -1,12 +1,12 @@
 """Finds a role, its dependencies and its variables."""
 
 import re
-from pathlib import Path
 
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.ansible.project import Project
 from splitbrain.configuration.platforms.ansible.scope import Scope
 from splitbrain.configuration.settings import Guess
+from splitbrain.host.ospath import Path
 
 
 def find(name: str, scope: Scope) -> list[Path]:

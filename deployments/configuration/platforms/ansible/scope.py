@@ -4,7 +4,6 @@ import json
 import os
 import re
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
 from attrs import define, evolve, field, frozen
@@ -30,6 +29,8 @@ from splitbrain.configuration.shell.text import (
     origin,
     placeholder,
 )
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 Variables = Mapping[str, Any]
 _IP = re.compile(r"[\d.]+")
@@ -198,7 +199,7 @@ class Scope:
             (here, *self.folders) if kind == "tasks" else (*self.folders[:-1], here, *self.folders)
         )
         if name.startswith("/") and not here.is_absolute():
-            name, bases = os.path.relpath(name), (Path(),)
+            name, bases = ospath.relpath(name), (Path(),)
         return self.project.search(name, (f for base in bases for f in (base / kind, base)))
 
     def load(self, name: str, place: Place) -> dict[str, Any]:

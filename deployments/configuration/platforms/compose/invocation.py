@@ -3,7 +3,6 @@
 import os
 import re
 from collections.abc import Iterable
-from pathlib import Path
 
 from attrs import evolve
 
@@ -16,6 +15,8 @@ from splitbrain.configuration.platforms.declarations import collecting, path_of,
 from splitbrain.configuration.platforms.dotenv import read_dotenv
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _QUOTED = re.compile(r"\bdocker[- ]compose +(?:scale |up\b[^\n`]{0,200}?--scale[ =])[^\n`#]*")
 _STACK = re.compile(r"\bdocker stack deploy [^\n`]{0,200}?(?:-c|--compose-file)[= ]([\w./-]+)")
@@ -60,7 +61,7 @@ def quoted_counts(readme: Source) -> list[Command]:
 def mark_stacks(projects: Iterable[Project], texts: Iterable[Source]) -> None:
     """Mark the projects that these commands and READMEs deploy to a Swarm."""
     deployed = {
-        Path(os.path.normpath(path_of(text).parent / name))
+        Path(ospath.normpath(path_of(text).parent / name))
         for text in texts
         for name in _STACK.findall(text.text)
     }
@@ -78,7 +79,7 @@ def invoked(
     paths = [folder / name for name in files[:1]] or [
         f / name for f in (folder, *folder.parents) for name in DEFAULTS
     ]
-    first = next((Path(os.path.normpath(path)) for path in paths if os.path.exists(path)), None)
+    first = next((Path(ospath.normpath(path)) for path in paths if os.path.exists(path)), None)
     plain = next((project for project in projects if path_of(project.sources[0]) == first), None)
     if plain is None:
         return None

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 
 from attrs import evolve
 
@@ -14,6 +13,7 @@ from splitbrain.configuration.platforms.compose.project import Project, Service
 from splitbrain.configuration.platforms.compose.syntax import anchor
 from splitbrain.configuration.platforms.declarations import holds_settings, resolved
 from splitbrain.configuration.process import Storage, Volume
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 _CERTIFICATE = re.compile(r"(?i)\.(?:crt|key|pem|p12|jks)$|^\$\{\w*cert\w*\}$")

@@ -2,8 +2,7 @@
 
 import re
 from collections.abc import Sequence
-from os.path import abspath, basename, join, relpath
-from pathlib import Path
+from os.path import basename
 
 from attrs import define, evolve, field, frozen
 
@@ -20,6 +19,7 @@ from splitbrain.configuration.platforms.dotenv import read_dotenv
 from splitbrain.configuration.platforms.interpolation import Lookup
 from splitbrain.configuration.sources import MOST_BYTES, Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path, abspath, join, relpath
 from splitbrain.traces.characters import printable
 
 MAX_SERVICES = 500

@@ -1,10 +1,8 @@
 """Samples such as `.env.example`, from which users copy an environment file that is not committed."""
 
-import os
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from pathlib import Path
 
 from attrs import evolve
 
@@ -14,6 +12,8 @@ from splitbrain.configuration.platforms.declarations import path_of
 from splitbrain.configuration.settings import Guess
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _FORMS = ("{}.{}", "{}-{}", "{}_{}", "{1}{0}")
 _WORDS = ("example", "sample", "template", "dist")
@@ -32,7 +32,7 @@ def provide(source: Source, workspace: Workspace) -> Iterator[str]:
     listed = re.findall(r"[\w./-]*env[\w./-]*", " ".join(_ENV_FILES.findall(code)))
     required = {"".join(names) for names in _REQUIRED.findall(code)} - {*workspace.environ}
     for name in dict.fromkeys((*listed, ".env")):
-        path = Path(os.path.normpath(folder / name))
+        path = Path(ospath.normpath(folder / name))
         with suppress(InputError):
             if workspace.find(path, source.place()) or not (sample := _of(path, source, workspace)):
                 continue

@@ -4,7 +4,6 @@ import re
 from collections import defaultdict
 from collections.abc import Sequence
 from os.path import lexists
-from pathlib import Path
 
 from attrs import define, evolve, field
 
@@ -14,6 +13,7 @@ from splitbrain.configuration.platforms.compose.project import Context, Loader, 
 from splitbrain.configuration.platforms.declarations import collecting, path_of, read_reference
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Both in Compose's order of preference.

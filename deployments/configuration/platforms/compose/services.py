@@ -3,7 +3,6 @@
 import re
 from collections import defaultdict
 from collections.abc import Iterator
-from pathlib import Path
 
 from attrs import evolve
 
@@ -29,6 +28,7 @@ from splitbrain.configuration.platforms.ports import published
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.settings import Platform, Setting, Workload
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 _PIECE = re.compile(

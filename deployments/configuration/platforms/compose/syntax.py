@@ -1,10 +1,8 @@
 """Rewrites a service in the long syntax, in which Compose's merge rules are uniform."""
 
-import os
 import posixpath
 import re
 from collections.abc import Callable
-from pathlib import Path
 
 from attrs import evolve
 
@@ -13,6 +11,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.compose import keys
 from splitbrain.configuration.platforms.interpolation import Lookup, interpolate, unresolved
 from splitbrain.configuration.sources import MOST_BYTES
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 RESET, OVERRIDE = "!reset", "!override"
 _REPLACED_LISTS = ("command", "entrypoint", "test")
@@ -104,7 +104,7 @@ def anchor(tree: Tree, key: str, folder: Path) -> Tree:
     path = tree.get(key)
     if not path or path.text.startswith("~") or re.match(r"\w+://|git@|[A-Za-z]:[/\\]", path.text):
         return tree
-    return tree.put(evolve(path, data=os.path.normpath(folder / path.text)), key)
+    return tree.put(evolve(path, data=ospath.normpath(folder / path.text)), key)
 
 
 def normalise(service: Tree, folder: Path, lookup: Lookup) -> Tree:

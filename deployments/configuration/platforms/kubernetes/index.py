@@ -9,6 +9,7 @@ from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.platforms.kubernetes.objects import AUTOSCALERS, Object
 from splitbrain.configuration.vocabulary import Part
+from splitbrain.host import ospath
 from splitbrain.traces.characters import printable
 
 #: The pseudo-kind under which workloads are indexed by each `key=value` of their pods.
@@ -90,7 +91,7 @@ class Index:
     def _regions(self, item: Object) -> Iterator[str]:
         """Yield ever larger parts of the tree that contain an object."""
         if not self._flat:
-            path = os.path.normpath(item.source.file)
+            path = ospath.normpath(item.source.file)
             yield path
             yield f"{os.path.dirname(path)}/*"
             while path != (path := os.path.dirname(path)):

@@ -1,16 +1,16 @@
 """Kustomization files, and the files and folders that they refer to."""
 
-import os
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path
 
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place, UnknownValueError
 from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.platforms.declarations import path_of
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace, read_file
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 NAMES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
@@ -119,7 +119,7 @@ def referenced_paths(source: Source) -> set[Path]:
     """Return the paths that a kustomization names, without looking them up."""
     folder = path_of(source).parent
     return {
-        Path(os.path.normpath(folder / value.text))
+        Path(ospath.normpath(folder / value.text))
         for _, value in references(parse(source)[0])
         if not is_inline(value)
     }

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from pathlib import Path
 
 from attrs import define, evolve, field
 
@@ -28,6 +27,7 @@ from splitbrain.configuration.platforms.kubernetes.patches import apply_patch
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
 from splitbrain.errors import ConfigurationError
+from splitbrain.host.ospath import Path
 
 RENDER = "Use audit --render to run kustomize."
 #: Limits on the kustomizations in one build, and on their nesting.

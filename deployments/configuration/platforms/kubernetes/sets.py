@@ -16,6 +16,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, unknown
 from splitbrain.configuration.platforms.kubernetes.index import MAX_TARGETS, Index
 from splitbrain.configuration.platforms.kubernetes.objects import SUPPORTING, Object
 from splitbrain.configuration.settings import Guess
+from splitbrain.host import ospath
 
 #: Limit on variants times files in a set.
 MAX_COMBINATIONS = 10_000
@@ -89,7 +90,7 @@ def owners(item: Object, index: Index) -> list[Object]:
 
 
 def _folder(item: Object) -> str:
-    return os.path.normpath(os.path.dirname(item.source.file))
+    return ospath.normpath(os.path.dirname(item.source.file))
 
 
 def _components(objects: Sequence[Object], index: Index) -> list[list[str]]:

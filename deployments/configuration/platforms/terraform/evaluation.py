@@ -1,11 +1,9 @@
 """Evaluates a module on demand. What only a provider or the caller knows is unknown."""
 
-import os
 import re
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from functools import cached_property
-from pathlib import Path
 from typing import Any
 
 from attrs import define, field
@@ -35,6 +33,8 @@ from splitbrain.configuration.shell.text import (
     to_source,
 )
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 MAX_STEPS = 300_000
 Names = Mapping[str, Any]
@@ -190,7 +190,7 @@ class Instance:
     def child(self) -> "Module":
         """The module that it calls. Raises UndecidableError unless that is in the tree."""
         source, parent = certain(self.argument("source")), self.module
-        folder = Path(os.path.normpath(parent.folder / source))
+        folder = Path(ospath.normpath(parent.folder / source))
         if not (source.startswith(".") and folder.is_dir()):
             raise UndecidableError
         given = {name: Lazy(self.argument) for name in self.block.attributes}
@@ -291,7 +291,7 @@ class Module:
         return self.value(nodes[name], {})
 
     def _name(self, name: str) -> Any:
-        here = os.path.relpath(self.folder, self.configuration.folder)
+        here = ospath.relpath(self.folder, self.configuration.folder)
         scopes = {
             "var": Lazy(self._variable),
             "local": Lazy(self._local),

@@ -1,6 +1,5 @@
 """The Helm releases that `helm_release` resources install."""
 
-import os
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
@@ -25,6 +24,7 @@ from splitbrain.configuration.shell.text import (
 )
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
 
 #: In Helm's order of precedence, lowest first.
 _ASSIGNMENTS = ("set", "set_string", "set_list", "set_sensitive", "set_wo")
@@ -56,7 +56,7 @@ def _release(instance: Instance, publishers: str) -> Release:
     publisher = re.search(f"bitnami|{publishers}", repository)
     if publisher and "/" not in name:
         name = f"{publisher[0]}/{name}"
-    chart = Tree(block.place, os.path.normpath(render(name)) if "//" not in name else render(name))
+    chart = Tree(block.place, ospath.normpath(render(name)) if "//" not in name else render(name))
     version = _scalar(instance.argument("version"), block.place) or None
     layers: list[Tree] = []
     with suppress(InputError, *FAILURES):

@@ -5,7 +5,6 @@ import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from graphlib import TopologicalSorter
-from pathlib import Path
 from typing import Any
 
 from attrs import define, field
@@ -40,6 +39,8 @@ from splitbrain.configuration.shell.text import (
 )
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace, read_file
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _USER_DATA = ("user_data", "user_data_base64", "userdata", "custom_data")
 _METADATA = ("user-data", "user_data")
@@ -135,7 +136,7 @@ def _is_machine(key: Instance | str) -> bool:
 def _changes_machines(instance: Instance, workspace: Workspace) -> bool:
     if instance.kind in LOCAL_FILES:
         path = instance.module.configuration.folder / to_text(instance.argument("filename"))
-        same = os.path.basename if is_unknown(str(path)) else os.path.abspath
+        same = os.path.basename if is_unknown(str(path)) else ospath.abspath
         return same(path) in map(same, workspace.used)
     if "project_metadata" in instance.kind:
         return bool(_CODE.search(instance.block.text))
@@ -275,7 +276,7 @@ class _Site:
             file.argument("content")
             for file in self.resources
             if file.kind in LOCAL_FILES
-            and os.path.normpath(to_text(file.argument("filename"))) == os.path.normpath(path)
+            and ospath.normpath(to_text(file.argument("filename"))) == ospath.normpath(path)
         ]
         if contents and (contents[1:] or contents[0] is None or is_unknown(path)):
             raise KeyError(path)
@@ -317,7 +318,7 @@ def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) ->
             machine.upload(path, target, place)
             for file in (file for file in site.resources if file.kind in LOCAL_FILES):
                 name = to_text(file.argument("filename"))
-                if not (rest := os.path.relpath(name or ".", given["source"])).startswith("."):
+                if not (rest := ospath.relpath(name or ".", given["source"])).startswith("."):
                     machine.write(f"{target}/{rest}", site.local_file(name) or "", place)
         elif "inline" in given:
             lines = (split_lines(f"{x}\n", origin(x, place)) for x in collection(given["inline"]))

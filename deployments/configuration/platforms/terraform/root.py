@@ -1,9 +1,7 @@
 """Root modules, their files of variables, and the resources that they declare."""
 
-import os
 import re
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 
 from splitbrain.configuration.diagnostics import Place, UnknownValueError
 from splitbrain.configuration.formats.tree import load
@@ -17,6 +15,8 @@ from splitbrain.configuration.platforms.terraform.evaluation import (
 from splitbrain.configuration.platforms.terraform.syntax import parse
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace, read_file
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _LOCAL_MODULE = re.compile(r'(?m)^\s*source\s*=\s*"(\.[^"]*)"')
 
@@ -24,21 +24,21 @@ _LOCAL_MODULE = re.compile(r'(?m)^\s*source\s*=\s*"(\.[^"]*)"')
 def roots(sources: Sequence[Source]) -> list[Source]:
     """Return one file of each folder that no other folder calls as a module."""
     called = {
-        os.path.normpath(Path(source.file).parent / path)
+        ospath.normpath(Path(source.file).parent / path)
         for source in sources
         for path in _LOCAL_MODULE.findall(source.text)
     }
-    folders = {os.path.normpath(Path(source.file).parent): source for source in sources}
+    folders = {ospath.normpath(Path(source.file).parent): source for source in sources}
     return [source for folder, source in folders.items() if folder not in called]
 
 
 def modules_of(root: Source, sources: Sequence[Source]) -> set[str]:
     """Return the files of a root module and of those that it calls, even with a count of zero."""
-    folders, files = [os.path.normpath(Path(root.file).parent)], set()
+    folders, files = [ospath.normpath(Path(root.file).parent)], set()
     for folder in folders:
-        for source in (s for s in sources if os.path.normpath(Path(s.file).parent) == folder):
+        for source in (s for s in sources if ospath.normpath(Path(s.file).parent) == folder):
             files.add(source.file)
-            called = (os.path.normpath(Path(folder, p)) for p in _LOCAL_MODULE.findall(source.text))
+            called = (ospath.normpath(Path(folder, p)) for p in _LOCAL_MODULE.findall(source.text))
             folders += {*called} - {*folders}
     return files
 

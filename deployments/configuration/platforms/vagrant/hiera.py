@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
 from attrs import evolve
@@ -12,6 +11,7 @@ from splitbrain.configuration.formats.tree import Tree, load
 from splitbrain.configuration.platforms.expressions import is_unknown, plain, spliced, to_text
 from splitbrain.configuration.shell.text import UNKNOWN, origin, placeholder
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 
 def levels(

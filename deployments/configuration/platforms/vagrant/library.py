@@ -1,10 +1,8 @@
 """Ruby's global functions and standard library, as far as a Vagrantfile uses them."""
 
-import os
 import re
 from collections.abc import Sequence
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
 from attrs import define, field
@@ -17,6 +15,8 @@ from splitbrain.configuration.platforms.vagrant.methods import formatted, printe
 from splitbrain.configuration.shell.text import placeholder
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _NO_EFFECT = re.compile(r"puts|print|p|warn|raise|fail|abort|exit|sleep|rand|\w+\?|[A-Z][\w:]*")
 _LIBRARIES = re.compile(
@@ -51,9 +51,9 @@ class Library:
             self.notes["no environment variable overrides a default of the Vagrantfile"] = None
             return self.environment
         if name == "__FILE__":
-            return os.path.relpath(place.file, Path(self.source.file).parent)
+            return ospath.relpath(place.file, Path(self.source.file).parent)
         if name == "__dir__":
-            return os.path.relpath(Path(place.file).parent, Path(self.source.file).parent)
+            return ospath.relpath(Path(place.file).parent, Path(self.source.file).parent)
         if name[0] in "$@":
             return placeholder(name[1:]) if re.match(r"\$(?:std|[\W\d])", name) else None
         if name == "exec" and printed(arguments[0]).startswith("vagrant "):
@@ -89,7 +89,7 @@ class Library:
             raise KeyError(name)
         if name in ("dirname", "join", "expand_path"):
             parts = {"dirname": [first, ".."], "join": arguments}.get(name, [*rest, first])
-            return os.path.normpath(os.path.join(*parts))
+            return ospath.normpath(ospath.join(*parts))
         if first.startswith(("/", "~")):
             raise KeyError(first)
         path = self.workspace.find(Path(self.source.file).parent / first, place)

@@ -1,10 +1,8 @@
 """Applies the provisioners of a Vagrantfile to its machines."""
 
-import os
 import posixpath
 import re
 from collections.abc import Collection, Iterator, Sequence
-from pathlib import Path
 from typing import Any
 
 from attrs import define, evolve
@@ -49,6 +47,8 @@ from splitbrain.configuration.shell.text import (
 )
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host import ospath
+from splitbrain.host.ospath import Path
 
 _HOME = "/home/vagrant"
 #: Plug-ins that change no settings file.
@@ -109,7 +109,7 @@ def _share(
 
     def shared(machine: Machine) -> dict[str, str]:
         folders = _folders(defined[machine]).items()
-        return {t: os.path.abspath(f.path) for t, f in folders if f.path and f.shared}
+        return {t: ospath.rooted(f.path) for t, f in folders if f.path and f.shared}
 
     files = writer.state.files
     for path, file in files.changes.items():

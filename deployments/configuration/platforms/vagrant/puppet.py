@@ -7,7 +7,6 @@ import re
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from pathlib import Path
 from typing import Any
 
 from attrs import define, field
@@ -29,6 +28,7 @@ from splitbrain.configuration.platforms.vagrant.syntax import pattern
 from splitbrain.configuration.settings import Guess, Workload
 from splitbrain.configuration.shell.text import UndecidableError, limit, placeholder
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 #: The prefix of the kind of a declared class.
 CLASS = "Puppet class "

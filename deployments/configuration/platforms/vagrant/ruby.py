@@ -4,7 +4,6 @@ import re
 from collections import ChainMap
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from pathlib import Path
 from typing import Any
 
 from attrs import Factory, define, field, frozen
@@ -32,6 +31,7 @@ from splitbrain.configuration.platforms.vagrant.syntax import parse
 from splitbrain.configuration.shell.text import UndecidableError, limit, placeholder
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Workspace
+from splitbrain.host.ospath import Path
 
 MAX_STEPS = 100_000
 Variables = ChainMap[str, Any]

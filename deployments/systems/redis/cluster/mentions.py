@@ -5,13 +5,13 @@ Such a command gives the shape of a nearby cluster for which nothing else does.
 
 import re
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.sources import Source, variant_of
+from splitbrain.host.ospath import Path
 from splitbrain.models.systems.redis.command import make_node, windows_commands
 from splitbrain.models.systems.redis.settings import MEMBER, REPLICAS, named, words
 
