@@ -131,10 +131,7 @@ class KafkaServers(Driver[P]):
 
     def await_port(self, node: str, port: int) -> None:
         """Wait until a server listens. One that exits must not pass for an outage."""
-        hosts = self.hosts
-        until(f"{node} starts", lambda: not hosts.alive(node) or hosts.listens(node, port), STARTUP)
-        if not hosts.alive(node):
-            raise DivergedError(f"{node} does not start")
+        self.hosts.await_port(node, port, STARTUP)
 
     def records(self, node: str, partition: str) -> Iterator[bytes]:
         """Yield the values in a server's log. A fetch would end at the high watermark."""
