@@ -111,7 +111,9 @@ def assert_agreement(first_seed, models):
 @pytest.fixture(autouse=True)
 def deterministic(monkeypatch):
     """These models are, and asking them again would take half of the time."""
-    monkeypatch.setattr("splitbrain.checks.check.ask_again", lambda system, monitor: None)
+    monkeypatch.setattr(
+        "splitbrain.checks.confirmation.confirm.ask_again", lambda system, monitor: None
+    )
 
 
 def test_a_seeded_share():

@@ -21,7 +21,9 @@ ALL = frozenset(REDUCTIONS)
 @pytest.fixture(autouse=True)
 def deterministic(monkeypatch):
     """These models are, and asking them again would take half of the time."""
-    monkeypatch.setattr("splitbrain.checks.check.ask_again", lambda system, monitor: None)
+    monkeypatch.setattr(
+        "splitbrain.checks.confirmation.confirm.ask_again", lambda system, monitor: None
+    )
 
 
 @pytest.fixture(autouse=True)

@@ -125,8 +125,10 @@ def test_a_signal_ends_it_too(number: signal.Signals) -> None:
 
 
 def test_a_signal_after_the_last_state_is_not_lost(monkeypatch):
-    checking = sys.modules[check.__module__]
-    monkeypatch.setattr(checking, "ask_again", lambda *_: signal.raise_signal(signal.SIGTERM))
+    monkeypatch.setattr(
+        "splitbrain.checks.confirmation.confirm.ask_again",
+        lambda *_: signal.raise_signal(signal.SIGTERM),
+    )
     model = find("two-phase-commit")
     protocol = model.build({"nodes": 1})
     report = check(Plan(model, protocol, protocol.world(), ()))
