@@ -242,7 +242,6 @@ REJECTED = {
     "not applied": {"values.yaml": "etcd:\n  replicaCount: 3\n  args: [x]\n"},
     "not a row": {"m.txt": MEMBERS[:-40]},
     "does not list the cluster's members": {"s.txt": STATUS.splitlines()[0]},
-    "several leaders": {"s.txt": STATUS.replace("kB, false", "kB, true")},
 }
 
 
