@@ -136,7 +136,12 @@ def test_every_model_can_be_stepped_searched_and_saved(name):
         numbers = re.findall(r'data-step="(\d+)"', client("/view", run=path).json["choices"])
         path += f".{random.choice(numbers)}" if numbers else ""
     assert rerun(schedule.load(client("/run.trace", run=path).text), model).outcome.ok
-    assert client.search(path)["message"].startswith(("No violation", "Undetermined"))
+    message = client.search(path)["message"]
+    # These do not hold with their default settings.
+    is_known = name in ("elasticsearch", "kubernetes-lease", "mongodb-pv0", "raft-vote-record")
+    assert message.startswith(("No violation", "Undetermined")) or (
+        is_known and "violated" in message
+    )
 
 
 @pytest.mark.extended
