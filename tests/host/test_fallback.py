@@ -38,9 +38,8 @@ def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
 @pytest.mark.extended
 def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     broken = "the system refuses executable memory"
-    done = run(
-        tmp_path, monkeypatch, broken, "regress", "--model", "two-phase-commit", "--jobs", "2"
-    )
+    rows = "two-phase-commit/presumed-abort", "two-phase-commit/presumed-commit"
+    done = run(tmp_path, monkeypatch, broken, "regress", *rows, "--jobs", "2")
     assert (done.returncode, done.stderr.count("slower reference engine")) == (0, 1)
 
 
