@@ -33,7 +33,7 @@ from splitbrain.search.sources import model_files
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped
+from splitbrain.semantics.watchdog import run_until_stopped
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 
@@ -57,14 +57,7 @@ def hunt(plan: Plan, task: Task) -> SearchResult:
     begun, monitor = monotonic(), task.monitor()
     with ExitStack() as stack:
         team = _Team(plan, task, stack)
-        try:
-            stopped = team.run()
-        except KeyboardInterrupt:
-            stopped = StopReason("interrupted")
-        except MemoryError:
-            stopped = StopReason("memory")
-        except Stopped as error:
-            stopped = error.reason
+        stopped = run_until_stopped(team.run)
     exploration = Exploration(team.counts(), stopped, monotonic() - begun, {})
     exploration = with_findings(exploration, monitor, team.findings)
     return SearchResult(exploration, monitor, "reference", 1 + len(team.workers))

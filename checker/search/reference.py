@@ -24,7 +24,7 @@ from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 
 
 class ReferenceSearch(ABC):
@@ -65,13 +65,7 @@ class ReferenceSearch(ABC):
         """Search until completion, a limit or an interrupt. Partial results are kept."""
         failure = None
         try:
-            stopped = self._search()
-        except KeyboardInterrupt:
-            stopped = StopReason("interrupted")
-        except MemoryError:
-            stopped = StopReason("memory")
-        except Stopped as error:
-            stopped = error.reason
+            stopped = run_until_stopped(self._search)
         except CallError:
             # Only functions of a cluster's model raise this.
             system, monitor = cast(System, self.system), cast(Monitor, self.monitor)

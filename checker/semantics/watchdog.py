@@ -44,6 +44,18 @@ class Stopped(BaseException):
         self.reason = reason
 
 
+def run_until_stopped(search: Callable[[], StopReason | None]) -> StopReason | None:
+    """Return a search's reason for ending, also if a limit or an interrupt ends it by an exception."""
+    try:
+        return search()
+    except KeyboardInterrupt:
+        return StopReason("interrupted")
+    except MemoryError:
+        return StopReason("memory")
+    except Stopped as error:
+        return error.reason
+
+
 class Watchdog:
     """Watches signals and the limits on time and memory. Outside its `with` block it raises
     nothing, and only `stop_reason` reports them."""

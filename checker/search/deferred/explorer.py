@@ -20,7 +20,7 @@ from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Stopped, Watchdog
+from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 from splitbrain.spec.properties import Property
 from splitbrain.spec.values import same_items
 
@@ -63,13 +63,7 @@ class DeferringExplorer:
         """Search. The result has no runs: see `route_to`."""
         begun = monotonic()
         try:
-            stopped = self._exhaust(watchdog, progress, enough)
-        except KeyboardInterrupt:
-            stopped = StopReason("interrupted")
-        except MemoryError:
-            stopped = StopReason("memory")
-        except Stopped as error:
-            stopped = error.reason
+            stopped = run_until_stopped(lambda: self._exhaust(watchdog, progress, enough))
         except CallError as error:
             raise NotApplicableError(DEFERRED_REPLIES, "the model fails") from error
         self.counts.distinct = len(self._parents)
