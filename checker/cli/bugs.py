@@ -1,6 +1,5 @@
 """`splitbrain bugs`: the catalogue of historical bugs, to read."""
 
-import os
 import shlex
 from pathlib import Path
 from typing import Any
@@ -16,6 +15,7 @@ from splitbrain.cli.bug_search import Query, fixed_in, models_of
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.output import counted, json_option, print_json
 from splitbrain.errors import UsageError, did_you_mean
+from splitbrain.host import files
 from splitbrain.loading.registry import find, installed
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
@@ -186,14 +186,14 @@ def bug_facts(catalogue: Catalogue, bug: Bug) -> dict[str, Any]:
         "reproduced_on": list(bug.reproduced_on),
         "check": command(catalogue, bug),
         "control": command(catalogue, bug, control=True),
-        "counterexample": str(catalogue.stored_trace(bug)),
+        "counterexample": files.portable(catalogue.stored_trace(bug)),
     }
 
 
 def _near(path: Path) -> str:
     """The path as it is shortest from here."""
-    relative = os.path.relpath(path)
-    return shlex.quote(str(path) if relative.startswith("..") else relative)
+    relative = files.relative(path)
+    return shlex.quote(files.portable(path) if relative.startswith("..") else relative)
 
 
 def command(catalogue: Catalogue, bug: Bug, control: bool = False) -> str:

@@ -104,7 +104,7 @@ def test_a_bug_that_is_a_class_is_replayed_on_it(
     assert regress(command, blessed, "RING-1") == 0
     # `replay` looks for the class that the trace names, so that must be the one of the row.
     stored = tmp_path / "counterexamples" / "RING-1.trace"
-    stored.write_text(stored.read_text().replace(":Keeper", ":Loser"))
+    stored.write_text(stored.read_text("utf-8").replace(":Keeper", ":Loser"), "utf-8")
     assert regress(command, blessed, "RING-1") == 30
     assert "ring.py:Loser, not of " in command.out
 
@@ -225,17 +225,17 @@ def test_bless_writes_the_trace_anew(
     command: Command, blessed: str, tmp_path: Path, what: str
 ) -> None:
     stored = tmp_path / "counterexamples" / "RING-1.trace"
-    before = stored.read_text()
+    before = stored.read_text("utf-8")
     match what:
         case "missing":
             stored.unlink()
         case "garbage":
             stored.write_text("{")
         case _:
-            stored.write_text(before.replace("holds the token", "has the token"))
+            stored.write_text(before.replace("holds the token", "has the token"), "utf-8")
     assert command("bless", "RING-1", "--model", blessed) == 0
     assert "stored RING-1.trace" in command.out
-    assert stored.read_text() == before
+    assert stored.read_text("utf-8") == before
     assert read(stored).property == "one_leader"
 
 
