@@ -89,11 +89,24 @@ def test_naming_the_default_properties_outdated_no_checkpoint(model, released):
     assert code.find_change({name: [released[::-1]]}) == protocol.__module__
 
 
-@pytest.mark.parametrize("release", ["eba818e2"])
-@pytest.mark.parametrize("model", ["raft", "paxos", "elasticsearch"])
-def test_a_checkpoint_of_0_4_0_resumes_without_starting_again(model, project, command):
-    folder, check = project / "checkpoints" / model, ("check", model, "--depth", 6)
-    resumed, whole = command.json(*check, "--resume", folder), command.json(*check)
+@pytest.mark.parametrize(
+    ("release", "name", "model"),
+    [
+        ("eba818e2", "raft", "raft"),
+        ("eba818e2", "paxos", "paxos"),
+        ("eba818e2", "elasticsearch", "elasticsearch"),
+        ("8ef3e11b", "raft", "raft"),
+        ("8ef3e11b", "paxos", "paxos"),
+        ("8ef3e11b", "elasticsearch", "elasticsearch"),
+        ("8ef3e11b", "memory", "counters.py"),
+        ("8ef3e11b", "refinement", "transaction_commit.py"),
+    ],
+)
+def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, project, command):
+    folder = project / "checkpoints" / name
+    check = ("check", model, "--depth", 6)
+    resumed = command.json(*check, "--resume", folder)
+    whole = command.json(*check)
     assert not (folder / "restarted").exists()
     assert (resumed["distinct"], resumed["transitions"]) == (
         whole["distinct"],

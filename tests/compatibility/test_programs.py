@@ -12,7 +12,7 @@ from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import key_paths
 
 EXTENDED = re.compile(
-    "check elasticsearch|own_bully|own_raft|shared_volume|audit (site|examples/infrastructure)"
+    "prove|check elasticsearch|own_bully|own_raft|shared_volume|audit (site|examples/infrastructure)"
 )
 #: This now fills a whole failure table with the reference engine, which takes minutes.
 WHOLE_TABLE = "check elasticsearch --config examples/elasticsearch-unsafe.yml --engine reference"
@@ -31,7 +31,9 @@ def cases(release):
 
 
 COMMANDS = [
-    case for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48") for case in cases(release)
+    case
+    for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48", "8ef3e11b")
+    for case in cases(release)
 ]
 
 

@@ -6,7 +6,10 @@ from tests.compatibility.frozen import archived
 
 #: itf-traces.tar.xz has the release's own `replay --out` of its schedules; for 0b7b5c48, of its lassos.
 ARCHIVES = [
-    *((release, "traces.tar.xz") for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48")),
+    *(
+        (release, "traces.tar.xz")
+        for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48", "8ef3e11b")
+    ),
     ("7604aed", "itf-traces.tar.xz"),
     ("0b7b5c48", "itf-traces.tar.xz"),
 ]
