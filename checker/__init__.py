@@ -22,6 +22,7 @@ from splitbrain.spec.events import (
 )
 from splitbrain.spec.fairness import strong, weak
 from splitbrain.spec.liveness import eventually, eventually_always, infinitely_often, leads_to
+from splitbrain.spec.options import option
 from splitbrain.spec.properties import (
     at_rest,
     history,
@@ -102,6 +103,7 @@ __all__ = [
     "leads_to",
     "meet",
     "not_inherited",
+    "option",
     "poll",
     "reachable",
     "recoverable",

@@ -14,7 +14,7 @@ from attrs import asdict
 
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import LARGEST, read_text, too_large
-from splitbrain.traces.itf_reader import Node, read_trap
+from splitbrain.traces.itf_reader import Node, read_harness, read_trap
 from splitbrain.traces.plain import plain
 from splitbrain.traces.trace import (
     Action,
@@ -60,6 +60,7 @@ def dump(trace: Trace) -> str:
                 **({"epoch_shift": trace.trap.shift} if trace.trap and trace.trap.fair else {}),
                 **({"operations": [*map(_members, trace.operations)]} if trace.operations else {}),
                 **({"recovery": _members(trace.recovery)} if trace.recovery else {}),
+                **({"harness": dict(trace.harness)} if trace.harness else {}),
             },
         },
         "vars": list(_VARIABLES),
@@ -221,6 +222,7 @@ def _trace(document: Node) -> Trace:
         ending="violated" if ending is None else ending.one_of(get_args(Ending)),
         operations=tuple(_read_operation(node, len(states) - 1) for node in calls),
         recovery=None if recovery is None else _read_recovery(recovery),
+        harness=read_harness(meta.maybe("harness")),
     )
 
 

@@ -14,6 +14,8 @@ from splitbrain.traces.versions import version_problem
 W = TypeVar("W", bound=str)
 
 _CONTAINERS = ("#tup", "#set", "#map", "#bigint")
+#: The values of each field of `harness` that this release can replay.
+HARNESS_VALUES: dict[str, tuple[Any, ...]] = {"random": ("repeated", "varied"), "recovery": (1, 2)}
 
 
 @frozen
@@ -176,6 +178,22 @@ class Node:
             item.check()
             if pairs and len(item.items()) != 2:
                 raise item.wrong("must be a pair of a key and a value")
+
+
+def read_harness(harness: Node | None) -> dict[str, Any]:
+    """The rules under which real code ran. A replay under other rules could have another result."""
+    if harness is None:
+        return {}
+    advice = "if a newer release wrote this file, upgrade splitbrain"
+    rules = harness.record()
+    for name, value in rules.items():
+        if name not in HARNESS_VALUES:
+            raise harness.wrong(f"unknown key {name!r}; {advice}")
+        # In Python, True equals 1.
+        if isinstance(value, bool) or value not in HARNESS_VALUES[name]:
+            known = " or ".join(map(repr, HARNESS_VALUES[name]))
+            raise harness.at(name).wrong(f"must be {known}, not {value!r}; {advice}")
+    return rules
 
 
 def read_trap(

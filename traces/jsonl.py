@@ -23,6 +23,8 @@ def dump(trace: Trace, target: Path) -> bytes:
         "property": trace.property,
         "message": trace.reason,
     }
+    if trace.harness:
+        header["harness"] = dict(trace.harness)
     if phase := trace.recovery:
         header["recovery"] = {"core": phase.core, "rounds": phase.rounds, "stage": phase.stage}
     return "".join(f"{json.dumps(line)}\n" for line in (header, *trace.inputs)).encode()

@@ -30,12 +30,12 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from attrs import frozen
+from attrs import field, frozen
 
 from splitbrain.traces import itf
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text
-from splitbrain.traces.itf_reader import Node, read_trap
+from splitbrain.traces.itf_reader import Node, read_harness, read_trap
 from splitbrain.traces.plain import MODEL_ERROR, NOTHING, short
 from splitbrain.traces.story import action_text
 from splitbrain.traces.trace import Action, State, Trace, Trap
@@ -49,6 +49,7 @@ _KEYS = (
     "set",
     "default",
     "world",
+    "harness",
     "property",
     "reason",
     "trapped",
@@ -77,6 +78,8 @@ class Schedule:
     start: str
     steps: tuple[str, ...]
     trap: Trap | None = None
+    #: As in `Trace`.
+    harness: Mapping[str, Any] = field(factory=dict)
 
     @builtins.property
     def length(self) -> int:
@@ -145,6 +148,8 @@ def dump(trace: Trace) -> str:
         "default": {name: value for name, value in known.items() if name not in trace.chosen},
         "world": world,
     }
+    if trace.harness:
+        head["harness"] = dict(trace.harness)
     if trace.property:
         head |= {"property": trace.property, "reason": trace.reason}
     if trace.trap is not None:
@@ -228,6 +233,7 @@ def load(text: str, name: str = "the trace") -> Schedule:
             len(steps),
             document.maybe("epoch_shift"),
         ),
+        harness=read_harness(document.maybe("harness")),
     )
 
 

@@ -275,6 +275,8 @@ class Trace:
     explanation: Explanation = field(default=Explanation(), eq=False, repr=False)
     #: The names of fields that only the model has, which text and diagrams omit.
     auxiliary: tuple[str, ...] = field(default=(), eq=False, repr=False)
+    #: For real code, the fields of the `Harness` under which it ran; empty for the defaults.
+    harness: Mapping[str, Any] = field(factory=dict)
 
     @builtins.property
     def claim(self) -> Claim:

@@ -15,6 +15,7 @@ from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.shares import Shares
 from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
+from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Property, bounds_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.subject import Subject, subject_of
@@ -52,6 +53,10 @@ class Plan:
         if any(prop.kind == "at_rest" for prop in self.properties):
             return self
         return attrs.evolve(self, protocol=self.subject.for_single_runs())
+
+    def with_harness(self, harness: Harness) -> "Plan":
+        """The plan in which real code runs under these rules."""
+        return attrs.evolve(self, protocol=self.subject.with_harness(harness))
 
     def replay_systems(self) -> Iterator[System]:
         """The systems in which a stored trace may have been found, the most likely first.

@@ -24,6 +24,7 @@ from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.subject import subject_of
 from splitbrain.traces.console import open_console
 
 #: The heading for each role of a parameter.
@@ -164,6 +165,7 @@ def _described(model: Model) -> dict[str, Any]:
 
 
 def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
+    options = subject_of(protocol).hunt_options(())
     for role, heading in ROLES.items():
         knobs = [
             knob
@@ -179,6 +181,9 @@ def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
             values = f"{knob.type_name()} = [bold]{escape(default)}[/]"
             if choices := knob.choices():
                 values = " | ".join(f"[bold]{c}[/]" if c == default else c for c in choices)
+            if knob.name in options:
+                tried = (text(value) or '""' for value in dict.fromkeys(options[knob.name]))
+                values += f"  (a hunt tries {escape(', '.join(tried))})"
             table.add_row(f"  [cyan]{knob.setting or knob.name}[/]", values)
             table.add_row("", f"[dim]{escape(knob.doc)}[/]")
         console.print(table)

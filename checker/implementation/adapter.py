@@ -7,14 +7,16 @@ from typing import Any, ClassVar, get_origin, get_type_hints
 
 import attrs
 
-from splitbrain.errors import ModelError, did_you_mean
+from splitbrain.errors import ModelError, UsageError, did_you_mean
 from splitbrain.implementation.clients import client_history
 from splitbrain.implementation.events import Variant, check_events, declared
 from splitbrain.implementation.model import Declarations, Replayed, Serving, event_handler
 from splitbrain.implementation.node import Runtime, place_of
 from splitbrain.implementation.subject import default_bounds
 from splitbrain.spec.clients import linearizability
+from splitbrain.spec.knobs import check_value, knobs_of
 from splitbrain.spec.objects import SequentialObject
+from splitbrain.spec.options import Option, option_of
 from splitbrain.spec.protocol import Protocol, declared_handlers
 from splitbrain.spec.recovery import Recovery
 from splitbrain.spec.signatures import takes_model
@@ -68,6 +70,7 @@ class Setup:
     events: Sequence[Variant]
     #: For each headroom from 0, the bounds that exceed it, with their values at that headroom.
     lowered: Sequence[Mapping[str, int]]
+    varies_draws: bool
 
     def blank(self, id: Id) -> Any:
         """An instance that has its id and parameters, before `__init__`."""
@@ -128,6 +131,7 @@ _RESERVED = frozenset(dir(Replayed)) - {"nodes"} | {"id", "clock", "model"}
 def _generate(adapter: Any) -> type[Protocol]:
     where = f"{place_of(adapter)}: {adapter.__name__}"
     types, events = _parameter_types(adapter, where), declared_handlers(adapter)
+    options = _options(adapter, types)
     check_events(adapter, events, types, where)
     for name in (*types, *(event.name for event in events)):
         if name in _RESERVED:
@@ -137,14 +141,23 @@ def _generate(adapter: Any) -> type[Protocol]:
         if near and not callable(getattr(adapter, name)):
             raise ModelError(f"{where}.{name} is not used{did_you_mean(name, near)}")
 
-    def runtime(self: Replayed) -> tuple[type, Runtime]:
+    def runtime(self: Replayed, sibling: Runtime | None = None) -> tuple[type, Runtime]:
         ids = {str(id): id for id in self.processes()}
         values, bounds = attrs.asdict(self, recurse=False), default_bounds(self)
         lowered = [
             {name: n + more for name, n in bounds.items() if (values[name] or 0) > n + more}
             for more in range(HEADROOM)
         ]
-        setup = Setup(adapter, values, ids, [*self._variants.values()], [*filter(None, lowered)])
+        setup = Setup(
+            adapter,
+            values,
+            ids,
+            [*self._variants.values()],
+            [*filter(None, lowered)],
+            self._harness.random == "varied",
+        )
+        if sibling:
+            return adapter, sibling.with_setup(setup)
         return adapter, adapter._runtime(setup)
 
     # With the adapter's name and position, messages and `show` refer to the user's source.
@@ -158,7 +171,11 @@ def _generate(adapter: Any) -> type[Protocol]:
     body |= {"__qualname__": adapter.__qualname__, "__annotations__": types, "_runtime": runtime}
     service = declared(adapter, "clients", SequentialObject)
     body["__adapter__"] = Declarations(
-        adapter, events, declared(adapter, "recovery", Recovery), service
+        adapter,
+        events,
+        declared(adapter, "recovery", Recovery),
+        service,
+        {name: each.values for name, each in options.items()},
     )
     if service and isinstance(adapter.properties, tuple):
         body["properties"] += (linearizability(service, client_history),)
@@ -170,7 +187,35 @@ def _generate(adapter: Any) -> type[Protocol]:
             "properties": (*dict.fromkeys(defaults + optional),),
             "promises": lambda self: defaults,
         }
-    return attrs.frozen(type(adapter.__name__, (Serving if service else Replayed,), body))
+    model = attrs.frozen(type(adapter.__name__, (Serving if service else Replayed,), body))
+    _check_option_values(model, options)
+    return model
+
+
+def _options(adapter: Any, types: Mapping[str, Any]) -> dict[str, Option]:
+    """The parameters that are declared with `option`, in the order of definition."""
+    options = {}
+    for name in (*types, *dir(adapter)):
+        option = option_of(getattr(adapter, name, None))
+        if option is None:
+            continue
+        if name not in types:
+            raise ModelError(
+                f"{option.location}: {adapter.__name__}.{name} is not a parameter: annotate it, as"
+                f" in {name}: {type(option.values[0]).__name__} = option(...)"
+            )
+        options[name] = option
+    return options
+
+
+def _check_option_values(model: type[Protocol], options: Mapping[str, Option]) -> None:
+    knobs = {knob.name: knob for knob in knobs_of(model)}
+    for name, option in options.items():
+        for value in option.values:
+            try:
+                check_value(knobs[name], value)
+            except UsageError as error:
+                raise ModelError(f"{option.location}: the option {error}") from error
 
 
 def _parameter_types(adapter: Any, where: str) -> dict[str, Any]:
@@ -189,7 +234,9 @@ def _parameter_types(adapter: Any, where: str) -> dict[str, Any]:
 def _default(adapter: Any, name: str) -> Any:
     """A plain value that overrides `bound(...)` or `setting(...)` keeps that role."""
     value, field = getattr(adapter, name), type(attrs.field())
+    if option := option_of(value):
+        value = option.values[0]
     for cls in () if isinstance(value, field) else adapter.__mro__:
-        if isinstance(declared := vars(cls).get(name), field):
+        if isinstance(declared := vars(cls).get(name), field) and not option_of(declared):
             return attrs.field(default=value, metadata=declared.metadata)
     return value

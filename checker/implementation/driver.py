@@ -34,14 +34,20 @@ class ExitError(DriverError):
 class Driver:
     """One running driver. `close` ends it and all that it has started."""
 
-    def __init__(self, command: Sequence[str], folder: Path) -> None:
+    def __init__(self, command: Sequence[str], folder: Path, varies_draws: bool = False) -> None:
+        environment = dict(os.environ)
+        environment.pop("SPLITBRAIN_RANDOM", None)
+        if varies_draws:
+            environment["SPLITBRAIN_RANDOM"] = "varied"
         self.owner = os.getpid()
         #: The size of stderr at the last reply.
         self._answered = 0
         with ExitStack() as stack:
             # In append mode, reading the file does not move the driver's write position.
             self._stderr = stack.enter_context(tempfile.TemporaryFile("a+b", 0))
-            started = child(command, folder, stdin=PIPE, stdout=PIPE, stderr=self._stderr)
+            started = child(
+                command, folder, stdin=PIPE, stdout=PIPE, stderr=self._stderr, env=environment
+            )
             try:
                 self._process = process = stack.enter_context(started)
             except OSError as error:

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Callable, Iterator, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from types import MethodType
 from typing import Any, ClassVar, NamedTuple
 
@@ -16,6 +16,7 @@ from splitbrain.implementation.node import START, Input, Message, Runtime, place
 from splitbrain.implementation.subject import RealCode
 from splitbrain.spec.clients import History
 from splitbrain.spec.events import DiskLost, Restart
+from splitbrain.spec.harness import Harness
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.protocol import (
     Cluster,
@@ -58,6 +59,7 @@ class Declarations(NamedTuple):
     events: Sequence[Handler]
     recovery: Recovery | None
     clients: SequentialObject | None
+    options: dict[str, tuple[Any, ...]]
 
 
 @attrs.frozen(slots=False)
@@ -68,8 +70,9 @@ class Replayed(Protocol[Any]):
     __adapter__: ClassVar[Declarations]
     #: The parameters that the caller has set, which a hunt does not raise.
     given_parameters: ClassVar[tuple[str, ...]] = ()
+    _harness: ClassVar[Harness] = Harness()
 
-    def _runtime(self) -> tuple[type, Runtime]:
+    def _runtime(self, sibling: Runtime | None = None) -> tuple[type, Runtime]:
         """The user's class, and a runtime for it."""
         raise NotImplementedError
 
@@ -80,19 +83,14 @@ class Replayed(Protocol[Any]):
 
     @cached_property
     def _variants(self) -> dict[str, Variant]:
-        nodes = [*map(str, self.processes())]
-        return {variant.name: variant for variant in variants(*self.__adapter__[:2], nodes)}
+        return _event_table(type(self), self.processes())[0]
 
     @cached_property
     def _handlers(self) -> tuple[Handler, ...]:
         """The handlers of the class, with one for each variant of an event that has an argument."""
-        table: list[Handler] = []
-        for handler in handlers(type(self)):
-            own = [v for v in self._variants.values() if v.takes and v.event.name == handler.name]
-            methods = {variant.name: event_handler(variant, None) for variant in own}
-            vars(self).update({name: MethodType(method, self) for name, method in methods.items()})
-            table += declared_handlers(type("Variants", (), methods)) or [handler]
-        return tuple(table)
+        _, methods, table = _event_table(type(self), self.processes())
+        vars(self).update({name: MethodType(method, self) for name, method in methods.items()})
+        return table
 
     def _input(self, s: Local, name: str) -> tuple[History, Input]:
         """The call of a client that an event makes, if any, and its input."""
@@ -195,3 +193,18 @@ def event_handler(variant: Variant, doc: str | None) -> Callable[[Replayed, Loca
     if event.kind == "request":
         return request(when)(fire)
     return timeout(when, limit if event.limit or times is not None else None)(fire)
+
+
+@cache
+def _event_table(
+    model: Any, ids: tuple[Id, ...]
+) -> tuple[dict[str, Variant], dict[str, Any], tuple[Handler, ...]]:
+    found = {v.name: v for v in variants(*model.__adapter__[:2], [*map(str, ids)])}
+    table: list[Handler] = []
+    all_methods = {}
+    for handler in handlers(model):
+        own = [v for v in found.values() if v.takes and v.event.name == handler.name]
+        methods = {variant.name: event_handler(variant, None) for variant in own}
+        all_methods.update(methods)
+        table += declared_handlers(type("Variants", (), methods)) or [handler]
+    return found, all_methods, tuple(table)

@@ -4,6 +4,7 @@ import inspect
 import json
 import typing
 from collections.abc import Callable, Mapping, Sequence
+from functools import cache
 from typing import Any, Literal, NamedTuple
 
 import attrs
@@ -132,6 +133,9 @@ class Runtime(typing.Protocol):
     def node(self, id: Id, keyed: bool = True, kept: bool = False) -> Node:
         """A new node. keyed: whether keys are wanted. kept: whether a driver may keep it alive."""
 
+    def with_setup(self, setup: Any) -> "Runtime":
+        """A runtime for other parameters, which shares the driver process."""
+
     def missing_key(self) -> SplitbrainError:
         """The error for the last observation that lacked a wanted key."""
 
@@ -166,6 +170,7 @@ def with_inputs(error: CallError, id: Id, history: History) -> CallError:
     return error.copy(f"{error}\n  inputs of {id}:{history_text(history)}")
 
 
+@cache
 def place_of(definition: Callable[..., Any]) -> str:
     """The file and line of a class or function."""
     try:

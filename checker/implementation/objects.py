@@ -23,14 +23,10 @@ import attrs
 
 from splitbrain.errors import CallError, ModelError, SplitbrainError
 from splitbrain.implementation.adapter import Adapter, Setup
+from splitbrain.implementation.coroutines import NeverRunError, refusing_dropped_coroutines
 from splitbrain.implementation.event_loops import EventLoops
 from splitbrain.implementation.fingerprint import Fingerprint, OpaqueError
-from splitbrain.implementation.isolation import (
-    Clock,
-    Isolation,
-    NeverRunError,
-    refusing_dropped_coroutines,
-)
+from splitbrain.implementation.isolation import Clock, Isolation
 from splitbrain.implementation.labels import label_of
 from splitbrain.implementation.node import (
     CACHED,
@@ -125,6 +121,9 @@ class _Objects:
     def node(self, id: Id, keyed: bool = True, kept: bool = False) -> "_Node":
         return _Node(self, id, keyed)
 
+    def with_setup(self, setup: Setup) -> Runtime:
+        return _Objects(setup)
+
     def missing_key(self) -> SplitbrainError:
         return CallError(
             place_of(self.setup.adapter),
@@ -203,7 +202,7 @@ class _Node:
     def __init__(self, runtime: _Objects, id: Id, keyed: bool) -> None:
         self._runtime, self._setup, self._id = runtime, runtime.setup, id
         self._keyed, self._loops = keyed, EventLoops()
-        self._isolation = Isolation(id.number)
+        self._isolation = Isolation(id.number, self._setup.varies_draws)
         self._disk: dict[Any, Any] = {}
         self._outbox: list[tuple[Id, Callable[[], Any]]] = []
         # The code must not refer to this object, or only the garbage collector would close its loops.
@@ -224,9 +223,11 @@ class _Node:
                     isolation.next_event()
                     self._apply(input)
                 is_in_event = False
-                observation = self._observe()
-            if not isolation.threaded:
-                self._runtime.drew |= isolation.drew
+                keys = self._keys() if self._keyed else ("", "")
+                with isolation.observing():
+                    observation = self._observe(*keys)
+            if not isolation.has_started_thread:
+                self._runtime.drew |= isolation.has_drawn
                 return observation
         except MemoryError:
             raise
@@ -234,11 +235,11 @@ class _Node:
             raise CallError(place_of(adapter), f"{_unreadable(error)}, in a message") from error
         except NeverRunError as error:
             raise ModelError(
-                f"{error.place or place_of(adapter)}: {error}, so that code never runs: run it to"
+                f"{error.location or place_of(adapter)}: {error}, so that code never runs: run it to"
                 " its end, or as a task of an event loop that the method drives"
             ) from error
         except (Exception, SystemExit) as error:
-            if not isolation.threaded:
+            if not isolation.has_started_thread:
                 what = f"{adapter.__name__} raised {type(error).__name__}: {error}"
                 place = _origin(error) or place_of(adapter)
                 if is_in_event and not _is_ours(error):
@@ -279,14 +280,13 @@ class _Node:
     def _keys(self) -> tuple[str, str]:
         state = Fingerprint(self._runtime.ignore, outside=[self._send])
         try:
-            disk = state.digest((self._isolation.clock.now, self._disk))
+            disk = state.digest((*self._isolation.state(), self._disk))
             return state.digest(self.instance), disk
         except OpaqueError as error:
             self._runtime.unreadable = _unreadable(error)
             return "", ""
 
-    def _observe(self) -> Observation:
-        key, disk = self._keys() if self._keyed else ("", "")
+    def _observe(self, key: str, disk: str) -> Observation:
         sends = [Sent(dst, self._message(payload), payload) for dst, payload in self._outbox]
         view, (enabled, limited, headroom) = self._view(), self._setup.guards(self.instance)
         answers = tuple([a._replace(result=make_value(a.result)) for a in self._send.answers])

@@ -1,6 +1,6 @@
 """The capabilities of real code."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cached_property
 from typing import Any
@@ -13,6 +13,7 @@ from splitbrain.implementation.inputs import exported
 from splitbrain.implementation.key_test import check_keys
 from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.live_run import LiveRun
+from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import BOUND, Handler, Protocol
@@ -46,6 +47,7 @@ class RealCode(Subject):
 
     def __init__(self, model: Any) -> None:
         super().__init__(model)
+        self.harness = model._harness
         self.merges_states = not isinstance(vars(model).get("_histories"), LiveNodes)
         self.recovery, self.clients = model.__adapter__.recovery, model.__adapter__.clients
 
@@ -72,10 +74,40 @@ class RealCode(Subject):
 
     def for_single_runs(self) -> Protocol[Any]:
         """A new instance on live nodes. All instances share one runtime, and so one driver process."""
-        model: Protocol[Any] = attrs.evolve(self.model)
+        return self.with_parameters({})
+
+    def with_parameters(self, values: Mapping[str, Any]) -> Protocol[Any]:
+        model = self._copy(self.harness, values)
         old = self._steps
-        vars(model)["_histories"] = LiveNodes(old.runtime, old.where, old.failures)
+        known = vars(self.model).setdefault("_runtimes", {})
+        known.setdefault(repr(self.model), (old.runtime, old.failures))
+        if repr(model) not in known:
+            known[repr(model)] = model._runtime(old.runtime)[1], {}
+        runtime, failures = known[repr(model)]
+        vars(model).update(_runtimes=known, _histories=LiveNodes(runtime, old.where, failures))
         return model
+
+    def with_harness(self, harness: Harness) -> Protocol[Any]:
+        if harness == self.harness:
+            return self.model
+        model = self._copy(harness, {})
+        if harness.random == self.harness.random:
+            vars(model)["_histories"] = self._steps
+        elif not self.merges_states:
+            return RealCode(model).for_single_runs()
+        return model
+
+    def _copy(self, harness: Harness, values: Mapping[str, Any]) -> Any:
+        model = attrs.evolve(self.model, **values)
+        vars(model).update(_harness=harness, given_parameters=self.model.given_parameters)
+        return model
+
+    def hunt_options(self, given: Collection[str]) -> dict[str, tuple[Any, ...]]:
+        options = dict(self.model.__adapter__.options)
+        if options and not hasattr(self.model.__adapter__.adapter, "nodes"):
+            options["nodes"] = (3, 3, 5)
+        fixed = {*given, *self.model.given_parameters}
+        return {name: values for name, values in options.items() if name not in fixed}
 
     def built_in(self, name: str) -> Property | None:
         if self.recovery and name == RECOVERS.name:
@@ -115,20 +147,21 @@ class RealCode(Subject):
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
         """Repeat the runs on long-lived nodes, and test the keys."""
         histories, notes = self._steps, []
-        try:
-            for run in runs:
-                LiveRun(self.model).confirm(run)
-            if runs:
-                notes.append("traces were confirmed on long-lived nodes")
-            if exhaustive and isinstance(histories, Histories):
-                states = sum(bool(place.key) for place in histories.reaching)
-                steps = sum(map(len, histories.steps.values()))
-                notes.append(
-                    f"the code has {states:,} node states and {steps:,} steps; the state key passed"
-                    f" {check_keys(histories):,} comparisons"
-                )
-        finally:
-            unexplored = histories.runtime.finish()
+        for run in runs:
+            LiveRun(self.model).confirm(run)
+        if runs:
+            notes.append("traces were confirmed on long-lived nodes")
+        if exhaustive and isinstance(histories, Histories):
+            states = sum(bool(place.key) for place in histories.reaching)
+            steps = sum(map(len, histories.steps.values()))
+            notes.append(
+                f"the code has {states:,} node states and {steps:,} steps; the state key passed"
+                f" {check_keys(histories):,} comparisons"
+            )
         if exhaustive:
+            unexplored = histories.runtime.finish()
             notes.append(f"not explored: {', '.join((*unexplored, UNEXPLORED))}")
         return tuple(notes)
+
+    def close(self) -> None:
+        self._steps.runtime.finish()

@@ -7,7 +7,7 @@ import os
 import re
 import shlex
 from collections.abc import Sequence
-from functools import lru_cache
+from functools import lru_cache, partial
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -98,13 +98,25 @@ class _MissingKeyError(UnsoundError, ModelError):
     """As a ModelError, it passes through the call of a handler unchanged."""
 
 
+class _Shared:
+    def __init__(self) -> None:
+        self.driver: Driver | None = None
+        #: The nodes that the driver keeps alive. Only such a driver gets `continue` and `key`.
+        self.kept: dict[Id, _Node] = {}
+        # Without keys, many replies and most of their parts recur. `marshal` makes the parts hashable.
+        self.decode = lru_cache(CACHED)(_Drivers._decoded)
+        self.view = lru_cache(CACHED)(_Drivers._viewed)
+        self.enabled = lru_cache(CACHED)(_Drivers._named)
+        self.sent = lru_cache(CACHED)(_Drivers._message)
+
+
 class _Drivers:
     key_advice = (
         "The driver's `key` must cover all state of the node and its disk, and `disk` all that"
         " survives a crash. A request without `continue` must begin with an empty disk."
     )
 
-    def __init__(self, setup: Setup) -> None:
+    def __init__(self, setup: Setup, shared: _Shared | None = None) -> None:
         self._setup, self._adapter = setup, setup.adapter
         self._place = place_of(self._adapter)
         self._command = [os.fspath(word) for word in self._adapter.command]
@@ -118,14 +130,15 @@ class _Drivers:
             id: json.dumps({"id": name, "nodes": [*setup.ids], "parameters": parameters})[:-1]
             for name, id in setup.ids.items()
         }
-        self._driver: Driver | None = None
-        #: The nodes that the driver keeps alive. Only such a driver gets `continue` and `key`.
-        self._kept: dict[Id, _Node] = {}
-        # Without keys, many replies and most of their parts recur. `marshal` makes the parts hashable.
-        self._decode = lru_cache(CACHED)(self._decoded)
-        self._view = lru_cache(CACHED)(self._viewed)
-        self._enabled = lru_cache(CACHED)(self._named)
-        self._sent = lru_cache(CACHED)(self._message)
+        self._shared = shared or _Shared()
+        self._kept = self._shared.kept
+        self._decode = partial(self._shared.decode, self)
+        self._view = partial(self._shared.view, self)
+        self._enabled = partial(self._shared.enabled, self)
+        self._sent = partial(self._shared.sent, self)
+
+    def with_setup(self, setup: Setup) -> Runtime:
+        return _Drivers(setup, self._shared)
 
     def node(self, id: Id, keyed: bool = True, kept: bool = False) -> "_Node":
         return _Node(self, id, keyed, kept)
@@ -154,23 +167,23 @@ class _Drivers:
         )
 
     def finish(self) -> tuple[str, ...]:
-        if self._driver:
-            self._driver.close()
-        self._driver = None
+        if self._shared.driver:
+            self._shared.driver.close()
+        self._shared.driver = None
         self._kept.clear()
         return ()
 
     def observe(self, node: "_Node", count: int) -> Observation:
         """The node after its history, whose last `count` inputs are new. Raises CallError."""
         try:
-            if self._driver is None or self._driver.owner != os.getpid():
+            if self._shared.driver is None or self._shared.driver.owner != os.getpid():
                 self._kept.clear()
-                self._driver = Driver(self._command, self._folder)
+                self._shared.driver = Driver(self._command, self._folder, self._setup.varies_draws)
             options, inputs = ', "key": false' * bool(self._kept and not node.keyed), node.history
             if self._kept.pop(node.id, None) is node and node.kept:
                 options, inputs = f'{options}, "continue": true', inputs[-count:]
             request = self._request(node.id, inputs, options)
-            reply = self._driver.ask(request.encode(), self._adapter.reply_timeout)
+            reply = self._shared.driver.ask(request.encode(), self._adapter.reply_timeout)
             try:
                 result, continues = self._decode(node.id, reply)
             except (ValueError, TypeError, RecursionError, ModelError) as error:
@@ -179,7 +192,7 @@ class _Drivers:
                     f"gave an invalid reply: {error}\n  reply: {text[:500]}"
                 ) from error
         except DriverError as error:
-            ended = self._driver if isinstance(error, ExitError) else None
+            ended = self._shared.driver if isinstance(error, ExitError) else None
             result = ended.panic(self._adapter.panic_pattern) if ended else ""
             if not result:
                 raise self._failure(error, node) from error
@@ -201,7 +214,7 @@ class _Drivers:
 
     def _failure(self, error: DriverError, node: "_Node") -> CallError:
         """End the driver. The error shows a request that a new driver can repeat."""
-        stderr = self._driver.stderr() if self._driver else ""
+        stderr = self._shared.driver.stderr() if self._shared.driver else ""
         self.finish()
         what, *details = f"the driver {shlex.join(self._command)} {error}".split("\n")
         details += [f"  stderr: {line}" for line in stderr.splitlines()]

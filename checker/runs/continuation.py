@@ -20,6 +20,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.reductions import Observes
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.properties import Property
 
 
@@ -69,6 +70,10 @@ class _ContinuedPlan(Plan):
         # The states of the prefix belong to the model that it was taken on.
         return self
 
+    def with_harness(self, harness: Harness) -> Plan:
+        # With other random numbers, the prefix would be another run.
+        return self
+
 
 def check_from(
     run: Run, plan: Plan, progress: Progress | None = None, begun: float | None = None
@@ -78,6 +83,8 @@ def check_from(
     Raises UnsoundError for an option that assumes the model's own initial states.
     """
     refuse({"--from", *options_of(plan.request)})
+    if plan.request.search == "hunt":
+        plan = plan.with_harness(attrs.evolve(plan.subject.harness, recovery=NEWEST_RECOVERY))
     whole, prefix = _most_reduced(plan, run)
     # The key of the table cache does not include the initial states.
     fields = attrs.asdict(plan.searched(cache=False), recurse=False)

@@ -27,6 +27,7 @@ from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.storage import lag, memory
 from splitbrain.semantics.system import System
+from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
 from splitbrain.traces import trace as plain_trace
@@ -63,6 +64,9 @@ def trace_of(
     trap: Trap | None = None,
 ) -> Trace:
     """The trace of a run of the plan's system. trap: the trap in which it ends, if any."""
+    if not system.subject.has_plain_states:
+        # A hunt in real code chooses the harness, and other parameters for each walk.
+        plan = attrs.evolve(plan, protocol=system.protocol)
     recorder = Recorder(system, folds_of([prop] if prop else []))
     trace = attrs.evolve(trace_with(plan, tuple(recorder.steps(run)), prop, reason), trap=trap)
     trace = attrs.evolve(trace, inputs=system.subject.exported_inputs(run))
@@ -96,6 +100,7 @@ def trace_with(
         ),
         ending="open" if prop is None else "reached" if prop.kind == "reachable" else "violated",
         auxiliary=getattr(plan.protocol, "_auxiliary_fields", ()),
+        harness=plan.subject.harness.stored(),
     )
 
 
@@ -109,7 +114,8 @@ def plan_of(trace: Trace, model: Model) -> Plan:
     if not scope.get("cuts"):
         scope.pop("cuts", None)
     environment = environment_with(protocol, scope)
-    return Plan(model, protocol, environment, _claimed(protocol, trace))
+    plan = Plan(model, protocol, environment, _claimed(protocol, trace))
+    return plan.with_harness(Harness(**trace.harness))
 
 
 def for_replay(plan: Plan, claim: str, trap: Trap | None) -> Plan:

@@ -11,6 +11,7 @@ from splitbrain.loading.registry import Model
 from splitbrain.runs.positions import Position, Step
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.semantics.environment import Budget
+from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
@@ -25,6 +26,7 @@ def plan_of(schedule: Schedule, model: Model) -> Plan:
     budgets = dict.fromkeys(attrs.fields_dict(Budget), 0)
     environment = environment_with(protocol, budgets | dict(schedule.world))
     plan = Plan(model, protocol, environment, _claimed(protocol, schedule))
+    plan = plan.with_harness(Harness(**schedule.harness))
     # Only live nodes have a state after a panic.
     return plan.for_single_runs() if is_panic_name(schedule.property) else plan
 

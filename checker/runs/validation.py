@@ -93,6 +93,8 @@ def validate(
                 search.find_scope_limit()
         except Stopped as stop:
             stopped = stop.reason
+        finally:
+            subject_of(model).close()
     if search is None:
         assert stopped is not None
         return Validation(0, 0, 0, 0, (), (), str(stopped), stopped.kind == "interrupted")

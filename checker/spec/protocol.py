@@ -37,6 +37,7 @@ from splitbrain.spec.events import (
     Trust,
 )
 from splitbrain.spec.fairness import Condition
+from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
 from splitbrain.spec.values import Id, ids, same
 
@@ -423,6 +424,7 @@ class Protocol(Generic[State]):
 
     def __init_subclass__(cls, **options: Any) -> None:
         super().__init_subclass__(**options)
+        refuse_options(cls)
         # attrs builds the class a second time, without attributes that are named like a field.
         if BODY not in vars(cls):
             # `__dict__` refers to the discarded class, which cannot be pickled.

@@ -4,6 +4,9 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
+import attrs
+
+from splitbrain.spec.harness import Harness
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, handlers
@@ -31,6 +34,8 @@ class Subject:
     #: How it recovers from faults, and the object that its clients see, if it declares these.
     recovery: Recovery | None = None
     clients: SequentialObject | None = None
+    #: The rules under which real code runs. `attrs.evolve` on a model resets them.
+    harness = Harness()
 
     def __init__(self, model: Protocol[Any]) -> None:
         self.model = model
@@ -50,6 +55,24 @@ class Subject:
     def for_single_runs(self) -> Protocol[Any]:
         """The fastest form of the model for walks and replay. It need not merge states."""
         return self.model
+
+    def with_harness(self, harness: Harness) -> Protocol[Any]:
+        """The model under other rules. If `random` is unchanged, its states remain valid."""
+        return self.model
+
+    def with_parameters(self, values: Mapping[str, Any]) -> Protocol[Any]:
+        """Like `for_single_runs`, with other values for some parameters, which may include `nodes`.
+
+        Real code keeps its harness and its driver process, and gets fresh nodes.
+        """
+        return attrs.evolve(self.model, **values)
+
+    def hunt_options(self, given: Collection[str]) -> dict[str, tuple[Any, ...]]:
+        """The values that a hunt may choose for each parameter, with the default first.
+
+        given: the names of the parameters that the user has set, which are left out.
+        """
+        return {}
 
     def requiring_keys(self) -> AbstractContextManager[None]:
         """A block in which a state that cannot be recognised again is an error."""
@@ -75,6 +98,9 @@ class Subject:
         runs: the runs that will be reported. exhaustive: whether a claim about all runs will be.
         """
         return ()
+
+    def close(self) -> None:
+        """End the driver process, if there is one. A later step starts it again."""
 
 
 def subject_class(model: type) -> type[Subject]:

@@ -132,3 +132,5 @@ def confirm_subject(system: System, found: SearchResult, confirmed: Confirmed) -
     except Stopped as stopped:
         confirmed.exploration = attrs.evolve(exploration, stopped=stopped.reason)
         return system.subject.confirm(runs, False)
+    finally:
+        system.subject.close()

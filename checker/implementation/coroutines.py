@@ -1,0 +1,43 @@
+"""Detects coroutines that Python code creates and never runs, which would hide part of that code."""
+
+import gc
+import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import cache
+from typing import Any
+
+
+class NeverRunError(Exception):
+    """The code has created a coroutine or generator that nothing runs."""
+
+    def __init__(self, problem: str, location: str = "") -> None:
+        """location: the file and line, if they are known."""
+        super().__init__(problem)
+        self.location = location
+
+
+@contextmanager
+def refusing_dropped_coroutines() -> Iterator[None]:
+    """Raise NeverRunError after a block that discards a coroutine which has not started."""
+    was_collecting = gc.isenabled()
+    # A collection would finalise the coroutines of discarded nodes in the middle of this block.
+    gc.disable()
+    try:
+        with warnings.catch_warnings(record=True) as caught:
+            warnings.filterwarnings("always", "coroutine .* was never awaited")
+            yield
+    finally:
+        if was_collecting:
+            gc.enable()
+    for warning in caught:
+        message = str(warning.message)
+        if message.startswith("coroutine "):
+            raise NeverRunError(message.splitlines()[0], f"{warning.filename}:{warning.lineno}")
+        category: Any = warning.category
+        _show_once(message, category, warning.filename, warning.lineno)
+
+
+@cache
+def _show_once(message: str, category: type[Warning], filename: str, lineno: int) -> None:
+    warnings.showwarning(message, category, filename, lineno)

@@ -1,0 +1,25 @@
+"""The rules under which real code runs. A trace stores them, so that it replays in later releases."""
+
+from typing import Any, Literal
+
+import attrs
+
+#: The version of the recovery phase that new hunts use.
+NEWEST_RECOVERY = 2
+
+
+@attrs.frozen
+class Harness:
+    """How splitbrain runs an `Implementation` or `Subprocess`. The defaults are those of 0.5.0."""
+
+    #: "repeated": a node draws the same random numbers in every event, so its generator is not state.
+    #: "varied": each node has one generator, which continues across events and restarts.
+    random: Literal["repeated", "varied"] = "repeated"
+    #: The version of the recovery phase. A trace does not store the steps of that phase.
+    recovery: int = 1
+
+    def stored(self) -> dict[str, Any]:
+        """The value of `harness` in a trace file. It is empty for the defaults."""
+        if self == Harness():
+            return {}
+        return attrs.asdict(self)
