@@ -1,0 +1,1 @@
+"""The share of known faults that a default hunt finds."""

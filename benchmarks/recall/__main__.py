@@ -1,0 +1,121 @@
+"""The share of faults that a default hunt finds on one worker: `python -m benchmarks.recall`.
+
+Real code needs Go and, for the set-aside faults, Cargo. Never tune the hunt on the set-aside part:
+only its totals are printed.
+"""
+
+import argparse
+import json
+import subprocess
+import sys
+from pathlib import Path
+from statistics import median
+from typing import Any
+
+from benchmarks.recall.drivers import build
+from benchmarks.recall.faults import read_faults
+from benchmarks.recall.rows import rows_of
+from benchmarks.tools import ROOT
+
+DEFAULT_SECONDS = {"code": 60.0, "models": 10.0}
+FOLDER = ROOT / "build/recall"
+
+
+def parse_arguments() -> argparse.Namespace:
+    """The command line, with the defaults filled in."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    add = parser.add_argument
+    add("set", choices=["tuning", "set-aside"])
+    add("kind", choices=[*DEFAULT_SECONDS])
+    add("faults", nargs="*", help="names; the default is all")
+    add("--seeds", type=int, nargs="+", default=[0, 1, 2])
+    add("--seconds", type=float, help="CPU seconds of checker and driver: 60, or 10 for models")
+    add("--python", default=sys.executable, help="the interpreter of the installation to measure")
+    add("--checkout", type=Path, default=ROOT, help="the source of the adapters and drivers")
+    add("--builds", type=Path, default=FOLDER, help="the folder for the faulty drivers")
+    add("--results", type=Path, help="append each run to this file, and skip those that it has")
+    add("--list", action="store_true", help="only build the drivers and list the faults")
+    args = parser.parse_args()
+    if args.seconds is None:
+        args.seconds = DEFAULT_SECONDS[args.kind]
+    return args
+
+
+def selected(known: list[str], wanted: list[str]) -> list[str]:
+    """The wanted names, or all."""
+    if unknown := {*wanted} - {*known}:
+        sys.exit(f"not in this set: {', '.join(sorted(unknown))}; --list prints the names")
+    return wanted or known
+
+
+def prepare_jobs(args: argparse.Namespace) -> list[dict[str, Any]]:
+    """The arguments of an attempt at each fault. Builds the drivers."""
+    if args.kind == "models":
+        return [{"name": row} for row in selected([*rows_of(args.set)], args.faults)]
+    faults = read_faults(args.set)
+    names = selected([fault.name for fault in faults], args.faults)
+    chosen = [fault for fault in faults if fault.name in names]
+    folders = {
+        library: build(library, faults, args.checkout.resolve(), args.builds.resolve())
+        for library in {fault.library for fault in chosen}
+    }
+    return [
+        {"name": f.name, "library": f.library, "adapter": str(folders[f.library] / f.adapter)}
+        for f in chosen
+    ]
+
+
+def result_of(job: dict[str, Any], python: str, results: Path | None) -> dict[str, Any]:
+    """The stored result of a job, or else a new one."""
+    key = job | {"python": python}
+    if results and results.exists():
+        for line in results.read_text().splitlines():
+            stored: dict[str, Any] = json.loads(line)
+            if key.items() <= stored.items():
+                return stored
+    command = [python, "-m", "benchmarks.recall.launcher", json.dumps(job)]
+    ran = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True)
+    result = {**key, **json.loads(ran.stdout)}
+    if results:
+        with results.open("a") as file:
+            file.write(json.dumps(result) + "\n")
+    return result
+
+
+def describe(result: dict[str, Any]) -> str:
+    """One line about a run."""
+    verdict = "found" if result["found"] else "missed"
+    text = f"{result['name']}, seed {result['seed']}: {verdict}"
+    text += f" in {result['cpu_seconds']} s and {result['walks']} walks"
+    for finding in result["findings"]:
+        text += f"; {finding['property']} ({finding['without_fault']})"
+    return text
+
+
+def main() -> None:
+    """Print the number of faults found with each seed, and the median."""
+    args = parse_arguments()
+    jobs = prepare_jobs(args)
+    if args.list:
+        for job in jobs:
+            print(*job.values())
+        return
+    totals = dict.fromkeys(args.seeds, 0)
+    for seed in totals:
+        for job in jobs:
+            attempt = job | {"seed": seed, "seconds": args.seconds}
+            result = result_of(attempt, args.python, args.results)
+            if result["found"]:
+                totals[seed] += 1
+            if args.set == "tuning":
+                print(describe(result), flush=True)
+    print(f"found {median(totals.values()):g} of {len(jobs)}; by seed: {totals}")
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except subprocess.CalledProcessError as error:
+        sys.exit(f"{error}\n{error.stderr}")
+    except OSError as error:
+        sys.exit(str(error))

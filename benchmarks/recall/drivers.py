@@ -1,0 +1,84 @@
+"""Builds the shipped drivers against copies of their libraries that contain the faults."""
+
+import json
+import re
+import shutil
+import subprocess
+from hashlib import sha256
+from pathlib import Path
+
+from benchmarks.recall.faults import VARIABLE, Fault
+
+#: The folder of each library's adapters, below examples/implementations.
+FOLDERS = {"etcd": "etcd_raft/store", "hashicorp": "hashicorp_raft", "raft-rs": "raft_rs"}
+GO_MODULES = {"etcd": "go.etcd.io/raft/v3", "hashicorp": "github.com/hashicorp/raft"}
+GO_SWITCH = f'package raft\n\nimport "os"\n\nvar plantedFault = os.Getenv("{VARIABLE}")\n'
+RUST_SWITCH = f"""
+static PLANTED_FAULT: std::sync::LazyLock<String> =
+    std::sync::LazyLock::new(|| std::env::var("{VARIABLE}").unwrap_or_default());
+"""
+
+
+def build(library: str, faults: list[Fault], checkout: Path, builds: Path) -> Path:
+    """The folder with the library's adapters and its driver. The compilers reuse earlier builds."""
+    examples = builds / f"examples-{_digest(checkout)}"
+    ignored = shutil.ignore_patterns("target", "driver", "__pycache__")
+    # The driver of hashicorp/raft imports the harness of a starter.
+    for name in Path(FOLDERS[library]).parts[0], "starters/go_threads":
+        source = checkout / "examples/implementations" / name
+        shutil.copytree(source, examples / name, ignore=ignored, dirs_exist_ok=True)
+    folder = examples / FOLDERS[library]
+    faults = [fault for fault in faults if fault.library == library]
+    copy = builds / f"{library}-{_digest(faults)}"
+    if library in GO_MODULES:
+        _build_go(GO_MODULES[library], faults, copy, folder)
+    else:
+        _build_rust(faults, copy, folder)
+    # `go run` and `cargo run` would add their own time at each start of the driver.
+    for adapter in folder.glob("*.py"):
+        text = re.sub(r"command = \(.*\)", 'command = ("./driver",)', adapter.read_text("utf-8"))
+        adapter.write_text(text, "utf-8")
+    return folder
+
+
+def _build_go(module: str, faults: list[Fault], copy: Path, folder: Path) -> None:
+    if not copy.exists():
+        source = json.loads(_run(folder, "go", "mod", "download", "-json", module))["Dir"]
+        _plant(Path(source), copy, faults, '(plantedFault == "{}")')
+        (copy / "planted.go").write_text(GO_SWITCH)
+    _run(folder, "go", "mod", "edit", f"-replace={module}={copy}")
+    _run(folder, "go", "build", "-o", "driver", ".")
+
+
+def _build_rust(faults: list[Fault], copy: Path, folder: Path) -> None:
+    if not copy.exists():
+        packages = json.loads(_run(folder, "cargo", "metadata", "--format-version=1"))["packages"]
+        [source] = [Path(each["manifest_path"]) for each in packages if each["name"] == "raft"]
+        _plant(source.parent, copy, faults, '(*crate::PLANTED_FAULT == "{}")')
+        with (copy / "src/lib.rs").open("a") as file:
+            file.write(RUST_SWITCH)
+    patch = f"--config=patch.crates-io.raft.path='{copy}'"
+    _run(folder, "cargo", "build", "--bin=driver", "--target-dir=target", patch)
+    # A running driver cannot be overwritten.
+    (folder / "driver").unlink(missing_ok=True)
+    shutil.copy(folder / "target/debug/driver", folder)
+
+
+def _plant(source: Path, copy: Path, faults: list[Fault], condition: str) -> None:
+    draft = copy.with_suffix(".draft")
+    shutil.copytree(source, draft, dirs_exist_ok=True)
+    # Go's module cache is read-only.
+    for path in draft, *draft.rglob("*"):
+        path.chmod(0o755)
+    for fault in faults:
+        for edit in fault.edits:
+            edit.apply(draft, condition.format(fault.name))
+    draft.rename(copy)
+
+
+def _run(folder: Path, *command: str) -> str:
+    return subprocess.run(command, cwd=folder, check=True, capture_output=True, text=True).stdout
+
+
+def _digest(value: object) -> str:
+    return sha256(repr(value).encode()).hexdigest()[:8]

@@ -1,0 +1,57 @@
+"""Runs one attempt on a CPU clock, so that the load of the machine does not change its result.
+
+The argument and the output are JSON. The interpreter may be that of another installation.
+"""
+
+import gc
+import json
+import os
+import sys
+import time
+from contextlib import suppress
+from importlib import import_module
+from time import monotonic as wall_clock
+from time import process_time
+
+import psutil
+
+#: Listing the child processes is too slow for each reading of the clock.
+REFRESH_SECONDS = 0.5
+
+
+class CpuClock:
+    """The CPU seconds of this process and its drivers, including those that have ended."""
+
+    def __init__(self) -> None:
+        self._driver_seconds = 0.0
+        self._refreshed_at = 0.0
+
+    def __call__(self) -> float:
+        if wall_clock() - self._refreshed_at >= REFRESH_SECONDS:
+            self._refreshed_at = wall_clock()
+            ended = os.times()
+            seconds = ended.children_user + ended.children_system
+            for child in psutil.Process().children(recursive=True):
+                with suppress(psutil.NoSuchProcess):
+                    times = child.cpu_times()
+                    seconds += times.user + times.system
+            self._driver_seconds = max(self._driver_seconds, seconds)
+        return process_time() + self._driver_seconds
+
+
+def main() -> None:
+    """Replace the clock before the checker imports it, and run the attempt."""
+    time.monotonic = CpuClock()
+    # A deadlocked driver uses no CPU, so its timeout needs the real clock.
+    vars(import_module("splitbrain.implementation.driver"))["monotonic"] = wall_clock
+    # The command `splitbrain` has the same thresholds.
+    gc.set_threshold(100_000, 20, 100)
+    from benchmarks.recall.attempts import hunt_fault, hunt_row
+
+    job = json.loads(sys.argv[1])
+    hunt = hunt_fault if "adapter" in job else hunt_row
+    print(json.dumps(hunt(**job)))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,63 @@
+"""The catalogue rows of the consensus models, in a larger cluster."""
+
+from collections.abc import Iterator
+from hashlib import sha256
+
+import attrs
+
+from splitbrain.catalogue.catalogue import Bug, plan_of_bug, read
+from splitbrain.checks.plan import Plan
+from splitbrain.errors import SplitbrainError
+from splitbrain.loading.registry import find
+
+NODES = 7
+MODELS = """
+    raft raft-election raft-membership raft-reads raft-snapshots raft-vote-record kraft
+    paxos paxos-election multi-paxos multi-paxos-leases zab
+""".split()  # noqa: SIM905
+#: The first strategies were developed on these rows, so none of them can be set aside.
+TUNED_ROWS = """
+    raft/vote-without-log raft/vote-by-term-only raft/vote-by-length-only raft/vote-sent-before-disk
+    raft/heartbeat-clears-vote raft/old-leader-overwrites-log raft/entry-acknowledged-before-disk
+    raft/whole-log-committed paxos/own-value-beats-accepted paxos/any-reported-value-adopted
+    paxos/acceptor-loses-disk multi-paxos/new-leader-reuses-slots zab/greatest-id-elected
+    zab/follower-never-truncated zab/election-by-zxid-alone kraft/vote-without-log
+    raft/counting-commits-earlier-term
+""".split()  # noqa: SIM905
+
+
+def rows_of(set_name: str) -> Iterator[str]:
+    """The rows of the set "tuning" or "set-aside". A hash of its name assigns each row."""
+    for model in MODELS:
+        for bug in read(find(model)).bugs:
+            row = f"{model}/{bug.name}"
+            is_set_aside = sha256(row.encode()).digest()[0] % 2 == 1 and row not in TUNED_ROWS
+            if is_set_aside == (set_name == "set-aside") and _can_be_hunted(row):
+                yield row
+
+
+def _can_be_hunted(row: str) -> bool:
+    # If the size of the cluster is the fault, a larger cluster does not have it.
+    if "nodes" in bug_of(row).control:
+        return False
+    try:
+        plan, _ = plan_of(row, NODES)
+        plan.system()
+    except SplitbrainError:
+        return False
+    [prop] = plan.properties
+    return not prop.is_progress and prop.kind != "reachable"
+
+
+def bug_of(row: str) -> Bug:
+    """The catalogue's entry for a name such as raft/vote-without-log."""
+    model, name = row.split("/")
+    return next(bug for bug in read(find(model)).bugs if bug.name == name)
+
+
+def plan_of(row: str, nodes: int, control: bool = False) -> tuple[Plan, int]:
+    """The check of a row with more nodes, and the length of its catalogued trace."""
+    bug = bug_of(row)
+    larger = attrs.evolve(bug, set={**bug.set, "nodes": nodes}, reduce=False)
+    plan = plan_of_bug(find(row.partition("/")[0]), larger, control)
+    return plan.searched(until="violated"), bug.depth
