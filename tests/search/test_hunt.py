@@ -15,9 +15,11 @@ from splitbrain.cli.progress import Ticker
 from splitbrain.loading.registry import find, installed
 from splitbrain.loading.transfer import MARK
 from splitbrain.search.api import HUNTING, Counts, Limits
-from splitbrain.search.hunt.events import Repertoire
+from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.hunter import Hunter
-from splitbrain.search.hunt.strategies import Strategy
+from splitbrain.search.hunt.scale import Scale
+from splitbrain.search.hunt.scheduler import Scheduler
+from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.system import System
@@ -35,7 +37,7 @@ def hunted(row, nodes, walks=3_000, control=False, **options):
 
 def assert_walks_are_runs(system, walks):
     """Returns the kinds of the steps."""
-    repertoire, kinds = Repertoire(system), set()
+    table, kinds = EventTable(system), set()
 
     def observe(before, action, after):
         assert (action, after) in system.successors(before)
@@ -44,11 +46,11 @@ def assert_walks_are_runs(system, walks):
     for seed in range(walks):
         walk = Walk(system, next(system.initial_states()), Random(seed), 40, observe)
         try:
-            strategy = Strategy(walk, repertoire)
-            strategy.run()
-            strategy.finish()
+            scheduler = Scheduler(walk, table, Scale())
+            Phases(scheduler).run()
+            scheduler.come_to_rest()
         except WalkEndedError:
-            assert walk.steps >= 40
+            assert walk.steps_taken >= 40
     return kinds
 
 

@@ -1,32 +1,44 @@
 """The events that a walk can try, from the declarations of a model and its fault budgets."""
 
 from collections import Counter
-from collections.abc import Callable
-from typing import Any, NamedTuple
+from collections.abc import Iterator
+from typing import Any
+
+import attrs
 
 from splitbrain.semantics.event_names import SEQUELS, family_of
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import NAMED, Handler
 
-#: The faults by the budget that they spend. Those of a reboot come first, in their order.
-_FAULTS = {
-    "crash": "crashes", "disk-lost": "lost_disks", "disk-damaged": "damaged_disks",
-    "restart": "restarts", "disk-failed": "failed_disks", "pause": "pauses", "suspect": "suspicions",
-    "expire": "expiries", "drift": "drifts", "cut": "partitions", "drop": "drops",
+#: The budget that each fault spends. The first four are in the order in which a reboot tries them.
+_FAULT_BUDGETS = {
+    "crash": "crashes",
+    "disk-lost": "lost_disks",
+    "disk-damaged": "damaged_disks",
+    "restart": "restarts",
+    "disk-failed": "failed_disks",
+    "pause": "pauses",
+    "suspect": "suspicions",
+    "expire": "expiries",
+    "drift": "drifts",
+    "cut": "partitions",
+    "drop": "drops",
     "duplicate": "duplicates",
-}  # fmt: skip
+}
 
 
-class Event(NamedTuple):
-    """A kind of step other than a delivery.
+@attrs.frozen(eq=False)
+class Event:
+    """A kind of step other than a delivery. Events are compared by identity."""
 
-    is_fault: whether it is a fault or ends one. budget: without which it cannot occur, if any.
-    """
-
+    #: Such as "timeout", "request" or "crash".
     kind: str
+    #: The name of the handler with its argument, as in "transfer(n2)", or else the kind.
     name: str
     handler: Handler | None = None
+    #: Whether it is a fault, or the end of one.
     is_fault: bool = False
+    #: The field of `Budget` that it spends, or "".
     budget: str = ""
 
     @property
@@ -34,60 +46,113 @@ class Event(NamedTuple):
         """The name without the argument."""
         return family_of(self.name)
 
+    @property
+    def has_limit(self) -> bool:
+        """Whether a bound of the scope restricts it, as the bound on terms restricts elections."""
+        return bool(self.handler and self.handler.limit)
 
-class Repertoire:
-    """The events of one system. locals: the local states that walks have reached."""
+
+class EventTable:
+    """The events and nodes of one system, shared by all its walks."""
 
     def __init__(self, system: System) -> None:
-        model, budget = system.model_cache, system.environment.budget
-        self._model, kinds = model, {handler.kind for handler in model.table}
-        self.events = [
-            Event(h.kind, h.name, h, budget="requests" if h.kind == "request" else "")
-            for h in model.table
-            if h.kind in NAMED
-        ]
-        self.events += (
-            Event(kind, kind) for kind in ("suspect", "trust", "expire") if kind in kinds
-        )
-        faults = {kind: name for kind, name in _FAULTS.items() if getattr(budget, name)}
-        faults |= {kind: "" for name in SEQUELS if getattr(budget, name) for kind in SEQUELS[name]}
-        self.events += (Event(kind, kind, None, True, name) for kind, name in faults.items())
-        #: The lanes of the most numerous role, which is taken to form the quorums, and the others.
-        role = Counter(id.kind for id in model.ids).most_common(1)[0][0]
-        self.servers = [at for at, id in enumerate(model.ids) if id.kind == role]
-        self.others = [at for at in range(len(model.ids)) if at not in self.servers]
-        self.components = [*range(len(model.ids), len(system.ids))]
-        self.messages = [*dict.fromkeys(h.message for h in model.of("deliver"))]
+        model = system.model_cache
+        self._model = model
+        self._recovery = system.subject.recovery
         self.is_synchronous = system.environment.timing == "synchronous"
-        self.merges_states = system.subject.merges_states
-        #: The events that a small walk keeps, because little happens without them.
-        recovery = system.subject.recovery
-        self.essential = {"crash", "restart", *(recovery.election if recovery else ())}
-        #: For each event, how many differ from it only in their argument, itself included.
-        families = Counter((event.kind, event.family, event.is_fault) for event in self.events)
-        self.variants = [
-            families[event.kind, event.family, event.is_fault] for event in self.events
-        ]
-        self.locals: list[Any] = []
-        #: Identifies a local state. A live node's is new after every input, so its view is used.
-        self.identity: Callable[[Any], Any] = (
-            (lambda local: local) if self.merges_states else model.view
-        )
-        self._reached: set[int] = set()
-        self._armed: dict[int, list[int]] = {}
+        #: Whether the subject is real code on live nodes, whose states never repeat.
+        self.is_live = not system.subject.merges_states
 
-    def armed(self, local: Any) -> list[int]:
-        """The numbers of the events that no guard or limit rules out in a local state."""
-        found = self._armed.get(id(local))
-        if found is None:
-            model = self._model
-            found = self._armed[id(local)] = [
-                at
-                for at, event in enumerate(self.events)
-                if not (h := event.handler)
-                or (model.guard(h, local) and model.within_limit(h, local))
-            ]
-            if id(shown := self.identity(local)) not in self._reached:
-                self._reached.add(id(shown))
-                self.locals.append(shown)
-        return found
+        self.events = [*_declared_events(system), *_fault_events(system)]
+        self.requests = [event for event in self.events if event.kind == "request"]
+        #: The events that probably start an election.
+        self.elections = self._find_elections()
+        self.message_types = list(dict.fromkeys(h.message for h in model.of("deliver")))
+        #: For each event, how many differ from it only in their argument, itself included.
+        self.family_size = _family_sizes(self.events)
+        #: The families that a small walk never omits, because little happens without them.
+        self.essential_families = {"crash", "restart"}
+        if self._recovery:
+            self.essential_families.update(self._recovery.election)
+
+        server_role, _ = Counter(id.kind for id in model.ids).most_common(1)[0]
+        #: The nodes of the most numerous role, which are assumed to form the quorums.
+        self.servers = [node for node, id in enumerate(model.ids) if id.kind == server_role]
+        #: The nodes of other roles, such as proposers and clients.
+        self.non_servers = [node for node, id in enumerate(model.ids) if id.kind != server_role]
+        #: Shared components, such as a store.
+        self.components = list(range(len(model.ids), len(system.ids)))
+        self.quorum_size = len(self.servers) // 2 + 1
+
+        #: The distinct local states that walks have reached, for the progress line.
+        self.reached_states: list[Any] = []
+        self._reached_ids: set[int] = set()
+        self._enabled_by_state_id: dict[int, list[Event]] = {}
+
+    def faults(self, *kinds: str) -> list[Event]:
+        """The faults of these kinds that the scope allows."""
+        return [event for event in self.events if event.is_fault and event.kind in kinds]
+
+    def identity(self, local: Any) -> Any:
+        """An interned value that stands for a local state."""
+        # The local state of a live node is new after every input.
+        return self._model.view(local) if self.is_live else local
+
+    def enabled(self, local: Any) -> list[Event]:
+        """The events that no guard or limit rules out in a local state. Budgets are ignored."""
+        enabled = self._enabled_by_state_id.get(id(local))
+        if enabled is None:
+            enabled = [event for event in self.events if self.is_enabled(event, local)]
+            self._enabled_by_state_id[id(local)] = enabled
+            self._count_as_reached(local)
+        return enabled
+
+    def is_enabled(self, event: Event, local: Any) -> bool:
+        """Like `enabled`, for one event."""
+        handler = event.handler
+        if handler is None:
+            return True
+        return self._model.guard(handler, local) and self._model.within_limit(handler, local)
+
+    def _count_as_reached(self, local: Any) -> None:
+        identity = self.identity(local)
+        if id(identity) not in self._reached_ids:
+            self._reached_ids.add(id(identity))
+            self.reached_states.append(identity)
+
+    def _find_elections(self) -> list[Event]:
+        if self._recovery:
+            candidates = [e for e in self.events if e.family in self._recovery.election]
+        else:
+            # A model must bound its terms, so the event that raises them has a limit.
+            candidates = [event for event in self.events if event.has_limit]
+        timeouts = [event for event in candidates if event.kind == "timeout"]
+        return timeouts or candidates
+
+
+def _declared_events(system: System) -> Iterator[Event]:
+    handlers = system.model_cache.table
+    for handler in handlers:
+        if handler.kind in NAMED:
+            budget = "requests" if handler.kind == "request" else ""
+            yield Event(handler.kind, handler.name, handler, budget=budget)
+    # The true reports of a failure detector. False ones are faults of the same kind.
+    for kind in ("suspect", "trust", "expire"):
+        if any(handler.kind == kind for handler in handlers):
+            yield Event(kind, kind)
+
+
+def _fault_events(system: System) -> list[Event]:
+    budget = system.environment.budget
+    spent = {kind: name for kind, name in _FAULT_BUDGETS.items() if getattr(budget, name)}
+    for name, sequels in SEQUELS.items():
+        if getattr(budget, name):
+            # The end of a fault, such as the healing of a partition, is free.
+            spent.update(dict.fromkeys(sequels, ""))
+    return [Event(kind, kind, is_fault=True, budget=name) for kind, name in spent.items()]
+
+
+def _family_sizes(events: list[Event]) -> dict[Event, int]:
+    keys = {event: (event.kind, event.family, event.is_fault) for event in events}
+    sizes = Counter(keys.values())
+    return {event: sizes[key] for event, key in keys.items()}

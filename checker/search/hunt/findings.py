@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Callable
 from functools import cache
-from math import inf
 from random import Random
 
 from splitbrain.errors import CallError, ModelError
@@ -124,8 +123,8 @@ class Investigation:
                 break
             random, used = Random(number), Counter(action.name for action, _ in run[1:])
             counts = {event: random.randint(1, count) for event, count in used.items()}
-            most: list[float] = [counts.get(event.name, 0) for event in hunter.repertoire.events]
-            scale = Scale([inf] * len(most), most, 1)
+            most = {event: counts.get(event.name, 0) for event in hunter.repertoire.events}
+            scale = Scale(max_occurrences=most)
             found = hunter.walk_with(random, [self._name], scale).get(self._name)
             if found and (hunter.adapts or found.length < len(run) + SHORT):
                 run, left = min(run, self._shortened(found), key=len), left - hunter.adapts

@@ -12,12 +12,14 @@ from zlib import adler32, crc32
 
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
-from splitbrain.search.hunt.clients import ClientStrategy
-from splitbrain.search.hunt.events import Repertoire
+from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.recovery_phase import Phase, Stall, draw_ending
-from splitbrain.search.hunt.rivals import Rivals
 from splitbrain.search.hunt.scale import Scale
-from splitbrain.search.hunt.strategies import Strategy
+from splitbrain.search.hunt.scheduler import Scheduler
+from splitbrain.search.hunt.strategies.clients import Clients
+from splitbrain.search.hunt.strategies.interleaving import Interleaving
+from splitbrain.search.hunt.strategies.phases import Phases
+from splitbrain.search.hunt.strategies.rivals import Rivals
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.hunt.watching import Watcher
 from splitbrain.search.runs import Run
@@ -83,7 +85,7 @@ class Hunter:
     def renew(self) -> None:
         """Discard the memoised calls, and with them all live nodes."""
         self.system = system = self.new_system()
-        self.repertoire, self._starts = Repertoire(system), [*system.initial_states()]
+        self.repertoire, self._starts = EventTable(system), [*system.initial_states()]
         self._watcher = Watcher(system, [p for p in self.properties if p.kind != RECOVERS.kind])
         self.monitor, self._renewed = self._watcher.monitor, self.steps
         self._reported = 0
@@ -91,7 +93,7 @@ class Hunter:
     def new_local_states(self) -> list[int]:
         """Digests of the local states that walks have reached since the last call. They are the same in
         every process, and may repeat."""
-        locals_ = self.repertoire.locals[self._reported :]
+        locals_ = self.repertoire.reached_states[self._reported :]
         self._reported += len(locals_)
         texts = (repr(order_key(local)).encode(errors="replace") for local in locals_)
         return [crc32(text) << 32 | adler32(text) for text in texts]
@@ -154,7 +156,7 @@ class Hunter:
                 found[NO_FAILURE.name] = Finding(run, len(run) - 1, failure, error.is_hang)
         for local in walk.state.locals:
             self.tallies.update(OPERATIONS[e.outcome] for e in system.subject.client_events(local))
-        self.steps += walk.steps
+        self.steps += walk.steps_taken
         self.deepest = max(self.deepest, len(walk.run) - 1)
         return found
 
@@ -163,19 +165,24 @@ class Hunter:
         has_clients = self.adapts and self.system.subject.clients
         serves = has_clients and walk.random.random() < CLIENT_WALKS
         if scale and self._depth is None:
-            walk.length = int(self._length * scale.share)
+            walk.max_steps = int(self._length * scale.length_fraction)
         if serves:
-            walk.length = min(walk.length, walk.random.choice(BEFORE_CLIENTS))
+            walk.max_steps = min(walk.max_steps, walk.random.choice(BEFORE_CLIENTS))
         with suppress(WalkEndedError):
             has_rivals = self.adapts and walk.random.random() < RIVAL_WALKS
-            strategy = (Rivals if has_rivals else Strategy)(walk, self.repertoire, scale)
-            strategy.run()
+            scheduler = Scheduler(walk, self.repertoire, scale or Scale())
+            if has_rivals:
+                Rivals(scheduler).run()
+            elif scheduler.swarm.interleaved_delivery_probability:
+                Interleaving(scheduler).run()
+            else:
+                Phases(scheduler).run()
             if any(prop.kind == "at_rest" for prop in self.properties):
-                strategy.finish()
+                scheduler.come_to_rest()
         if serves:
-            walk.length = self._length + (walk.length if self._depth is None else 0)
+            walk.max_steps = self._length + (walk.max_steps if self._depth is None else 0)
             with suppress(WalkEndedError):
-                ClientStrategy(walk).run()
+                Clients(scheduler).run()
 
     def _recover(self, walk: Walk) -> dict[str, Finding]:
         """Run a recovery phase after a walk."""
@@ -190,7 +197,7 @@ class Hunter:
         except CallError:
             # No trace has the steps of a phase. Confirming this finding raises the error again.
             return {RECOVERS.name: finding}
-        self.steps += phase.walk.steps
+        self.steps += phase.walk.steps_taken
         if stall or phase.has_recovered:
             self.tallies.update({PHASES: 1, RECOVERED: int(phase.has_recovered)})
             self.evaluated.add(RECOVERS.name)

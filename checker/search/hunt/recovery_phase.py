@@ -112,7 +112,7 @@ class Phase:
         world = World(budget, state.world.down | ({*system.ids} - self._core))
         start = attrs.evolve(state, world=world, flight=() if ending.loses else state.flight)
         self.walk = Walk(system, start, Random(str(tuple(ending))), 0, self._observe)
-        self._rounds = Rounds(self.walk, self._recovery, [*ending.core], limited=False)
+        self._rounds = Rounds(self.walk, self._recovery, [*ending.core], obeys_limits=False)
         self._begins: list[int] = []
         #: The leader and term of the write, the version that it must exceed, and its round.
         self._reign: Any = None
@@ -121,7 +121,7 @@ class Phase:
         self.has_recovered = False
 
     def _observe(self, before: ClusterState, action: Action, after: ClusterState) -> None:
-        if isinstance(view := self._rounds.view(self.walk.actor), Panicked):
+        if isinstance(view := self.walk.view(self.walk.last_actor), Panicked):
             self._panic = (
                 f"{action.process} panics during recovery: {view.panic}{view.panic_details}"
             )
@@ -130,7 +130,7 @@ class Phase:
     def run(self, is_quick: bool = False) -> Stall | None:
         """None if the core recovers, is no quorum, or exceeds STEPS too early. Raises CallError."""
         least, stages = min(QUICK, self._recovery.rounds), list[str]()
-        self.walk.length = STEPS * len(self._core) * max(self._recovery.rounds, 10 * QUICK)
+        self.walk.max_steps = STEPS * len(self._core) * max(self._recovery.rounds, 10 * QUICK)
         if not self._is_quorum():
             return None
         try:
@@ -139,8 +139,8 @@ class Phase:
             self._rounds.deliver()
             while len(stages) < (least if is_quick else self._recovery.rounds):
                 self._begins.append(len(self.walk.run))
-                self._rounds.varies = len(stages) >= RETRY
-                self._rounds.round()
+                self._rounds.varies_timeouts = len(stages) >= RETRY
+                self._rounds.run_round()
                 stages.append(self._missing())
                 self.has_recovered = not stages[-1]
                 if self.has_recovered or not self._is_quorum():
@@ -155,7 +155,7 @@ class Phase:
     def _voters(self, lane: int) -> list[set[str]]:
         if not self._recovery.voters:
             return [{str(v.id) for v in self._system.views(self.walk.state) if _is_member(v)}]
-        sets = call(self._recovery.voters, self._rounds.view(lane))
+        sets = call(self._recovery.voters, self.walk.view(lane))
         if not all(isinstance(each, tuple | list | set | frozenset) for each in sets):
             raise ModelError(f"recovery: voters returned {sets!r}: return a list of sets of nodes")
         return [{*map(str, each)} for each in sets if each]
@@ -170,7 +170,7 @@ class Phase:
         if recovery.election or recovery.write or not recovery.goal:
             self._field(self._ending.core[0], "leads")
             # A removed node may never learn of it, so the latest leader says who the members are.
-            terms = [(getattr(rounds.view(at), "term", 0) or 0, at) for at in rounds.leaders()]
+            terms = [(getattr(self.walk.view(at), "term", 0) or 0, at) for at in rounds.leaders()]
             if not terms:
                 return LEADER
             term, leader = max(terms)
@@ -178,11 +178,13 @@ class Phase:
             others = [
                 at for at in rounds.group if at != leader and str(self._system.ids[at]) in voters
             ]
-            if not all(rounds.follows(at, leader) and not rounds.view(at).leads for at in others):
+            if not all(
+                rounds.follows(at, leader) and not self.walk.view(at).leads for at in others
+            ):
                 return LEADER
             if recovery.write and (stage := self._write(leader, term, others)):
                 return stage
-        views = tuple(map(rounds.view, rounds.group))
+        views = tuple(map(self.walk.view, rounds.group))
         return GOAL if recovery.goal and call(recovery.goal, views) is not True else ""
 
     def _write(self, leader: int, term: int, others: list[int]) -> str:
@@ -193,7 +195,7 @@ class Phase:
         if self._reign != (leader, term) or (
             max(versions()) <= self._base and now >= self._written + RETRY
         ):
-            base = max(*versions(), len(getattr(rounds.view(leader), "log", None) or ()))
+            base = max(*versions(), len(getattr(self.walk.view(leader), "log", None) or ()))
             if rounds.fire_one([self._recovery.write], [leader]) is not None:
                 self._base = self._base if self._reign == (leader, term) else base
                 self._reign, self._written = (leader, term), now
@@ -209,7 +211,7 @@ class Phase:
         )
 
     def _field(self, lane: int, name: str) -> Any:
-        if (value := getattr(self._rounds.view(lane), name, None)) is None:
+        if (value := getattr(self.walk.view(lane), name, None)) is None:
             raise ModelError(
                 f"{type(self._system.protocol).__name__}.recovery needs `{name}` in every view: report"
                 " it, as in a LogView, or declare only periodic timers and a goal"

@@ -1,107 +1,160 @@
-"""Runs a group of nodes fairly. The recovery phase and the strategies for clients share this."""
+"""Runs a group of nodes fairly, with the timers that an adapter declares in its `Recovery`.
+
+A stored trace does not contain its recovery phase, which a replay runs again with this class. A change
+to the steps or to the random draws here therefore changes the result of stored traces.
+"""
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
-from typing import Any
+from collections.abc import Collection, Iterable
 
-from splitbrain.search.hunt.walk import Letter, Walk
+from splitbrain.search.hunt.walk import PendingMessage, Walk
 from splitbrain.semantics.event_names import family_of
+from splitbrain.spec.protocol import Handler
 from splitbrain.spec.recovery import Recovery
 
 #: The rounds without a message from its leader after which a node may start an election.
-PATIENCE = 3
-#: The chance that all nodes wait twice as long after an election begins. A slow election can then end,
-#: and candidates do not take turns forever.
-LONG_TIMEOUTS = 0.4
-#: The most waves of deliveries after a timer, because a stuck pair can exchange messages forever.
-WAVES = 6
+ELECTION_TIMEOUT_ROUNDS = 3
+#: The probability that all nodes wait twice as long after an election begins. A slow election can then
+#: end, and candidates do not take turns forever.
+LONG_TIMEOUT_PROBABILITY = 0.4
+#: The most hops of messages after a timer, because a stuck pair can exchange messages forever.
+MAX_HOPS = 6
 
 
 class Rounds:
-    """group: the lanes that run. held: the messages that are late, by their `id()`."""
+    """A round fires the periodic timers, and then an election timer if a node has lost its leader."""
 
-    def __init__(self, walk: Walk, timers: Recovery, group: list[int], limited: bool) -> None:
-        """limited: whether the bounds of the scope apply to timeouts."""
-        self.walk, self.timers, self.group, self._limited = walk, timers, group, limited
-        self.held: dict[int, Letter] = {}
-        #: The chance that a message is held back.
-        self.delays = 0.0
+    def __init__(self, walk: Walk, timers: Recovery, group: list[int], obeys_limits: bool) -> None:
+        """obeys_limits: whether the bounds of the scope apply to timeouts."""
+        self.walk = walk
+        self.timers = timers
+        #: The nodes that run.
+        self.group = group
+        #: The probability that a message is held back instead of delivered.
+        self.hold_probability = 0.0
         #: Whether election timeouts vary in length, as random timers do.
-        self.varies = False
-        self._silence = Counter(dict.fromkeys(group, PATIENCE - 1))
+        self.varies_timeouts = False
+        self._obeys_limits = obeys_limits
         self._is_fifo = walk.system.environment.network == "fifo"
-
-    def view(self, lane: int) -> Any:
-        """The view of a node."""
-        return self.walk.system.model_cache.view(self.walk.state.locals[lane])
+        #: By `id()`, because equal messages can be in flight at once.
+        self._held: dict[int, PendingMessage] = {}
+        #: The rounds since each node heard from its leader. The first round may have an election.
+        self._silent_rounds = Counter(dict.fromkeys(group, ELECTION_TIMEOUT_ROUNDS - 1))
+        self._handlers: dict[tuple[str, ...], list[Handler]] = {}
 
     def leaders(self) -> list[int]:
-        """The lanes of the group that believe that they lead."""
-        return [lane for lane in self.group if getattr(self.view(lane), "leads", False)]
+        """The nodes of the group that believe that they lead."""
+        return [node for node in self.group if getattr(self.walk.view(node), "leads", False)]
 
-    def follows(self, lane: int, leader: int) -> bool:
-        """Whether a node is in the term of a leader, and knows no other."""
-        one, other = self.view(lane), self.view(leader)
-        return (
-            getattr(other, "leads", False)
-            and getattr(one, "follows", None) in (self.walk.system.ids[leader], None)
-            and getattr(one, "term", None) == getattr(other, "term", None)
-        )
+    def follows(self, node: int, leader: int) -> bool:
+        """Whether a node is in the term of a leader, and knows no other leader."""
+        leader_view = self.walk.view(leader)
+        if not getattr(leader_view, "leads", False):
+            return False
+        view = self.walk.view(node)
+        if getattr(view, "follows", None) not in (self.walk.system.ids[leader], None):
+            return False
+        return getattr(view, "term", None) == getattr(leader_view, "term", None)
 
-    def fault(self, kind: str, lane: int | None) -> bool:
-        """Take a fault or the end of one. Returns whether it was possible."""
+    def fault(self, kind: str, node: int | None) -> bool:
+        """Take a fault or the end of one. Returns whether that was possible."""
         walk = self.walk
-        process = None if lane is None else walk.system.ids[lane]
+        process = None if node is None else walk.system.ids[node]
         return walk.take_one(walk.system.moves_of(walk.state, kind, kind, process))
 
-    def _fire(self, names: Collection[str], lanes: Iterable[int]) -> Iterator[int]:
-        walk, system = self.walk, self.walk.system
-        named = [h for h in system.model_cache.table if {h.name, family_of(h.name)} & {*names}]
-        pairs = [(handler, lane) for lane in lanes for handler in named]
-        for h, lane in walk.random.sample(pairs, len(pairs)):
-            moves = system.moves_of(walk.state, h.kind, h.name, system.ids[lane], self._limited)
-            if walk.take_one(moves):
-                yield lane
+    def fire_one(self, names: Collection[str], nodes: Iterable[int]) -> int | None:
+        """Take one of these timeouts or requests at one of these nodes, and return that node."""
+        for handler, node in self._in_random_order(names, nodes):
+            if self._fire(handler, node):
+                return node
+        return None
 
-    def fire_one(self, names: Collection[str], lanes: Iterable[int]) -> int | None:
-        """Take one of these events at one of these lanes. Returns that lane, if there is one."""
-        return next(self._fire(names, lanes), None)
+    def fire_all(self, names: Collection[str], nodes: Iterable[int]) -> None:
+        """Take each of these timeouts at each of these nodes where it is enabled."""
+        for handler, node in self._in_random_order(names, nodes):
+            self._fire(handler, node)
 
-    def deliver(self, waves: int = WAVES) -> None:
-        """Deliver the messages inside the group, then those that this sends, and so on."""
-        for _ in range(waves):
-            letters = [x for x in self.walk.letters if x[1] in self.group and x[2] in self.group]
+    def _in_random_order(
+        self, names: Collection[str], nodes: Iterable[int]
+    ) -> list[tuple[Handler, int]]:
+        key = tuple(names)
+        if key not in self._handlers:
+            table = self.walk.system.model_cache.table
+            self._handlers[key] = [h for h in table if h.name in key or family_of(h.name) in key]
+        pairs = [(handler, node) for node in nodes for handler in self._handlers[key]]
+        return self.walk.random.sample(pairs, len(pairs))
+
+    def _fire(self, handler: Handler, node: int) -> bool:
+        walk = self.walk
+        process = walk.system.ids[node]
+        moves = walk.system.moves_of(
+            walk.state, handler.kind, handler.name, process, self._obeys_limits
+        )
+        return walk.take_one(moves)
+
+    def hold(self, messages: Iterable[PendingMessage]) -> None:
+        """Keep messages in flight until `release`."""
+        for message in messages:
+            self._held[id(message)] = message
+
+    def release(self) -> None:
+        """Allow the delivery of all held messages."""
+        self._held.clear()
+
+    def deliver(self, hops: int = MAX_HOPS) -> None:
+        """Deliver the messages within the group, then the replies to them, and so on."""
+        for _ in range(hops):
+            messages = self.walk.messages_within(self.group)
             # Channels take turns at random, and each keeps its order.
-            turns = {x[1:3]: self.walk.random.random() for x in letters}
-            if not self.deliver_each(sorted(letters, key=lambda x: turns[x[1:3]])):
+            turns = {message.channel: self.walk.random.random() for message in messages}
+            messages.sort(key=lambda message: turns[message.channel])
+            if not self.deliver_each(messages):
                 return
 
-    def deliver_each(self, letters: list[Letter]) -> bool:
+    def deliver_each(self, messages: list[PendingMessage]) -> bool:
         """Deliver messages that are in the order of their channels. Returns whether any arrived."""
-        blocked, arrived = set(), False
-        for letter in letters:
-            if self._is_fifo and letter[1:3] in blocked:
+        blocked_channels = set()
+        any_arrived = False
+        for message in messages:
+            if self._is_fifo and message.channel in blocked_channels:
                 continue
-            if self.delays and self.walk.random.random() < self.delays:
-                self.held[id(letter)] = letter
-            if id(letter) in self.held or not self.walk.handle(letter):
-                blocked.add(letter[1:3])
+            if self.hold_probability and self.walk.chance(self.hold_probability):
+                self.hold([message])
+            if id(message) in self._held or not self.walk.handle(message):
+                blocked_channels.add(message.channel)
                 continue
-            arrived = True
-            if self.follows(letter.receiver, letter.sender):
-                self._silence[letter.receiver] = 0
-        return arrived
+            any_arrived = True
+            if self.follows(message.receiver, message.sender):
+                self._silent_rounds[message.receiver] = 0
+        return any_arrived
 
-    def round(self) -> None:
-        """Fire each periodic timer, and then an election timer at one node that lacks a leader."""
+    def tick(self) -> None:
+        """The first half of a round: fire every periodic timer."""
         leaders = self.leaders()
-        for lane in self.group:
-            self._silence[lane] = 0 if lane in leaders else self._silence[lane] + 1
-        list(self._fire(self.timers.periodic, self.group))
+        for node in self.group:
+            if node in leaders:
+                self._silent_rounds[node] = 0
+            else:
+                self._silent_rounds[node] += 1
+        self.fire_all(self.timers.periodic, self.group)
         self.deliver()
-        silent = [lane for lane in self.group if self._silence[lane] >= PATIENCE]
-        if (candidate := self.fire_one(self.timers.election, silent)) is not None:
-            self._silence[candidate] = 0
-            if self.varies and self.walk.random.random() < LONG_TIMEOUTS:
-                self._silence = Counter(dict.fromkeys(self.group, -PATIENCE))
-            self.deliver()
+
+    def has_timed_out(self, node: int) -> bool:
+        """Whether a node has not heard from its leader for an election timeout."""
+        return self._silent_rounds[node] >= ELECTION_TIMEOUT_ROUNDS
+
+    def start_election(self, candidates: Iterable[int]) -> None:
+        """The second half of a round: fire an election timer at one candidate that has timed out."""
+        timed_out = [node for node in candidates if self.has_timed_out(node)]
+        candidate = self.fire_one(self.timers.election, timed_out)
+        if candidate is None:
+            return
+        self._silent_rounds[candidate] = 0
+        if self.varies_timeouts and self.walk.chance(LONG_TIMEOUT_PROBABILITY):
+            self._silent_rounds = Counter(dict.fromkeys(self.group, -ELECTION_TIMEOUT_ROUNDS))
+        self.deliver()
+
+    def run_round(self) -> None:
+        """Run one round, in which any node may start an election."""
+        self.tick()
+        self.start_election(self.group)

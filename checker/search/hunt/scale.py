@@ -1,52 +1,66 @@
-"""The part of a wide scope that one walk uses.
+"""The part of a wide scope that one walk of real code uses.
 
 A shallow bug needs a few events to coincide, which is rare if many others can occur. Small scopes are
 therefore common, above all in the first walks.
 """
 
-from math import inf
 from random import Random
-from typing import NamedTuple
 
-from splitbrain.search.hunt.events import Repertoire
+import attrs
+
+from splitbrain.search.hunt.events import Event, EventTable
+from splitbrain.search.hunt.walk import Walk
 from splitbrain.spec.subject import HEADROOM
 
-#: The sizes of the first EARLY walks, and of later ones. The largest is the whole scope.
-EARLY = 200
-EARLY_SIZES, LATER_SIZES = (0, 0, 0, 1, 1, 2, HEADROOM), (0, 1, 1, 2, HEADROOM, HEADROOM, HEADROOM)
-#: The chances with which a small walk omits each kind of event, from none to most.
-OMISSIONS = 0, 0, 0.3, 0.7
+#: The number of walks that draw from EARLY_SIZES.
+EARLY_WALKS = 200
+#: A size is the amount by which a walk may exceed the default bounds. HEADROOM is the whole scope.
+EARLY_SIZES = (0, 0, 0, 1, 1, 2, HEADROOM)
+LATER_SIZES = (0, 1, 1, 2, HEADROOM, HEADROOM, HEADROOM)
+#: A small walk draws one of these as the probability of omitting each family of events.
+OMISSION_PROBABILITIES = (0, 0, 0.3, 0.7)
 
 
-class Scale(NamedTuple):
-    """For each event: its `Subject.headroom`, and how often it may occur. share: of the full length."""
+@attrs.frozen
+class Scale:
+    """Restrictions on events. `Scale()` has none."""
 
-    headroom: list[float]
-    most: list[float]
-    share: float
+    #: By how much an event may exceed the default bounds; see `Subject.headroom`.
+    max_headroom: dict[Event, int] = attrs.field(factory=dict)
+    #: How often an event may occur in the walk.
+    max_occurrences: dict[Event, int] = attrs.field(factory=dict)
+    #: The length of the walk, as a fraction of the default.
+    length_fraction: float = 1
 
     @classmethod
-    def draw(cls, random: Random, repertoire: Repertoire, number: int) -> "Scale":
+    def draw(cls, random: Random, table: EventTable, walk_number: int) -> "Scale":
         """The scale of the walk with this number."""
-        size, events = (
-            random.choice(EARLY_SIZES if number < EARLY else LATER_SIZES),
-            repertoire.events,
-        )
+        size = random.choice(EARLY_SIZES if walk_number < EARLY_WALKS else LATER_SIZES)
         if size == HEADROOM:
-            return cls([inf] * len(events), [inf] * len(events), 1)
-        omits, families = random.choice(OMISSIONS), dict.fromkeys(event.family for event in events)
-        omitted = {name for name in families if random.random() < omits} - repertoire.essential
+            return cls()
+        families = dict.fromkeys(event.family for event in table.events)
+        omission_probability = random.choice(OMISSION_PROBABILITIES)
+        omitted = {family for family in families if random.random() < omission_probability}
+        omitted -= table.essential_families
         # One bound may have to be large while the others are small.
-        sizes = {name: random.choice((size, size, size, HEADROOM)) for name in families}
-        return cls(
-            [sizes[event.family] for event in events],
-            [
-                0
-                if e.family in omitted
-                else sizes[e.family] + 1
-                if e.budget and e.kind != "restart"
-                else inf
-                for e in events
-            ],
-            (size + 1) / HEADROOM,
-        )
+        sizes = {family: random.choice((size, size, size, HEADROOM)) for family in families}
+
+        max_headroom = {}
+        max_occurrences = {}
+        for event in table.events:
+            if event.has_limit:
+                max_headroom[event] = sizes[event.family]
+            if event.family in omitted:
+                max_occurrences[event] = 0
+            elif event.budget and event.kind != "restart":
+                max_occurrences[event] = sizes[event.family] + 1
+        return cls(max_headroom, max_occurrences, (size + 1) / HEADROOM)
+
+    def allows(self, walk: Walk, event: Event, node: int) -> bool:
+        """Whether an event at a node may be the next step of a walk."""
+        if event in self.max_occurrences and walk.count(event.name) >= self.max_occurrences[event]:
+            return False
+        if event.handler and event in self.max_headroom:
+            needed = walk.system.subject.headroom(event.handler, walk.state.locals[node])
+            return needed <= self.max_headroom[event]
+        return True

@@ -1,121 +1,167 @@
 """The parameters that each walk draws for itself (Groce et al., Swarm testing, ISSTA 2012).
 
 A bug often needs some events to be absent, so one mix of all events finds less than many partial ones.
+A value that is repeated in a tuple below is drawn more often.
 """
 
 from random import Random
-from typing import Literal, NamedTuple
+from typing import Literal
 
-from splitbrain.search.hunt.events import Event, Repertoire
+import attrs
+
+from splitbrain.search.hunt.events import Event, EventTable
 from splitbrain.semantics.storage import FLUSH
 
 #: A quota that is never used up.
-ANY = 1 << 30
-Order = Literal["random", "oldest", "newest", "priority"]
-_ORDERS: tuple[Order, ...] = "random", "random", "oldest", "oldest", "newest", "priority"
+UNLIMITED = 1 << 30
+#: The probability that no partition heals and no paused node resumes during a walk.
+LASTING_FAULTS_PROBABILITY = 0.25
+
+DeliveryOrder = Literal["random", "oldest", "newest", "priority"]
+_ORDERS: tuple[DeliveryOrder, ...] = ("random", "random", "oldest", "oldest", "newest", "priority")
+_WEIGHTS = (0, 1, 1, 1, 1, 1, 1, 3, 3, 3, 3, 10)
 
 
-class Swarm(NamedTuple):
-    """Numbers between 0 and 1 are chances."""
+@attrs.frozen(kw_only=True)
+class Swarm:
+    """The parameters of one walk."""
 
-    #: 0 for a walk in phases. Otherwise events interleave freely, and this is the chance of a delivery.
-    mixes: float
-    #: For each event: its weight as a disturbance, how often it may be one, and whether it is part of
-    #: settling instead. Weights and quotas select a subset of the budgets and bounds.
-    weights: list[float]
-    quotas: list[int]
-    is_eager: list[bool]
-    #: The lanes that are disturbed before the others.
-    protagonists: list[int]
-    #: Whether every group is the whole cluster. Otherwise, that a group has any size, that it avoids
-    #: the last one, and that it includes a process of another role.
-    is_whole: bool
-    any_size: float
-    avoids: float
-    includes: float
-    #: That a process of two consecutive groups restarts between them.
-    reboots: float
-    #: That a phase settles only in part, that it ignores older messages, and that it disturbs again.
-    partial: float
-    forgets: float
-    again: float
-    #: That a futile disturbance is repeated, and that it is taken back.
-    persists: float
-    picky: float
-    #: That an eager event precedes a delivery, and that a set network delivers a message again.
-    hurries: float
-    repeats: float
-    #: The order of deliveries. Priorities of the lanes are as in PCT (Burckhardt et al., ASPLOS 2010).
-    order: Order
+    #: The probability of a delivery if events interleave freely, and 0 if they do not.
+    interleaved_delivery_probability: float
+
+    #: The relative frequency of each event as a disturbance.
+    weights: dict[Event, float]
+    #: How often each event may be a disturbance.
+    quotas: dict[Event, int]
+    #: The events that fire while a group settles. They are never disturbances.
+    eager_events: frozenset[Event]
+    #: The nodes at which timeouts and requests are tried first.
+    preferred_nodes: list[int]
+
+    #: Whether the group of every phase is the whole cluster.
+    uses_whole_cluster: bool
+    #: The probability that a group has a random size instead of that of a quorum.
+    any_size_probability: float
+    #: The probability that a group overlaps the previous one as little as possible.
+    least_overlap_probability: float
+    #: The probability with which each node that is not a server joins a group.
+    non_server_probability: float
+    #: The probability that a member of two consecutive groups restarts between them.
+    reboot_probability: float
+
+    #: The probability that a phase ends before its group has settled.
+    partial_phase_probability: float
+    #: The probability that a phase leaves the messages of earlier phases in flight.
+    skip_old_messages_probability: float
+    #: The probability of another disturbance within the same group.
+    further_disturbance_probability: float
+    #: The probability that a disturbance which reached no quorum is repeated.
+    retry_probability: float
+    #: The probability that a phase which reached no quorum is undone.
+    rollback_probability: float
+
+    #: The probability that an eager event overtakes the messages in flight.
+    early_timer_probability: float
+    #: The probability that a set network delivers an old message again before a step.
+    redelivery_probability: float
+    delivery_order: DeliveryOrder
+    #: The priority of each node, as in PCT (Burckhardt et al., ASPLOS 2010).
     priorities: list[float]
 
     @classmethod
-    def draw(cls, random: Random, repertoire: Repertoire, lanes: int) -> "Swarm":
-        """The parameters of one walk."""
-        choice, events = random.choice, repertoire.events
-        eager, limited, reboots = (
-            choice((1, 1, 0.8, 0.5)),
-            choice((0, 0, 0.5, 1)),
-            choice((0, 0, 0.3, 1)),
+    def draw(cls, random: Random, table: EventTable, node_count: int) -> "Swarm":
+        """Draw the parameters. The order of the draws determines the walks of a seed."""
+        choice = random.choice
+        unlimited_eagerness = choice((1, 1, 0.8, 0.5))
+        limited_eagerness = choice((0, 0, 0.5, 1))
+        reboot_probability = choice((0, 0, 0.3, 1))
+        delivery_probability = choice((0.4, 0.7, 0.9))
+        # The larger the cluster, the less likely a free interleaving is to complete a quorum.
+        interleaves = random.random() < 2 / len(table.servers) ** 1.5
+
+        omitted_kinds = set()
+        if reboot_probability == 1 and not interleaves:
+            # The reboots between phases need the whole budget.
+            omitted_kinds |= {"crash", "restart"}
+        if random.random() < LASTING_FAULTS_PROBABILITY:
+            omitted_kinds |= {"heal", "resume"}
+        weights = _draw_weights(random, table, omitted_kinds, interleaves)
+        quotas = {event: choice(_possible_quotas(event, table)) for event in table.events}
+        eager_events = frozenset(
+            event
+            for event in table.events
+            if random.random() < _eagerness(event, unlimited_eagerness, limited_eagerness)
         )
-        # Phases gain little in a small cluster.
-        mixes = choice((0.4, 0.7, 0.9)) * (random.random() < 2 / len(repertoire.servers) ** 1.5)
-        # A walk that always reboots keeps the budget for that. In some walks no fault ends.
-        omitted: tuple[str, ...] = ("crash", "restart") if reboots == 1 and not mixes else ()
-        omitted += ("heal", "resume") if random.random() < 0.25 else ()
-        weights = [choice((0, *[1] * 6, *[3] * 4, 10)) * (e.kind not in omitted) for e in events]
-        # Faults are rarer among all events than among disturbances.
-        of_faults = choice((0.1, 0.3, 1)) if mixes else 1
+        preferred_count = min(choice((0, 0, 2, 3)), node_count)
+        # Under synchronous timing, a message to a node outside the group holds back every timer.
+        whole_cluster_probability = 0.8 if table.is_synchronous else 0.05
         return cls(
-            mixes=mixes,
-            weights=[
-                w * of_faults if e.is_fault else w / variants
-                for w, e, variants in zip(weights, events, repertoire.variants, strict=True)
-            ],
-            quotas=[choice(_quotas(event, repertoire)) for event in events],
-            is_eager=[
-                random.random() < _eagerness(e, eager, limited) and not mixes for e in events
-            ],
-            protagonists=random.sample(range(lanes), min(choice((0, 0, 2, 3)), lanes)),
-            # Under synchronous timing, a message outside the group would hold back every timer.
-            is_whole=random.random() < (0.8 if repertoire.is_synchronous else 0.05),
-            any_size=choice((0, 0, 0.2, 0.5)),
-            avoids=choice((0, 0.5, 1)),
-            includes=choice((0, 0.5, 1)),
-            reboots=reboots,
-            partial=choice((0, 0.3, 0.3, 0.6)),
-            forgets=choice((0, 0.5, 1)),
-            again=choice((0, 0, 0.3, 0.5)),
-            persists=choice((0, 0.5, 1)),
-            picky=choice((0, 0.8, 1, 1)),
-            hurries=choice((0, 0.1, 0.5)),
-            repeats=choice((0, 0, 0.05)),
-            order="random" if mixes else choice(_ORDERS),
-            priorities=[random.random() for _ in range(lanes)],
+            interleaved_delivery_probability=delivery_probability if interleaves else 0,
+            weights=weights,
+            quotas=quotas,
+            eager_events=frozenset() if interleaves else eager_events,
+            preferred_nodes=random.sample(range(node_count), preferred_count),
+            uses_whole_cluster=random.random() < whole_cluster_probability,
+            any_size_probability=choice((0, 0, 0.2, 0.5)),
+            least_overlap_probability=choice((0, 0.5, 1)),
+            non_server_probability=choice((0, 0.5, 1)),
+            reboot_probability=reboot_probability,
+            partial_phase_probability=choice((0, 0.3, 0.3, 0.6)),
+            skip_old_messages_probability=choice((0, 0.5, 1)),
+            further_disturbance_probability=choice((0, 0, 0.3, 0.5)),
+            retry_probability=choice((0, 0.5, 1)),
+            rollback_probability=choice((0, 0.8, 1, 1)),
+            early_timer_probability=choice((0, 0.1, 0.5)),
+            redelivery_probability=choice((0, 0, 0.05)),
+            delivery_order="random" if interleaves else choice(_ORDERS),
+            priorities=[random.random() for _ in range(node_count)],
         )
 
-    def calm(self, repertoire: Repertoire) -> "Swarm":
+    def with_all_timers_eager(self, table: EventTable) -> "Swarm":
         """These parameters, changed so that settling leads to a quiescent state."""
-        is_eager = [not (event.is_fault or event.budget) for event in repertoire.events]
-        return self._replace(is_eager=is_eager, hurries=0, repeats=0)
+        eager = frozenset(event for event in table.events if not (event.is_fault or event.budget))
+        return attrs.evolve(
+            self, eager_events=eager, early_timer_probability=0, redelivery_probability=0
+        )
 
 
-def _quotas(event: Event, repertoire: Repertoire) -> tuple[int, ...]:
+def _draw_weights(
+    random: Random, table: EventTable, omitted_kinds: set[str], interleaves: bool
+) -> dict[Event, float]:
+    weights: dict[Event, float] = {event: random.choice(_WEIGHTS) for event in table.events}
+    # A free interleaving draws an event at every step, and would spend its faults at once.
+    fault_factor = random.choice((0.1, 0.3, 1)) if interleaves else 1
+    for event in table.events:
+        if event.kind in omitted_kinds:
+            weights[event] = 0
+        elif event.is_fault:
+            weights[event] *= fault_factor
+        else:
+            weights[event] /= table.family_size[event]
+    return weights
+
+
+def _possible_quotas(event: Event, table: EventTable) -> tuple[int, ...]:
     """A model's scope is chosen to be small. That of real code is wide, so a walk uses less of it."""
-    if repertoire.merges_states:
-        return 1, 2, *[ANY] * 8
+    if not table.is_live:
+        return (1, 2, *[UNLIMITED] * 8)
     if event.kind == "restart":
-        return (ANY,)
-    return (0, 0, 1, 1, 2, ANY) if event.is_fault else (1, 2, 3, ANY, ANY)
+        return (UNLIMITED,)
+    if event.is_fault:
+        return (0, 0, 1, 1, 2, UNLIMITED)
+    return (1, 2, 3, UNLIMITED, UNLIMITED)
 
 
-def _eagerness(event: Event, eager: float, limited: float) -> float:
-    """The chance that an event is part of settling. One with a limit, such as an election timeout,
-    usually disturbs the cluster instead."""
+def _eagerness(event: Event, if_unlimited: float, if_limited: float) -> float:
+    """The probability that an event is eager."""
     if event.is_fault or event.budget:
         return 0
     if event.handler is FLUSH:
+        # A crash can lose only the writes that were not flushed at once.
         return 0.3
-    if event.handler and event.handler.limit:
-        return limited / (4 if event.kind == "timeout" else 1)
-    return eager
+    if not event.has_limit:
+        return if_unlimited
+    if event.kind == "timeout":
+        # It is probably an election timeout, which would use up the terms.
+        return if_limited / 4
+    return if_limited

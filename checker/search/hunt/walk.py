@@ -2,25 +2,43 @@
 
 from collections.abc import Callable, Collection, Iterable
 from random import Random
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 
+#: A strategy may undo steps. Including those, a walk takes at most this multiple of its length.
+MAX_WORK_FACTOR = 3
 
-class Letter(NamedTuple):
-    """A message that awaits delivery.
+#: Called after each step, with the previous state, the action and the new state.
+Observer = Callable[[ClusterState, Action, ClusterState], None]
 
-    sender, receiver: their lanes. sent: the number of the step. round: 1 unless a delivery has sent it,
-    and then one more than that of the delivered message.
-    """
+
+class PendingMessage(NamedTuple):
+    """A message in flight, with the facts by which strategies select it."""
 
     envelope: Envelope
     sender: int
     receiver: int
-    sent: int
-    round: int
+    #: The number of the step that sent it.
+    sent_at_step: int
+    #: 1 if a timeout, request or fault sent it, 2 for a reply to such a message, and so on.
+    hop: int
+
+    @property
+    def channel(self) -> tuple[int, int]:
+        """The sender and the receiver."""
+        return self.sender, self.receiver
+
+
+class Savepoint(NamedTuple):
+    """A position to which `Walk.roll_back` can return."""
+
+    next_step: int
+    in_flight: list[PendingMessage]
+    delivered: list[PendingMessage]
+    last_actor: int
 
 
 class WalkEndedError(Exception):
@@ -28,121 +46,160 @@ class WalkEndedError(Exception):
 
 
 class Walk:
-    """A run that grows step by step.
-
-    letters: the messages that await delivery, oldest first. delivered: those that a set network may
-    deliver again.
-    """
+    """A run that grows step by step. A node is identified by its index in `System.ids`."""
 
     def __init__(
         self,
         system: System,
         start: ClusterState,
         random: Random,
-        length: int,
-        observe: Callable[[ClusterState, Action, ClusterState], None],
+        max_steps: int,
+        observe: Observer,
     ) -> None:
-        """length: the most steps. observe: called after each."""
-        self.system, self.state, self.random = system, start, random
+        self.system = system
+        self.state = start
+        #: The source of every choice in the walk, so that a seed repeats it.
+        self.random = random
+        self.max_steps = max_steps
         self.run: list[tuple[Action | None, ClusterState]] = [(None, start)]
-        self.length, self._observe = length, observe
+        #: All nodes, followed by shared components such as a store.
+        self.nodes = list(range(len(system.ids)))
+        self.index_of = {id: node for node, id in enumerate(system.ids)}
+        #: The messages that await delivery, oldest first.
+        self.in_flight: list[PendingMessage] = []
+        #: The messages that a set network may deliver again.
+        self.delivered: list[PendingMessage] = []
+        #: The node that took the latest step.
+        self.last_actor = 0
+        #: The steps so far, including those that were rolled back.
+        self.steps_taken = 0
+        self._observe = observe
         self._network = system.environment.network
-        self.lanes = {id: at for at, id in enumerate(system.ids)}
-        self.letters: list[Letter] = []
-        self.delivered: list[Letter] = []
-        #: The lane of the last step of a process.
-        self.actor = 0
-        #: The steps taken, including those that were taken back.
-        self.steps = 0
-        self._post(start.flight, 1)
+        self._track(start.flight, hop=1)
 
-    def _post(self, envelopes: Iterable[Envelope], round: int) -> None:
-        lanes, now = self.lanes, len(self.run) - 1
-        for envelope in envelopes:
-            receiver = lanes[envelope.dst]
-            # A message has no sender if the model ignores it.
-            sender = lanes[envelope.src] if envelope.src else self.actor if now else receiver
-            self.letters.append(Letter(envelope, sender, receiver, now, round))
+    @property
+    def next_step(self) -> int:
+        """The number that the next step will have. The first is 1."""
+        return len(self.run)
+
+    def chance(self, probability: float) -> bool:
+        """Return True with this probability."""
+        return self.random.random() < probability
+
+    def random_index(self, size: int) -> int:
+        """A random index below `size`. This is faster than `randrange`."""
+        return int(self.random.random() * size)
+
+    def view(self, node: int) -> Any:
+        """The current view of a node."""
+        return self.system.model_cache.view(self.state.locals[node])
 
     def count(self, name: str) -> int:
         """How many steps of the run have this name."""
-        return sum(action.name == name for action, _ in self.run if action)
+        return sum(1 for action, _ in self.run if action and action.name == name)
 
-    def mark(self) -> Callable[[], None]:
-        """A function that takes the walk back to this point."""
-        length, letters, delivered, actor = (
-            len(self.run),
-            [*self.letters],
-            [*self.delivered],
-            self.actor,
-        )
+    def savepoint(self) -> Savepoint:
+        """The current position."""
+        return Savepoint(self.next_step, [*self.in_flight], [*self.delivered], self.last_actor)
 
-        def go_back() -> None:
-            del self.run[length:]
-            self.state, self.actor = self.run[-1][1], actor
-            self.letters, self.delivered = letters, delivered
+    def roll_back(self, savepoint: Savepoint) -> None:
+        """Undo the steps since a savepoint, which can be used only once."""
+        del self.run[savepoint.next_step :]
+        _, self.state = self.run[-1]
+        self.in_flight = savepoint.in_flight
+        self.delivered = savepoint.delivered
+        self.last_actor = savepoint.last_actor
 
-        return go_back
+    def take(self, move: Move, hop: int = 1) -> bool:
+        """Take an enabled step, and return whether it changed the state.
 
-    @property
-    def _is_over(self) -> bool:
-        return len(self.run) > self.length or self.steps > 3 * self.length
-
-    def take(self, move: Move, round: int = 1) -> bool:
-        """Take an enabled step. Returns whether it changed the state. Raises WalkEndedError."""
-        (action, after), before = move, self.state
+        hop: that of the messages which the step sends. Raises WalkEndedError.
+        """
+        action, after = move
+        before = self.state
         if action.process is not None:
-            self.actor = self.lanes[action.process]
+            self.last_actor = self.index_of[action.process]
         if after.locals is before.locals and after == before:
-            # On a set network, a message that is sent again deserves another delivery.
+            # Resending does not change a set network, but should cause another delivery.
             if self._network == "set" and action.kind != "deliver":
-                self._post(action.sends, round)
+                self._track(action.sends, hop)
             return False
-        if self._is_over:
+        if self._is_at_limit():
             raise WalkEndedError
         self.run.append(move)
-        self.steps += 1
+        self.steps_taken += 1
         self.state = after
-        self._post(action.sends, round)
+        self._track(action.sends, hop)
         self._observe(before, action, after)
         return True
 
     def take_one(self, moves: list[Move]) -> bool:
         """Take a random one of these steps that changes the state. Returns whether there is one."""
         while moves:
-            if self.take(moves.pop(int(self.random.random() * len(moves)))):
+            move = moves.pop(self.random_index(len(moves)))
+            if self.take(move):
                 return True
         return False
 
-    def deliverable(self, group: Collection[int], since: int = 0) -> list[Letter]:
-        """The letters inside a group of lanes that were sent since a step, and may arrive next."""
-        letters = [x for x in self.letters if x[1] in group and x[2] in group]
-        if self._network == "fifo":
-            return [*{(x[1], x[2]): x for x in reversed(letters)}.values()][::-1]
-        return [x for x in letters if x[3] >= since] if since else letters
+    def messages_within(self, group: Collection[int]) -> list[PendingMessage]:
+        """The messages in flight between nodes of a group, oldest first."""
+        return [m for m in self.in_flight if m.sender in group and m.receiver in group]
 
-    def handle(self, letter: Letter, kind: str = "deliver") -> bool:
-        """Deliver, drop or duplicate a letter. Returns whether that was possible."""
-        world, envelope = self.state.world, letter.envelope
-        if world.down and envelope.dst in world.dead():
-            self._remove(letter)
+    def deliverable(self, group: Collection[int], since_step: int = 0) -> list[PendingMessage]:
+        """The messages within a group that may arrive next.
+
+        since_step: omit older messages, unless a FIFO network must deliver them first.
+        """
+        messages = self.messages_within(group)
+        if self._network == "fifo":
+            oldest = {message.channel: message for message in reversed(messages)}
+            return list(reversed(oldest.values()))
+        if since_step:
+            return [message for message in messages if message.sent_at_step >= since_step]
+        return messages
+
+    def handle(self, message: PendingMessage, kind: str = "deliver") -> bool:
+        """Deliver, drop or duplicate a message. Returns whether that was possible."""
+        world = self.state.world
+        if world.down and message.envelope.dst in world.dead():
+            self._untrack(message)
             return True
-        moves = self.system.moves_of(self.state, kind, "", envelope)
+        moves = self.system.moves_of(self.state, kind, "", message.envelope)
         if not moves:
             return False
-        # A later strategy may continue the walk, so the letter must not be lost at the limit.
-        if self._is_over and not (self._network == "set" and moves[0][1] == self.state):
-            raise WalkEndedError
+        # Stop before the message is untracked, because another strategy may continue the walk.
+        if self._is_at_limit():
+            _, after = moves[0]
+            if self._network != "set" or after != self.state:
+                raise WalkEndedError
         if kind == "duplicate":
-            self.letters.insert(self.letters.index(letter), letter)
-        elif self._remove(letter) and self._network == "set":
-            self.delivered.append(letter)
-        self.take(moves[int(self.random.random() * len(moves))], letter.round + 1)
+            self.in_flight.insert(self.in_flight.index(message), message)
+        else:
+            was_in_flight = self._untrack(message)
+            if was_in_flight and self._network == "set":
+                self.delivered.append(message)
+        self.take(moves[self.random_index(len(moves))], message.hop + 1)
         return True
 
-    def _remove(self, letter: Letter) -> bool:
-        for at, other in enumerate(self.letters):
-            if other is letter:
-                del self.letters[at]
+    def _is_at_limit(self) -> bool:
+        return len(self.run) > self.max_steps or self.steps_taken > MAX_WORK_FACTOR * self.max_steps
+
+    def _track(self, envelopes: Iterable[Envelope], hop: int) -> None:
+        step = len(self.run) - 1
+        for envelope in envelopes:
+            receiver = self.index_of[envelope.dst]
+            # An envelope has no sender if the model never reads it.
+            if envelope.src:
+                sender = self.index_of[envelope.src]
+            elif step:
+                sender = self.last_actor
+            else:
+                sender = receiver
+            self.in_flight.append(PendingMessage(envelope, sender, receiver, step, hop))
+
+    def _untrack(self, message: PendingMessage) -> bool:
+        for index, other in enumerate(self.in_flight):
+            if other is message:
+                del self.in_flight[index]
                 return True
         return False

@@ -1,0 +1,1 @@
+"""The strategies that choose the steps of a walk. `base.py` has their interface."""

@@ -1,0 +1,30 @@
+"""The interface of a strategy."""
+
+from abc import ABC, abstractmethod
+
+from splitbrain.search.hunt.scheduler import Scheduler
+
+#: The probability that a walk ends with all nodes settling, which exposes what separate groups decided.
+REUNION_PROBABILITY = 0.3
+
+
+class Strategy(ABC):
+    """Chooses the steps of one walk. It never names an event of a particular model or library."""
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self.scheduler = scheduler
+        self.walk = scheduler.walk
+        self.table = scheduler.table
+        #: The only permitted source of random numbers.
+        self.random = scheduler.walk.random
+
+    @abstractmethod
+    def run(self) -> None:
+        """Take steps. Let WalkEndedError pass, and return if no step is possible any more."""
+
+    def maybe_reunite(self) -> None:
+        """Perhaps let the whole cluster settle."""
+        # If all events of a model are eager, nothing may have happened so far.
+        if self.walk.chance(REUNION_PROBABILITY) or not self.walk.steps_taken:
+            self.scheduler.group = self.walk.nodes
+            self.scheduler.settle()
