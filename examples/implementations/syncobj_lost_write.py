@@ -97,7 +97,10 @@ def main(size):
     lost = [key for key in acknowledged if key not in b.keys]
     print(f"PySyncObj {VERSION}: a acknowledged {acknowledged}")
     print(f"b leads: {b._isLeader()}; b has {b.keys}; c has {c.keys}; lost: {lost}")
-    return 1 if lost else 0
+    if lost:
+        print("BUG: an acknowledged write is lost", file=sys.stderr)
+        return 1
+    return 0
 
 
 if __name__ == "__main__":

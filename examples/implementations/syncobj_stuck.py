@@ -37,7 +37,10 @@ def main(size):
         b.tick()
         a.receive(b)
     print(f"a leads: {a._isLeader()}; committed: {a.keys}")
-    return 0 if a.keys else 1
+    if not a.keys:
+        print("BUG: stuck: the quorum commits nothing", file=sys.stderr)
+        return 1
+    return 0
 
 
 if __name__ == "__main__":

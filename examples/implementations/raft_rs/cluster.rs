@@ -8,6 +8,16 @@ use raft::storage::MemStorage;
 pub struct Cluster {
     nodes: Vec<RawNode<MemStorage>>,
     in_flight: Vec<Message>,
+    /// The data of entry 3 at each node that has applied it.
+    pub third_entries: Vec<String>,
+    /// The context and index of each confirmed read.
+    pub reads: Vec<(String, u64)>,
+}
+
+/// Ends the program because the library has the bug.
+pub fn report_bug(symptom: &str) -> ! {
+    eprintln!("BUG: {symptom}");
+    std::process::exit(1)
 }
 
 impl Cluster {
@@ -18,7 +28,12 @@ impl Cluster {
             let store = MemStorage::new_with_conf_state(([1, 2, 3], []));
             RawNode::new(&Config::new(id), store, &logger).unwrap()
         };
-        let mut cluster = Cluster { nodes: (1..=3).map(start).collect(), in_flight: vec![] };
+        let mut cluster = Cluster {
+            nodes: (1..=3).map(start).collect(),
+            in_flight: vec![],
+            third_entries: vec![],
+            reads: vec![],
+        };
         cluster.call(1, |node| node.campaign().unwrap());
         cluster.deliver(|_| true);
         cluster
@@ -42,6 +57,7 @@ impl Cluster {
             for read in ready.read_states() {
                 let context = String::from_utf8_lossy(&read.request_ctx);
                 println!("node {id} may serve read {context} at index {}", read.index);
+                self.reads.push((context.into(), read.index));
             }
             let committed = ready.take_committed_entries();
             let mut light = node.advance(ready);
@@ -53,6 +69,7 @@ impl Cluster {
                 if entry.index == 3 {
                     let data = String::from_utf8_lossy(&entry.data);
                     println!("node {id} applies entry 3: {data:?} of term {}", entry.term);
+                    self.third_entries.push(data.into());
                 }
             }
             node.advance_apply();

@@ -29,4 +29,7 @@ fn main() {
     // Node 1 becomes unreachable, and node 3 is elected.
     cluster.call(3, |node| node.campaign().unwrap());
     cluster.deliver(|m| m.from != 1 && m.to != 1);
+    if cluster.third_entries.iter().any(|data| data != "y") {
+        cluster::report_bug("a committed entry is lost");
+    }
 }

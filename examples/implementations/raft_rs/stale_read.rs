@@ -23,4 +23,7 @@ fn main() {
     // The retry is queued behind a new read, and the old reply confirms both.
     cluster.call(1, |node| node.read_index("B".into()));
     cluster.deliver(|m| m.from == 2);
+    if cluster.reads.iter().any(|(context, index)| context == "B" && *index < 3) {
+        cluster::report_bug("stale read: B began after entry 3 was applied");
+    }
 }

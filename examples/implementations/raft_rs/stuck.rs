@@ -25,5 +25,8 @@ fn main() {
     cluster.call(3, |node| {
         let (role, log) = (node.raft.state, &node.raft.raft_log);
         println!("{role:?} has committed {} of {} entries", log.committed, log.last_index());
+        if log.committed < log.last_index() {
+            cluster::report_bug("stuck: the quorum commits nothing");
+        }
     });
 }

@@ -1,5 +1,5 @@
 // Bugs of etcd's raft, reproduced on plain RawNodes without the checker or the driver's logic.
-// A test fails on a release that has its bug.
+// A test fails with "BUG:" on a release that has its bug, and with "setup:" if it could not reach the scenario.
 
 package main
 
@@ -103,7 +103,7 @@ func (c cluster) write(t *testing.T, group ...uint64) uint64 {
 func (s *server) expectNoStaleRead(t *testing.T, context string, written uint64) {
 	s.handleReady()
 	if index, ok := s.reads[context]; ok && index < written {
-		t.Fatalf("stale read: it has index %d, but began after entry %d was applied", index, written)
+		t.Fatalf("BUG: stale read: it has index %d, but began after entry %d was applied", index, written)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestPreVoteWithLaggingVoter(t *testing.T) {
 			return
 		}
 	}
-	t.Fatalf("stuck: after 10,000 ticks, 2 is in %v and 3 in %v", c[2].Status().RaftState, c[3].Status().RaftState)
+	t.Fatalf("BUG: stuck: after 10,000 ticks, 2 is in %v and 3 in %v", c[2].Status().RaftState, c[3].Status().RaftState)
 }
 
 // In 3.6.0, an old heartbeat response confirms a retried read, and all reads that are queued before it.
@@ -178,5 +178,5 @@ func TestLeaderLeavesTwoVoters(t *testing.T) {
 		c[1].Tick()
 		c[2].Tick()
 	}
-	t.Fatalf("stuck: after 10,000 ticks, 1 is in %v and 2 in %v", c[1].Status().RaftState, c[2].Status().RaftState)
+	t.Fatalf("BUG: stuck: after 10,000 ticks, 1 is in %v and 2 in %v", c[1].Status().RaftState, c[2].Status().RaftState)
 }

@@ -1,10 +1,12 @@
 // Each test reproduces a finding without the checker or the harness, in real time and with the library's
-// TCP transport on 127.0.0.1. It passes while the library has the bug: `go test ./findings`.
+// TCP transport on 127.0.0.1. It fails with "BUG:" while the library has the bug, and with "setup:" if
+// it could not reach the scenario: `go test ./findings`.
 package findings
 
 import (
 	"errors"
 	"io"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,8 +14,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// timeout is the election timeout and the lease. A cluster counts as stuck after 20 of them.
-const timeout = 500 * time.Millisecond
+// timeout is the library's default election timeout. A cluster counts as stuck after 20 of them.
+const timeout = time.Second
 
 type server struct {
 	*raft.Raft
@@ -53,7 +55,7 @@ func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, q *raft
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
-		t.Fatal(err)
+		t.Fatal("setup:", err)
 	}
 }
 
@@ -69,7 +71,7 @@ func eventually(condition func() bool) bool {
 func await(t *testing.T, what string, condition func() bool) {
 	t.Helper()
 	if !eventually(condition) {
-		t.Fatal("timed out waiting for", what)
+		t.Fatal("setup: timed out waiting for", what)
 	}
 }
 
@@ -94,7 +96,6 @@ func without(id raft.ServerID) link {
 
 // cluster returns the servers a, b and so on, which have applied one write. The first leads.
 func cluster(t *testing.T, size int, configure func(*raft.Config)) (servers []*server) {
-	t.Parallel()
 	var members raft.Configuration
 	for i := range size {
 		net, err := raft.NewTCPTransport("127.0.0.1:0", nil, 3, 10*time.Second, io.Discard)
@@ -103,7 +104,6 @@ func cluster(t *testing.T, size int, configure func(*raft.Config)) (servers []*s
 		use(working, s)
 		config, store := raft.DefaultConfig(), raft.NewInmemStore()
 		config.LocalID, config.LogOutput = raft.ServerID(rune('a'+i)), io.Discard
-		config.HeartbeatTimeout, config.ElectionTimeout = timeout, timeout
 		configure(config)
 		s.Raft, err = raft.NewRaft(config, s.fsm, store, store, raft.NewInmemSnapshotStore(), s.net)
 		must(t, err)
@@ -121,13 +121,18 @@ func cluster(t *testing.T, size int, configure func(*raft.Config)) (servers []*s
 }
 
 func TestALateVoteElectsASecondLeaderInOneTerm(t *testing.T) {
-	// The election of c outlasts that of another server.
+	t.Parallel()
+	// The election of c must outlast that of another server, so its timeout is 20 times the default.
 	servers := cluster(t, 3, func(c *raft.Config) {
 		if c.LocalID == "c" {
 			c.ElectionTimeout = 20 * timeout
 		}
 	})
-	a, b, c, held, released := servers[0], servers[1], servers[2], make(chan bool, 10), make(chan bool)
+	a := servers[0]
+	b := servers[1]
+	c := servers[2]
+	held := make(chan bool, 10)
+	released := make(chan bool)
 	use(broken, a, b)
 	use(func(_ raft.ServerID, request any, send func() error) error {
 		switch request.(type) {
@@ -140,7 +145,7 @@ func TestALateVoteElectsASecondLeaderInOneTerm(t *testing.T) {
 		}
 		return send()
 	}, c)
-	<-held
+	await(t, "a vote", func() bool { return len(held) > 0 })
 
 	// Only the heartbeats of the next leader reach c.
 	use(func(to raft.ServerID, request any, send func() error) error {
@@ -153,50 +158,91 @@ func TestALateVoteElectsASecondLeaderInOneTerm(t *testing.T) {
 	use(without("c"), a, b)
 	close(released)
 	isRival := func(s *server) bool { return s.leads() && s.CurrentTerm() == c.CurrentTerm() }
-	await(t, "two leaders in one term", func() bool { return c.leads() && (isRival(a) || isRival(b)) })
-}
-
-func TestVerifyLeaderCountsAReplyFromBeforeTheCall(t *testing.T) {
-	// The leader's clock is slow, so that its lease outlasts an election.
-	servers := cluster(t, 3, func(c *raft.Config) {
-		if c.LocalID == "a" {
-			c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 9*timeout, 9*timeout, 9*timeout
-		}
-	})
-	old, held, released := servers[0], make(chan bool, 10), make(chan bool)
-	use(func(_ raft.ServerID, _ any, send func() error) error {
-		defer func() { held <- true; <-released }()
-		return send()
-	}, old)
-	<-held
-	use(broken, old)
-	use(without("a"), servers[1:]...)
-	await(t, "a new leader's write", func() bool { return servers[1].write() == nil || servers[2].write() == nil })
-
-	verified := old.VerifyLeader()
-	time.Sleep(timeout / 5)
-	close(released)
-	must(t, verified.Error())
-	if old.writes() != 1 {
-		t.Fatal("the old leader has the new write")
+	if eventually(func() bool { return c.leads() && (isRival(a) || isRival(b)) }) {
+		t.Fatal("BUG: two leaders in term", c.CurrentTerm())
 	}
 }
 
+// The outcome depends on the library's random election timeouts, so the test runs many clusters.
+func TestVerifyLeaderCountsAReplyFromBeforeTheCall(t *testing.T) {
+	t.Parallel()
+	const clusters = 30
+	var staleReads atomic.Int32
+	var group sync.WaitGroup
+	for range clusters {
+		group.Go(func() {
+			t.Run("cluster", func(t *testing.T) {
+				if hasStaleRead(t) {
+					staleReads.Add(1)
+				}
+			})
+		})
+	}
+	group.Wait()
+	if staleReads.Load() > 0 {
+		t.Fatalf("BUG: stale read in %d of %d clusters", staleReads.Load(), clusters)
+	}
+}
+
+// hasStaleRead isolates a leader, and renews its lease with late replies while the others elect a new one.
+func hasStaleRead(t *testing.T) bool {
+	// The leader has two calls in flight to each follower: a heartbeat and an append.
+	const replies = 4
+	// The default lease is 500 ms.
+	const releaseInterval = 450 * time.Millisecond
+
+	servers := cluster(t, 3, func(*raft.Config) {})
+	old := servers[0]
+	var held atomic.Int32
+	release := make(chan bool)
+	defer close(release)
+	use(func(_ raft.ServerID, _ any, send func() error) error {
+		err := send()
+		held.Add(1)
+		<-release
+		return err
+	}, old)
+	// The lease was last renewed a little before the first reply is held.
+	await(t, "the first reply", func() bool { return held.Load() > 0 })
+	ticker := time.NewTicker(releaseInterval)
+	defer ticker.Stop()
+	await(t, "four replies", func() bool { return held.Load() >= replies })
+	use(broken, old)
+	use(without("a"), servers[1:]...)
+	for range replies - 1 {
+		<-ticker.C
+		release <- true
+	}
+
+	<-ticker.C
+	if servers[1].write() != nil && servers[2].write() != nil {
+		// The election has taken longer than the lease.
+		return false
+	}
+	verified := old.VerifyLeader()
+	// The main loop must see the call before the last reply arrives.
+	time.Sleep(10 * time.Millisecond)
+	release <- true
+	return verified.Error() == nil && old.writes() == 1
+}
+
 func TestALeaderThatDemotesItselfBlocksElections(t *testing.T) {
+	t.Parallel()
 	servers := cluster(t, 2, func(*raft.Config) {})
 	use(broken, servers...)
 	if err := servers[0].DemoteVoter("a", 0, 0).Error(); !errors.Is(err, raft.ErrLeadershipLost) {
-		t.Fatal("the demotion returned", err)
+		t.Fatal("setup: the demotion returned", err)
 	}
 	// The last attempts to replicate must fail too.
 	time.Sleep(4 * timeout)
 	use(working, servers...)
-	if eventually(func() bool { return servers[0].leads() || servers[1].leads() }) {
-		t.Fatal("a leader was elected")
+	if !eventually(func() bool { return servers[0].leads() || servers[1].leads() }) {
+		t.Fatal("BUG: stuck: no leader was elected")
 	}
 }
 
 func TestAFollowerThatCompactsAheadOfItsRepliesFallsBehind(t *testing.T) {
+	t.Parallel()
 	servers := cluster(t, 3, func(c *raft.Config) { c.TrailingLogs = 0 })
 	leader, follower := servers[0], servers[1]
 	use(func(to raft.ServerID, request any, send func() error) error {
@@ -212,7 +258,11 @@ func TestAFollowerThatCompactsAheadOfItsRepliesFallsBehind(t *testing.T) {
 	use(working, leader)
 
 	must(t, leader.write())
-	if eventually(func() bool { return follower.writes() == 3 }) {
-		t.Fatal("the follower caught up")
+	hasCaughtUp := func() bool { return follower.writes() == 3 }
+	if eventually(hasCaughtUp) {
+		return
 	}
+	must(t, leader.Snapshot().Error())
+	await(t, "the leader's snapshot", hasCaughtUp)
+	t.Fatal("BUG: stuck: the follower caught up only after the leader's next snapshot")
 }
