@@ -81,7 +81,7 @@ def test_a_checkpoint_of_0_3_0_resumes_without_starting_again(name, model, mode,
     ],
 )
 def test_naming_the_default_properties_outdated_no_checkpoint(model, released):
-    """After an edit of these models, renew or remove their entry in `_PREDECESSORS`."""
+    """If this fails after an edit of a model's code, see "Edit a model" in CONTRIBUTING.md."""
     protocol = find(model).protocol
     code = ModelCode(protocol)
     (name,) = [name for name in code.digests() if name.endswith(protocol.__module__)]

@@ -68,6 +68,6 @@ def test_a_subclass_receives_whole_replies(model):
 
 
 def test_the_selections_outdated_no_checkpoint():
-    """After an edit of these models, renew or remove their entry in `_PREDECESSORS`."""
+    """If this fails after an edit of a model's code, see "Edit a model" in CONTRIBUTING.md."""
     stored = {f"splitbrain:splitbrain.models.{name}": [text] for name, text in RELEASED.items()}
     assert ModelCode(Kafka).find_change(stored) is None

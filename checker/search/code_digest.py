@@ -1,0 +1,62 @@
+"""Digests of Python source that ignore comments, docstrings and layout."""
+
+import ast
+from functools import cache
+
+
+def text_digest(source: bytes) -> str:
+    """A digest of the exact bytes."""
+    # Imported lazily: it loads OpenSSL, which most checks do not need.
+    from hashlib import sha256
+
+    return sha256(source).hexdigest()
+
+
+@cache
+def code_digest(source: bytes) -> str:
+    """A digest of the syntax tree, equal on every supported Python.
+
+    A file that is not Python source, such as an extension module, gets its `text_digest`.
+    """
+    tree = _parse_without_docstrings(source)
+    return text_digest(source if tree is None else _dump(tree).encode())
+
+
+def legacy_code_digest(source: bytes) -> str:
+    """The digest of the syntax tree that releases up to 0.5.0 stored on this version of Python."""
+    tree = _parse_without_docstrings(source)
+    return text_digest(source if tree is None else ast.dump(tree).encode())
+
+
+def _parse_without_docstrings(source: bytes) -> ast.Module | None:
+    try:
+        tree = ast.parse(source)
+    except (SyntaxError, ValueError):
+        return None
+    documented = (ast.Module, ast.ClassDef, ast.FunctionDef)
+    for node in ast.walk(tree):
+        if isinstance(node, documented) and ast.get_docstring(node):
+            del node.body[0]
+    return tree
+
+
+def _dump(node: object) -> str:
+    """The output of `ast.dump` on Python 3.11. Later versions each changed that format."""
+    if isinstance(node, list):
+        return f"[{', '.join(map(_dump, node))}]"
+    if not isinstance(node, ast.AST):
+        return repr(node)
+    fields = []
+    for name, value in ast.iter_fields(node):
+        # None marks an absent optional field, except where it is the literal `None`.
+        is_literal = name == "value" and isinstance(node, ast.Constant | ast.MatchSingleton)
+        if value is None and not is_literal:
+            continue
+        # Python 3.12 added this field to every class and function.
+        if name == "type_params" and not value:
+            continue
+        # Some releases of Python 3.12 put empty strings between the parts of an f-string.
+        if isinstance(node, ast.JoinedStr):
+            value = [part for part in value if not isinstance(part, ast.Constant) or part.value]
+        fields.append(f"{name}={_dump(value)}")
+    return f"{type(node).__name__}({', '.join(fields)})"
