@@ -1,4 +1,4 @@
-"""What is run before a change lands, each in an environment of its own: `nox -l` lists it."""
+"""The checks to run before a change lands, each in its own environment. `nox -l` lists them."""
 
 import nox
 

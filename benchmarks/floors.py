@@ -1,4 +1,4 @@
-"""What splitbrain's table engine must reach beside the others, as ratios within one run."""
+"""Performance targets of the table engine, as ratios to other tools in the same run."""
 
 from collections.abc import Sequence
 

@@ -1,4 +1,4 @@
-"""What the figures were measured on, and with which versions."""
+"""The hardware and software versions on which the figures were measured."""
 
 import os
 import platform
@@ -56,7 +56,7 @@ def _processor() -> str:
 
 
 def _said(command: Sequence[str], pattern: str) -> str:
-    """What a program says of its version."""
+    """The version that a program reports."""
     try:
         ran = subprocess.run(
             command, capture_output=True, text=True, timeout=60, check=False, encoding="utf-8"

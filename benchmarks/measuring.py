@@ -11,13 +11,13 @@ from benchmarks.running import run
 from benchmarks.sizes import Size
 from benchmarks.tools import Counts, Tool, ToolError
 
-#: What takes so many seconds is measured once: what other programs do meanwhile is little beside it.
+#: A run of this many seconds is measured only once, because noise from other programs is negligible.
 ENOUGH = 60
 
 
 @frozen
 class Row:
-    """What one tool did on one size."""
+    """The measurements of one tool on one size."""
 
     tool: str
     size: Size

@@ -4,9 +4,9 @@
 cache. Dependent: where to read next stands in the word that was read, so one read waits for the
 other. Independent: the addresses are known beforehand, so the processor may have several reads under
 way. A search pays at least one such read for each successor, to look whether it has been seen.
-Arithmetic: addresses are only computed, as many side by side as the processor can. What two threads
-gain there is the most that a second worker can bring: two cores of a virtual machine may be halves of
-one, or slow each other down.
+Arithmetic: addresses are only computed, as many side by side as the processor can. The speed-up of
+two threads here is the upper limit for a second worker: two virtual cores may share a physical one,
+or slow each other down.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""What the memory probe hands over, apart from it: whoever reads this need not load the compiler."""
+"""Results of the memory probe, in their own module so that readers need not load the compiler."""
 
 from attrs import frozen
 

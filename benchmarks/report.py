@@ -182,7 +182,7 @@ def limits(readings: Sequence[Reading], groups: Sequence[Sequence[Row]]) -> Grid
 
 
 def scaling(groups: Sequence[Sequence[Row]]) -> Grid:
-    """What two workers gain, and what two cores would if nothing had to be shared or waited for."""
+    """The speed-up of two workers, and that of two cores without sharing or waiting."""
     cells = []
     for rows in groups:
         rounds = {row.tool: row.rounds for row in rows if row.counts}

@@ -1,4 +1,4 @@
-"""What is measured: protocols in several sizes, and how many states each is known to have.
+"""The benchmark cases: protocols in several sizes, with their known state counts.
 
 The counts of Raft and two-phase commit are those on which TLC, SPIN and the reference explorer agree;
 the tests compare the last of these. Those of Paxos are equal in its Promela twin, and those of
@@ -24,7 +24,7 @@ class Size:
 
     name: str
     title: str
-    #: What `splitbrain check` is told: the model, and options.
+    #: The arguments of `splitbrain check`: the model and its options.
     model: str
     options: tuple[str, ...]
     distinct: int
@@ -127,7 +127,7 @@ def paxos(ballots: int) -> Size:
     )
 
 
-#: What people ask of Elasticsearch first: three nodes with the right quorum, and all that is promised.
+#: A typical first check of Elasticsearch: three nodes, a correct quorum and the default properties.
 ELASTICSEARCH = Size(
     name="elasticsearch",
     title="Elasticsearch, 3 nodes, minimum_master_nodes 2",

@@ -38,7 +38,7 @@ class ToolError(Exception):
 
 @frozen
 class Counts:
-    """What a tool says that it found."""
+    """The counts that a tool reports."""
 
     distinct: int
     transitions: int | None = None
@@ -61,7 +61,8 @@ class Tool(Protocol):
         """Do what is not measured, in a directory of its own; the command to measure, run there."""
 
     def read(self, ran: Ran) -> Counts:
-        """What it found. Raises ToolError where it did not come to its end."""
+        """Parse the counts from the tool's output. Raises ToolError where it did not come to
+        its end."""
 
 
 @frozen
@@ -223,7 +224,7 @@ class Tlc:
 
     @property
     def name(self) -> str:
-        """What it is asked."""
+        """The tool's label, with the kind of check."""
         return "TLC, 2 workers" + ", on every fair run" * self.progress
 
     def missing(self, size: Size) -> str:
@@ -254,7 +255,7 @@ class Tlc:
         return [*java, "-deadlock", "-workers", "2", size.module]
 
     def read(self, ran: Ran) -> Counts:
-        """The last line of figures; what is generated includes the initial state."""
+        """Parse the last line of counts, in which "generated" includes the initial state."""
         figures = re.findall(
             r"^(\d+) states generated, (\d+) distinct states found", ran.out, re.MULTILINE
         )

@@ -1,4 +1,4 @@
-"""What atomic commitment promises."""
+"""Properties of atomic commitment."""
 
 from collections.abc import Sequence
 
@@ -95,7 +95,7 @@ def nobody_stays_blocked(views: Views) -> bool | str:
     return _nobody_waits(views)
 
 
-#: What to say of who waits at rest.
+#: The suffix of a message about a process that still waits in a quiescent state.
 _AT_REST = " indefinitely"
 
 

@@ -1,4 +1,4 @@
-"""What algorithms promise that commit states, or apply them on a leader's word."""
+"""Properties of algorithms that commit states, or apply them when a leader says so."""
 
 from collections.abc import Sequence
 from itertools import combinations
@@ -41,13 +41,13 @@ def committed_states_agree(views: Views, committed: frozenset[Committed]) -> boo
 
 
 def _author(content: Any) -> str:
-    """Who made a state, where its content begins with that."""
+    """The author of a state, if its content begins with one."""
     return str(content[0]) if isinstance(content, tuple) else str(content)
 
 
 @frozen
 class Acknowledged:
-    """What clients were told is done, and what became of it.
+    """The updates that were acknowledged to clients, and where they were applied or lost.
 
     applied: (process, update) for every update that a process ever had applied.
     lost: (leader, update, by how many it had been applied) where the leader was elected after the

@@ -1,4 +1,4 @@
-"""What consensus promises: of one value, or of one value in each slot of a log.
+"""Properties of consensus on one value, or on one value in each slot of a log.
 
 A learner is a process whose view has a `version`: the number of slots whose values it has executed, the
 lowest first. Its `committed` holds the (slot, value) pairs that it has learned to be chosen.
@@ -169,7 +169,7 @@ def _by_slot(learned: frozenset[Learned]) -> Iterator[tuple[int, list[Any]]]:
 
 
 def _known_to(views: Views, slot: int, value: str) -> str:
-    """Who knows, now, that the value was chosen."""
+    """Name a process that currently knows that the value was chosen."""
     for view in views:
         if (slot, value) in {(at, str(known)) for at, known in view.committed}:
             return f" (known to {view.id})"

@@ -1,4 +1,4 @@
-"""What leader elections promise."""
+"""Properties of leader election."""
 
 from collections.abc import Sequence
 from itertools import combinations
@@ -63,8 +63,8 @@ def a_leader_can_be_elected(views: Views) -> bool:
 
 
 def _settled(views: Views, then: str = "") -> bool | str:
-    """Whether those that are up agree on their leader, unless no majority is up. then: what else to say
-    where nobody leads, or two do."""
+    """Whether those that are up agree on their leader, unless no majority is up. then: a suffix for
+    the message if there is no leader, or two."""
     members = [view for view in views if view.member]
     alive = [view for view in members if view.up]
     if 2 * len(alive) <= len(members):

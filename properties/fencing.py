@@ -1,4 +1,4 @@
-"""What a store promises to which leaders write."""
+"""Fencing properties of a shared store."""
 
 from collections.abc import Sequence
 

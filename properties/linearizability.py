@@ -6,8 +6,8 @@ answer. [Herlihy and Wing, "Linearizability: A Correctness Condition for Concurr
 The tester is a fold: it keeps every way in which what was seen so far may have happened, each as the
 state of the object and the operations that are yet to be answered, with the answers that they will
 have. To search for an order behind a whole history, as Wing and Gong do, would need the whole history
-in every state that a search meets. What is kept here is the same for all histories with the same
-future, so that their states are one, and each step is asked once.
+in every state that a search meets. The summary kept here is equal for all histories with the same
+future, so their states merge and each step is evaluated once.
 """
 
 from collections.abc import Callable, Sequence
@@ -19,7 +19,7 @@ from splitbrain.properties.views.operations import OperationView
 from splitbrain.spec.properties import history, invariant, reachable
 from splitbrain.spec.values import Id
 
-#: What an operation does to an object: (state, operation) -> the state after it, and the answer.
+#: The effect of an operation on an object: (state, operation) -> (next state, response).
 Effect = Callable[[Any, Any], tuple[Any, Any]]
 
 
@@ -54,7 +54,7 @@ class Append:
 
 
 def register(value: Any, operation: Any) -> tuple[Any, Any]:
-    """What an operation does to a register."""
+    """Apply an operation to a register."""
     match operation:
         case Read():
             return value, value
@@ -68,7 +68,7 @@ def register(value: Any, operation: Any) -> tuple[Any, Any]:
 
 
 def log(entries: tuple[Any, ...], operation: Any) -> tuple[Any, Any]:
-    """What an operation does to a log."""
+    """Apply an operation to a log."""
     match operation:
         case Read():
             return entries, entries
@@ -84,8 +84,8 @@ def log(entries: tuple[Any, ...], operation: Any) -> tuple[Any, Any]:
 class Call:
     """An operation that is not answered yet.
 
-    process: who asks; None for what no process does. waits: whether anybody still waits for the
-    answer. result: what it will be, in a tuple, once the operation has taken effect.
+    process: the caller; None if no process made the call. waits: whether anybody still waits for the
+    answer. result: the response, in a tuple, once the operation has taken effect.
     """
 
     process: Id | None
@@ -119,7 +119,7 @@ class Wrong:
 
 @frozen(cache_hash=True)
 class Seen:
-    """What clients have seen.
+    """A summary of the history that clients have observed.
 
     possible: every way in which that may have happened. broken: the first answer that rules them all
     out.
@@ -199,7 +199,7 @@ def _take_effect(possible: Possible, taken: Call, effect: Effect) -> Possible:
 
 
 def _follow(seen: Seen, before: OperationView | None, after: OperationView, effect: Effect) -> Seen:
-    """What clients have seen once the view of one of them has changed."""
+    """Update the observed history after a client's view has changed."""
     if after.operation is None or not seen.possible:
         return seen
     asked = (

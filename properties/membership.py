@@ -1,4 +1,4 @@
-"""What algorithms promise that let the members of a cluster change."""
+"""Properties of membership changes."""
 
 from collections.abc import Sequence
 

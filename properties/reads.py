@@ -1,4 +1,4 @@
-"""What is promised to clients that read."""
+"""Properties of client reads."""
 
 from collections.abc import Sequence
 
@@ -40,7 +40,7 @@ def reads_answered(seen: Seen, before: ReadView | None, after: ReadView) -> Seen
 
 
 def _written(seen: Seen, version: int) -> Seen:
-    """What clients have seen once this version was told to one of them."""
+    """Update the observed history after this version was acknowledged to a client."""
     latest = max((one.state for one in seen.possible), default=version)
     for written in range(latest + 1, version + 1):
         seen = answer(call(seen, None, Write(written), register), None, True)

@@ -1,4 +1,4 @@
-"""What registries that copy to each other promise, and what people read into that.
+"""Properties of replicated registries: their guarantees, and others that users often assume.
 
 Eureka prefers an answer to the right answer (AP): its servers agree on nothing before they reply. So
 most of these do not hold, and are asked for by name.
@@ -26,7 +26,7 @@ _ENTRIES = ("serves", "up", "listed", "alive")
 
 
 def _entries(views: Views) -> dict[Id, tuple[int, int] | None]:
-    """What each server that is up has of the instance."""
+    """The instance's entry on each running server."""
     return {view.id: view.listed for view in views if view.serves and view.up}
 
 

@@ -1,4 +1,4 @@
-"""What algorithms promise that replicate a log under one leader for each term."""
+"""Properties of log replication with one leader for each term."""
 
 from collections.abc import Sequence
 from itertools import combinations
@@ -137,7 +137,7 @@ def committed_entries_are_durable(views: Views, committed: Committed) -> bool | 
 
 
 def _committed_by(views: Views, index: int, entry: Entry) -> str:
-    """Who takes the entry for committed, now."""
+    """Name a process that currently considers the entry committed."""
     for view in views:
         if (index, entry) in view.committed:
             return f" (by {view.id})"

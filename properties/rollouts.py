@@ -1,4 +1,4 @@
-"""What a cluster promises when its processes are restarted in turn."""
+"""Properties of rolling restarts."""
 
 from collections.abc import Sequence
 

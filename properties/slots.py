@@ -1,4 +1,4 @@
-"""What is promised of slots: parts of the data, each with a master of its own and replicas."""
+"""Properties of slots: parts of the data, each with its own master and replicas."""
 
 from collections import Counter
 from collections.abc import Sequence

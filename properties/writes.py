@@ -1,4 +1,4 @@
-"""What is promised to clients that write to a master which copies their writes to others later."""
+"""Properties of writes to a master that replicates asynchronously."""
 
 from collections.abc import Sequence
 from typing import Any

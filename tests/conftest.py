@@ -1,4 +1,4 @@
-"""What is done once before the tests, and the command line with a small model, for many of them."""
+"""Set-up for the whole suite, and shared fixtures for the command line and a small model."""
 
 import gc
 import os

@@ -14,7 +14,7 @@ def test_a_model_that_holds() -> None:
     assert report.verdicts["election_safety"] == "holds"
 
 
-def test_what_is_violated_is_raised_with_its_run() -> None:
+def test_a_violation_is_raised_with_its_run() -> None:
     report = check(Bully(quorum="off"), properties=("no_lasting_split_brain",))
     assert report.traces["no_lasting_split_brain"].length == 8
     with pytest.raises(AssertionError, match=r"(?s)no_lasting_split_brain.*partition"):

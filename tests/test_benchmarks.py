@@ -1,4 +1,4 @@
-"""The benchmarks: what is read of other tools, and what is made of it."""
+"""The benchmarks: parsing the output of other tools, and computing the reports."""
 
 import shutil
 import sys
@@ -98,7 +98,7 @@ def test_a_missing_tool_is_a_row_that_says_so(tmp_path: Path) -> None:
 
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize(("enough", "runs"), [(1e-6, 1), (300, 3)])
-def test_what_takes_long_is_measured_once(
+def test_a_long_run_is_measured_once(
     monkeypatch: pytest.MonkeyPatch, enough: float, runs: int
 ) -> None:
     monkeypatch.setattr(measuring, "ENOUGH", enough)
@@ -141,7 +141,7 @@ def test_a_ratio_is_the_median_of_those_within_a_round() -> None:
     found = [floor.reached for floor in floors([one, two, *spin])][:2]
     assert found == [Ratio(2.0, 1.0, 3.0), Ratio(1.6, 4 / 9, 1.6)]
     assert report.comparison([one, two]).rows[1][-2] == "0.62 (0.62-2.25)"
-    # What ran once is compared with what ran with it.
+    # A tool that ran once is compared with the same round of the other.
     assert floors([one, row(SPIN_DEPTH.name, 8.0)])[0].reached == Ratio(2.0, 2.0, 2.0)
 
 
@@ -178,20 +178,20 @@ def test_two_workers_are_compared_with_two_searches_at_once() -> None:
 
 @pytest.mark.parametrize("failing", ["", "! "], ids=["the one in the background", "the other"])
 def test_twice_at_once_fails_if_one_does(tmp_path: Path, failing: str) -> None:
-    # What the one in the background says, goes nowhere.
+    # The output of the background copy is discarded.
     script = f"if {failing}[ /dev/stdout -ef /dev/null ]; then exit 3; fi; echo told >> log"
     ran = run(["sh", "-c", TWICE, "sh", "sh", "-c", script], tmp_path)
     assert ran.code == 3
     assert (tmp_path / "log").read_text() == "told\n"
 
 
-def test_twice_at_once_says_what_one_finds(tmp_path: Path) -> None:
+def test_two_concurrent_copies_give_the_output_of_one(tmp_path: Path) -> None:
     ran = run(["sh", "-c", TWICE, "sh", "sh", "-c", "echo told >> log; echo told"], tmp_path)
     assert (ran.code, ran.out) == (0, "told\n")
     assert (tmp_path / "log").read_text() == "told\ntold\n"
 
 
-def test_growth_tells_what_a_further_state_costs() -> None:
+def test_growth_reports_the_cost_of_a_further_state() -> None:
     rows = [row(TABLE.name, 1.0, peak=1_000, distinct=10), row(TABLE.name, 1.0, 3_000, 110)]
     assert [cells[-1] for cells in report.growth(rows).rows] == ["", "20"]
 
@@ -219,7 +219,7 @@ def test_the_probe_visits_every_word_once() -> None:
     assert arithmetic.py_func(table, 7, 4) == sum(table[7:11])
 
 
-def test_the_probe_says_what_a_second_thread_brings() -> None:
+def test_the_probe_reports_the_speedup_of_a_second_thread() -> None:
     readings = [Reading("arithmetic", 1, 2e9), Reading("arithmetic", 2, 3e9)]
     assert [cells[-1] for cells in report.reads(readings).rows] == ["1.00", "1.50"]
 

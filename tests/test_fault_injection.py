@@ -1,7 +1,7 @@
 """Faults put in on purpose: whatever fails, a search ends in the right word, or goes on to it later.
 
-Each test has a short form, and a long one that is marked slow. What is chosen at random follows from a
-seed, which is printed; SPLITBRAIN_SEED sets it.
+Each test has a short form, and a long one that is marked slow. Random choices follow from a seed,
+which is printed; SPLITBRAIN_SEED sets it.
 """
 
 import errno
@@ -62,16 +62,16 @@ def random() -> Random:
 
 
 def answer(question: Question, directory: Path, every: float = 1e9, **more: Any) -> dict[str, Any]:
-    """What the table engine says, with everything as small as can be, where it keeps checkpoints."""
+    """The result of the table engine with minimal capacities and with checkpoints."""
     policy = CheckpointPolicy(directory, {}, SOURCES, every, **more)
     directory.mkdir(exist_ok=True)
     found = told(attrs.evolve(question, checkpoints=policy, capacities=TINY).tables())
-    # What was asked ahead when a search was ended may have other names in it.
+    # Entries filled ahead of an interrupted search may add names with a count of zero.
     return found | {"coverage": {name: times for name, times in found["coverage"].items() if times}}
 
 
 def resumed(question: Question, directory: Path) -> dict[str, Any]:
-    """What it says once it has gone on from the checkpoint there, or begun anew where there is none."""
+    """The result after resuming from the checkpoint, or starting afresh if there is none."""
     return answer(question, directory, resume=CheckpointPolicy.part(directory, 0).exists())
 
 
@@ -249,7 +249,7 @@ def test_damage_is_found(kept: Path, random: Random, long: bool) -> None:
     assert answer(FALLING, kept, resume=True)["complete"]
 
 
-#: What may stand in a file in place of something else.
+#: Values to substitute into a file.
 ODD = (None, True, -1, 0, 1, 61, 10**9, 10**12, 2**63, 2**70, 0.5, "", "x", "\ud800", [], [[]], {})
 
 
@@ -269,7 +269,7 @@ def mutate(random: Random, value: Any) -> None:
 def test_numbers_out_of_range_are_found(tmp_path: Path, random: Random, long: bool) -> None:
     """Where somebody has made a file with the right digest: no fault, no crash and no endless search.
 
-    What it says may be untrue, as that of any stranger, but it stands for something."""
+    Like any foreign file, a checkpoint may be untrue, but its numbers must refer to something."""
     answer(attrs.evolve(FALLING, limits=Limits(states=60)), tmp_path)
     good = CheckpointPolicy.part(tmp_path, 0).read_bytes()
     refusals = 0
@@ -355,7 +355,7 @@ def told_well(capsys: pytest.CaptureFixture[str], *args: str) -> None:
     assert "Traceback" not in streams.err
 
 
-#: What may stand in a text in place of a word.
+#: Words to substitute into a text.
 ODD_WORDS = (
     "",
     "-1",

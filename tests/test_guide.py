@@ -1,4 +1,4 @@
-"""What the guide for authors of models shows works as it stands there."""
+"""The examples in the guide for model authors work as printed."""
 
 import re
 import shutil

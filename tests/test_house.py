@@ -1,4 +1,4 @@
-"""What is easily lost in a large house: kernels that can be read, words that stand alone."""
+"""Conventions of the source: short kernel signatures, self-contained docstrings, independent tests."""
 
 import ast
 import inspect
@@ -28,7 +28,7 @@ def test_no_kernel_takes_more_than_nine_parameters() -> None:
 
 
 def test_a_docstring_stands_alone() -> None:
-    """Who reads it in an editor does not see the function above."""
+    """An editor's tooltip does not show the preceding function."""
     kinds = (ast.Module, ast.ClassDef, ast.FunctionDef)
     found = [
         f"{file}: {words.splitlines()[0]}"
@@ -43,7 +43,7 @@ def test_a_docstring_stands_alone() -> None:
 
 
 def test_no_test_imports_from_another() -> None:
-    """What several tests need lies in tests/support, or beside them in a file that has no tests."""
+    """Shared code belongs in tests/support, or in a neighbouring file without tests."""
     found = [
         f"{file} imports {node.module}"
         for file, tree in sources("tests", containing=".test_")

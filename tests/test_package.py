@@ -1,4 +1,4 @@
-"""What is installed is one package, which leaves other names to its users."""
+"""The installation is one package, which leaves other top-level names to its users."""
 
 import os
 import subprocess

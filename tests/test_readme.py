@@ -27,7 +27,7 @@ EXAMPLES = [found for page in PAGES for found in EXAMPLE.findall(page.read_text(
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("verdict", "line"), EXAMPLES)
-def test_an_example_shows_what_its_comment_says(
+def test_an_example_has_the_verdict_in_its_comment(
     verdict: str,
     line: str,
     capsys: pytest.CaptureFixture[str],
@@ -39,7 +39,7 @@ def test_an_example_shows_what_its_comment_says(
     words = shlex.split(line.replace("\\\n", ""))
     found = Command(capsys).json(*words[1:])
     assert found["verdict"] == verdict
-    # What a fault was allowed for has happened, and what is asked to be written is.
+    # Each allowed fault has occurred, and each requested file is written.
     assert all(
         found["coverage"].get(name)
         for name in ("crash", "restart")
@@ -62,7 +62,7 @@ def test_the_catalogue_is_as_large_as_the_readme_says():
     assert len(kinds) > failures and kinds.count("reported-bug") > reported
 
 
-def test_pages_say_what_the_models_say() -> None:
+def test_generated_pages_match_the_models() -> None:
     made = runpy.run_path(str(ROOT / "docs" / "make_pages.py"))["made"]
     pages = {page: page.read_text(encoding="utf-8") for page in PAGES}
     assert sum("<!-- made from data" in text for text in pages.values()) >= 4
@@ -72,7 +72,7 @@ def test_pages_say_what_the_models_say() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
-def test_pages_show_what_the_commands_print(page):
+def test_pages_match_the_output_of_their_commands(page):
     text = page.read_text(encoding="utf-8")
     assert runpy.run_path(str(ROOT / "docs/make_pages.py"))["made"](text, search=True) == text
 
@@ -137,7 +137,7 @@ def test_ci_runs_the_test_command_of_the_readme() -> None:
 
 
 @pytest.mark.parametrize("name", ["split-brain.svg", "two-leaders.svg"])
-def test_a_picture_is_what_its_command_draws(
+def test_a_picture_matches_the_output_of_its_command(
     name: str, capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     picture = ROOT / "docs/images" / name
@@ -150,7 +150,7 @@ def test_a_picture_is_what_its_command_draws(
     assert (tmp_path / picture.name).read_bytes() == picture.read_bytes()
 
 
-def test_what_is_copied_from_the_readme_has_no_word_to_fill_in() -> None:
+def test_commands_in_the_readme_have_no_placeholders() -> None:
     for block in re.findall(r"```sh\n(.*?)```", README, re.DOTALL):
         commands = re.sub(r"(?m)#.*$", "", block)
         assert not re.search(r"\b[A-Z]{4,}\b|<\w+>|\.\.\.", commands), block

@@ -1,4 +1,4 @@
-"""What a start does without: a small search takes less time than many a library takes to load."""
+"""Start-up avoids imports, because a small search is faster than loading many libraries."""
 
 import json
 import os
@@ -22,8 +22,8 @@ from splitbrain.cli.main import run
 assert run(sys.argv[1:]) == 0
 print(*sys.modules, file=sys.stderr)
 """
-#: What computes with arrays, what draws, what finds installed models, what is asked where the kernel
-#: tells nothing of memory, what writes counterexamples, what compiles and links.
+#: Modules for arrays, drawing, finding installed models, memory figures that the kernel lacks,
+#: writing counterexamples, compiling and linking.
 SPARED = {
     "numpy", "rich", "importlib.metadata", "psutil", "splitbrain.runs.recording",
     "splitbrain.traces.trace", "numba", "llvmlite.binding", "hashlib", "subprocess", "tempfile", "yaml",
@@ -57,7 +57,7 @@ main()
     reason="psutil and LLVM are needed elsewhere",
 )
 @pytest.mark.parametrize("engine", ["reference", "table", "auto"])
-def test_a_search_that_holds_loads_only_what_it_needs(tmp_path: Path, engine: str) -> None:
+def test_a_search_that_holds_loads_only_necessary_modules(tmp_path: Path, engine: str) -> None:
     asked = [write_model(tmp_path)]
     if engine == "table":
         # Also where it is looked for a leader beyond the bounds of the scope.
@@ -81,7 +81,7 @@ def test_help_imports_no_command_and_gives_their_summaries(command: Command) -> 
     assert command("--help") == 0 and command.out == done.stdout
 
 
-def test_an_installed_model_is_found_without_what_finds_all() -> None:
+def test_an_installed_model_is_found_without_importlib_metadata() -> None:
     assert "importlib.metadata" not in loaded("check", "two-phase-commit", "--nodes", "2", "--json")
 
 

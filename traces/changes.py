@@ -1,4 +1,4 @@
-"""What a step changes in the state of a process, in as few words as tell it."""
+"""Short descriptions of the changes that a step makes to a local state."""
 
 from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher

@@ -55,7 +55,7 @@ class _Cleaning(RenderHook):
 
 
 class _Cleaned:
-    """What a renderable prints, without control characters and blanks at the end of a line."""
+    """A renderable's output without control characters and trailing blanks."""
 
     def __init__(self, renderable: RenderableType) -> None:
         self._renderable = renderable

@@ -297,8 +297,8 @@ class _Artist(Canvas):
                 self.cross(*end)
 
     def _stub_end(self, flight: Flight, start: Point) -> Point:
-        """A short way towards the receiver, still inside the gap. What is lost at once ends earlier, so
-        that its cross lies on no other message."""
+        """A short way towards the receiver, still inside the gap. A message that is lost at once ends
+        earlier, so that its cross covers no other message."""
         reach = self.layout.columns[flight.envelope.dst].x - start[0]
         if reach == 0:
             return start[0] - 12, start[1] + 14

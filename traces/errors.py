@@ -1,4 +1,4 @@
-"""What can go wrong with a trace file or a picture."""
+"""Errors of trace files and diagrams."""
 
 
 class TraceError(Exception):

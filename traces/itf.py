@@ -1,6 +1,6 @@
 """Traces as files: the Informal Trace Format of Apalache (ADR 015).
 
-Each state holds the variables of `State`; what ITF has no place for (the model, the actions) stands
+Each state holds the variables of `State`. Data that ITF has no field for (the model, the actions) are
 under "#meta", which other tools skip. Records keep the order of their fields.
 """
 
@@ -108,7 +108,7 @@ def _small_integer(value: dict[str, Any]) -> Any:
 
 
 def _deeper(document: Any, most: int) -> bool:
-    """Whether lists and objects are nested more than so deeply: what writes them is recursive."""
+    """Whether lists and objects are nested more deeply than the recursive writer allows."""
     level: list[Any] = [[document]]
     for _ in range(most + 1):
         objects = (value.values() if isinstance(value, dict) else value for value in level)
@@ -126,7 +126,7 @@ def _too_deep(name: str) -> TraceError:
 
 
 def _mapping(value: Any) -> dict[Any, Any]:
-    """What `json` does not know by itself: mappings that are no dict."""
+    """Convert a mapping that is not a dict, which `json` cannot serialise itself."""
     if isinstance(value, Mapping):
         return dict(value)
     raise TypeError(f"{value!r} is not plain data: pass it through `plain` first")

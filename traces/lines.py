@@ -3,7 +3,7 @@
 import re
 import textwrap
 
-#: What stands between two commas, or in brackets, is broken only if it is longer than this.
+#: Text between two commas, or in brackets, is broken only if it is longer than this.
 _WHOLE, _WHOLE_BRACKETS = 44, 24
 #: A blank at which no line is broken.
 _FIRM = "\xa0"
@@ -12,7 +12,7 @@ _FIRM = "\xa0"
 def broken(text: str, width: int, first: str = "", rest: str = "") -> list[str]:
     """Break a text at its commas and semicolons, and elsewhere only where that is not enough.
 
-    first, rest: what the first line and those after it begin with. There is always one line.
+    first, rest: the prefixes of the first line and of the following ones. There is always one line.
     """
     room = width - len(rest)
 

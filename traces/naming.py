@@ -14,7 +14,7 @@ T = TypeVar("T")
 def rename(trace: Trace, names: Mapping[str, str]) -> Trace:
     """The trace with other names for its lanes, for people to read.
 
-    It can no longer be replayed: what is kept for that has the names that the model gave.
+    It can no longer be replayed, because the replay data keep the model's names.
     """
     if not names:
         return trace

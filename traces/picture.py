@@ -1,4 +1,4 @@
-"""A drawing as plain shapes in points, y downwards: what every picture format is made from.
+"""A drawing as plain shapes in points, y downwards, from which every image format is rendered.
 
 Lines lie below shapes, and shapes below labels; within each, later ones lie on top.
 """

@@ -18,7 +18,7 @@ LARGEST_NUMBER = 2**53 - 1
 #: `None`, as Quint and Apalache write the empty case of an option type.
 NOTHING: Mapping[str, Any] = {"tag": "None", "value": {"#tup": []}}
 
-#: What a trace names as its property where the model itself fails: no function can be called so. The
+#: The property name of a trace in which the model itself fails. No function can have this name. The
 #: last step of such a trace is the event that fails, with what went wrong as its note, and it leads
 #: nowhere: its state is the one before. Where not an event fails but what was asked of that state, the
 #: kind of the last action is "property" or "view"; where a history fails that is told of it, "history".

@@ -35,7 +35,7 @@ class Replay:
 
     departs: the first step that is not possible, or the last one where the run does not end as the
         trace claims; None if everything is as the trace says.
-    why: what happens there instead.
+    why: the reason for the departure.
     assumed: settings that the trace does not name, which are at the model's defaults.
     claim: the claim in the model's current wording, if the run supports it.
     """

@@ -1,4 +1,4 @@
-"""Runs as text (`NAME.trace`): what happened, one step a line, for people, diffs and `replay`.
+"""Runs as text (`NAME.trace`): one step on each line, for people, diffs and `replay`.
 
 A schedule holds no states, for the model says what they are. Its head is TOML in the words of a
 catalogue, and ends with an empty line. Then come the steps, as they are told in the terminal:
@@ -40,7 +40,7 @@ from splitbrain.traces.plain import MODEL_ERROR, NOTHING, short
 from splitbrain.traces.story import action_text
 from splitbrain.traces.trace import Action, State, Trace, Trap
 
-#: What the line of a partition begins with.
+#: The prefix of a partition's line.
 CUT = "partition: "
 #: The format version. A file without a `version` key has version 1.
 VERSION = 1
@@ -64,8 +64,8 @@ class Schedule:
     """The events of a run in their order, and of which run.
 
     model: the name under which `splitbrain check` finds it. knobs: all of them, `nodes` included, as a
-    catalogue writes them. world: its rules, and its budgets that are not 0. property, reason: what the
-    last state decides, and why; "" if the run claims nothing.
+    catalogue writes them. world: its rules, and its budgets that are not 0. property, reason: the
+    property that the last state decides, and why; "" if the run claims nothing.
     start: which initial state, where there are several. steps: their
     lines. trap: where the run ends in one.
     """
@@ -99,7 +99,7 @@ def with_choice(line: str, choice: str) -> str:
 
 
 def choices(outcomes: Sequence[tuple[Action, State]]) -> list[str]:
-    """What tells the outcomes of one event apart: what is sent, who answered, or the state after it."""
+    """Labels that distinguish the outcomes of an event: by messages, respondents or next state."""
     sent = [sent_text(action) for action, _ in outcomes]
     heard = [heard_text(action) for action, _ in outcomes]
     ends = differences([after.processes.get(str(action.process), {}) for action, after in outcomes])
@@ -107,7 +107,7 @@ def choices(outcomes: Sequence[tuple[Action, State]]) -> list[str]:
 
 
 def differences(records: Sequence[Mapping[str, Any]]) -> list[str]:
-    """What tells records apart: the fields in which they differ, or else their number."""
+    """Labels that distinguish records: the fields in which they differ, or else their number."""
     names = [name for name in records[0] if any(r.get(name) != records[0][name] for r in records)]
     texts = [", ".join(f"{name} {short(r.get(name, NOTHING))}" for name in names) for r in records]
     if len(set(texts)) < len(texts):
@@ -192,7 +192,7 @@ def _toml(head: Mapping[str, Any]) -> str:
 
 
 def read(path: Path | str) -> Schedule | Trace:
-    """What is stored in a file: a schedule, or a trace in the Informal Trace Format, which is JSON."""
+    """Read a file with a schedule, or with a trace in the Informal Trace Format, which is JSON."""
     text, name = read_text(path), str(path)
     return itf.load(text, name) if text.lstrip()[:1] in ("{", "[") else load(text, name)
 

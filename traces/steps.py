@@ -22,7 +22,7 @@ class _Line:
 
 
 def steps_list(told: Story, trace: Trace, width: int) -> Text:
-    """One numbered item per step: what happened, then only what changed.
+    """One numbered item per step: the event, then the fields that changed.
 
     `>` marks what decides, and `↻` what repeats for ever.
     """
@@ -53,7 +53,7 @@ def _broken(line: _Line, width: int, first: str, rest: str) -> Text:
 
 
 def _start(told: Story, trace: Trace) -> Iterator[_Line]:
-    """The initial state: what most processes of a kind have, then who has something else."""
+    """The initial state: the most common values of each kind of process, then the exceptions."""
     yield _Line("start", "dim")
     state = trace.steps[0].state
     kinds: dict[tuple[str, ...], list[str]] = {}
@@ -92,7 +92,7 @@ def _fields(name: str, values: Mapping[str, str]) -> Iterator[_Line]:
 
 
 def _step(told: Story, row: int) -> Iterator[_Line]:
-    """What happened, then what became of each process; the one that acted comes first."""
+    """The event, then the changes of each process, starting with the one that acted."""
     for banner in told.banners:
         if banner.row == row:
             yield _Line(banner.text, "" if banner.kind == "heal" else "red")
@@ -104,7 +104,7 @@ def _step(told: Story, row: int) -> Iterator[_Line]:
 
 
 def _title(cell: Cell) -> _Line:
-    """Who acted and why: `n1 Join ← n3 (round 1): votes 3 >= 2`."""
+    """The process, its event and the reason: `n1 Join ← n3 (round 1): votes 3 >= 2`."""
     title = f"{cell.lane} {cell.title}"
     note = f": {cell.note}" if cell.note else ""
     return _Line(f"{title} {received(cell)}".rstrip() + note, bold=len(title))

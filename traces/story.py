@@ -1,4 +1,4 @@
-"""What a picture of a trace shows: everything that is derived from its states and actions.
+"""The content of a trace's diagram, derived from its states and actions.
 
 `story` works out the rows, cells, message flights, partitions, leader bands and outages once; the
 layout, the table and any other renderer only decide how they look.
@@ -36,7 +36,7 @@ Mark = Literal["dot", "crash", "restart", "pause", "resume"]
 #: A diagram omits the fields that no view shows if a process has more changes than this in a step.
 MANY_CHANGES = 5
 
-#: What the marks of faults say in words.
+#: The text for each mark of a fault.
 MARKS: Mapping[Mark | None, str] = {
     "crash": "down",
     "restart": "up",
@@ -55,9 +55,9 @@ class Sent:
 
 @frozen
 class Cell:
-    """What is written in one row of one lane.
+    """The content of one row of one lane.
 
-    mark: what stands on the lifeline; None where the lane only changes along with another.
+    mark: the symbol on the lifeline; None if the lane only changes along with another.
     received: the message that a delivery consumed. One that is too long to be written out again
         stands in full where it was sent: in the row `told`.
     leads: the label of a band that begins here.
@@ -83,7 +83,7 @@ class Cell:
 
 @frozen
 class Banner:
-    """What happens to the network in a row, rather than to a process."""
+    """An event of the network in a row, rather than of a process."""
 
     row: int
     kind: str
@@ -168,7 +168,7 @@ class Story:
         return range(0) if loop is None else range(loop + 1, self.rows)
 
     def ending(self) -> str:
-        """What becomes of a run that ends in a trap, in words; "" of any other."""
+        """A description of the trap in which the run ends; "" if there is none."""
         if self.trap is None:
             return ""
         since = f"after step {self.trap.first}" if self.trap.first else "from the start"
@@ -429,7 +429,7 @@ def _title(action: Action) -> str:
 
 
 def _received(action: Action) -> tuple[str, bool]:
-    """Whom a message came from and what it said, and whether that was too long to be repeated."""
+    """The sender and text of a received message, and whether the text was too long to repeat."""
     if action.envelope is None:
         return "", False
     text = action.envelope.text
@@ -464,12 +464,12 @@ def action_text(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> 
 
 
 def received(cell: Cell) -> str:
-    """What a cell received, for texts, in which no arrow leads to where it was sent."""
+    """A cell's received message, for text output, which has no arrow from the sending step."""
     return cell.received + (f", sent in step {cell.told}" if cell.told else "")
 
 
 def _mark(before: State | None, after: State, lane: str) -> Mark | None:
-    """What befell a lane, seen from the states, whatever the action was called."""
+    """The mark of a lane, derived from the states and not from the action's name."""
     if before is None:
         return "crash" if lane in after.down else "pause" if lane in after.paused else None
     if (lane in before.down) != (lane in after.down):
@@ -491,7 +491,7 @@ def _unlike_others(state: State, lane: str) -> tuple[str, ...]:
 
 
 def _sent(ways: list[Flight]) -> tuple[Sent, ...]:
-    """What a lane sends in a row: one line for each message and fate, however many receive it."""
+    """The messages that a lane sends in a row: one line for each message and fate."""
     remarks: dict[Fate, str] = {
         "delivered": "",
         "lost": " (lost)",

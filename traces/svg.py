@@ -105,7 +105,7 @@ def _label(label: Label) -> str:
 
 def _hover(hover: Hover) -> str:
     place = {"x": hover.x, "y": hover.y, "width": hover.width, "height": hover.height}
-    # What is not filled feels no pointer unless told to.
+    # By default, an unfilled shape receives no pointer events.
     look = {"class": "hover", "fill": "none", "pointer-events": "all"}
     attributes = {**{name: number(value) for name, value in place.items()}, **look}
     start = _element("rect", attributes).removesuffix(" />")

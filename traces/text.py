@@ -21,7 +21,7 @@ from splitbrain.traces.trace import Trace
 
 #: A column that is narrower than this breaks most of its lines.
 _LEAST_COLUMN = 30
-#: What the columns with the step and its action take.
+#: The width of the columns for the step and its action.
 _ACTION = 30
 
 

@@ -1,9 +1,9 @@
 """A counterexample or witness as plain data.
 
 A trace holds nothing but strings, numbers and containers of them, in the encoding of the Informal
-Trace Format (`plain`), so that it can be stored, drawn and compared without its model at hand. What
-made it (model, knobs, scope, property) stands beside the steps; everything else that a picture
-shows is derived from these (`splitbrain.traces.story`).
+Trace Format (`plain`), so that it can be stored, drawn and compared without its model at hand. Its
+origin (model, parameters, scope, property) is stored beside the steps; everything else in a diagram
+is derived from these (`splitbrain.traces.story`).
 """
 
 import builtins
@@ -18,7 +18,7 @@ from attrs import field, frozen
 from splitbrain.traces.changes import changes
 from splitbrain.traces.plain import short
 
-#: What the end of a run shows of its property.
+#: The result for the property at the end of a run.
 Ending = Literal["violated", "reached", "open"]
 #: How Jupyter shows a trace. `notebook.py` fills it in, because the writers import this module.
 MIME_WRITERS: dict[str, Callable[["Trace"], str]] = {}
@@ -52,12 +52,12 @@ class Action:
 
     kind: deliver, timeout, poll, meet, suspect, trust, request, restart, crash, drop, duplicate, cut,
         heal, pause or resume (`splitbrain.semantics.system` says what each does).
-    name: what is written beside the dot: the handler, or the fault.
+    name: the label beside the dot: the handler, or the fault.
     process: the lane it happens on; None for what happens to the network (cut, heal, drop,
         duplicate).
     peer: the process that a detector report speaks of, or that was met.
     envelope: the message consumed, lost or duplicated.
-    sends: what was sent in this step, in order.
+    sends: the messages sent in this step, in order.
     reads: other processes whose state the step saw.
     pairs: blocked or unblocked (source, destination) pairs of a cut or heal.
     note: the instance of the guard that decided, such as "votes 1 >= minimum_master_nodes 1".
@@ -120,8 +120,8 @@ class State:
 class Step:
     """A state and the action that led to it (None for the initial state).
 
-    choice: what tells this outcome of the event from others that it could have had, or this initial
-        state from others; "" where there is one only (`splitbrain.traces.schedule`).
+    choice: the label that distinguishes this outcome of the event, or this initial state, from the
+    others; "" if there is only one (`splitbrain.traces.schedule`).
     unseen: the (lane, field) pairs whose change in this step no view shows.
     """
 
@@ -224,10 +224,10 @@ class Explanation:
 
 @frozen
 class Claim:
-    """What a trace says of the end of its run; `splitbrain.traces.replay` checks it.
+    """A trace's claim about the end of its run, which `splitbrain.traces.replay` checks.
 
-    property: the name of what the last state breaks (for a step property: the last step; for a
-        reachable one: what the last state reaches).
+    property: the name of the property that the last state violates (for a step property: the last
+    step; for a reachability property: that the last state satisfies).
     reason: why, in the property's own words; "" where it gives none.
     culprits: the lanes that break it.
     trap: where the property asks for something to stay within reach, since when it no longer is.
@@ -245,12 +245,12 @@ class Trace:
 
     model: the name under which `splitbrain check` finds it.
     knobs, scope: settings and bounds, as `check` prints them.
-    property: its name, or MODEL_ERROR. sentence: what it promises, in words. reason: why it is false.
+    property: its name, or MODEL_ERROR. sentence: its description. reason: why it is false.
     culprits: the lanes that break it. trap: as in `Claim`.
     lanes: every process, left to right.
-    chosen: the names of the knobs that are not at their default. ending: what the last state does to
-    the property; "open" where a run that was followed again has ended early. renamed: the lanes have
-    other names than in the model, for people.
+    chosen: the names of the knobs that are not at their default. ending: the result for the property
+    in the last state; "open" if a replayed run ended early. renamed: the lanes have other names than
+    in the model, for people.
     """
 
     model: str
@@ -280,7 +280,7 @@ class Trace:
 
     @builtins.property
     def claim(self) -> Claim:
-        """What the trace says of the end of its run."""
+        """The trace's claim about the end of its run."""
         return Claim(self.property, self.reason, self.culprits, self.trap)
 
     @builtins.property

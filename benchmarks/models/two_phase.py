@@ -62,7 +62,7 @@ class Manager:
 
     id: Id
     phase: Phase = durable(Phase.WORKING)
-    #: Transaction manager only: who has prepared, as far as it knows.
+    #: Transaction manager only: the resource managers that it knows to be prepared.
     prepared: frozenset[Id] = durable(frozenset())
 
 

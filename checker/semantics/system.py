@@ -43,7 +43,8 @@ class System:
         resting: bool = True,
         observed: Observes = Observes.NOTHING,
     ) -> None:
-        """observed: what properties and bounds can see. resting: adds `Observes.PROGRESS` to it."""
+        """observed: the parts of a state that properties and bounds read. resting: adds
+        `Observes.PROGRESS` to it."""
         resting |= environment.heals_at_rest
         self.observed = observed | Observes.PROGRESS if resting else observed
         self.reductions = Reductions(environment, self.observed)

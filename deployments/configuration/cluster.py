@@ -99,7 +99,7 @@ class Cluster:
 
     @property
     def doubt(self) -> str:
-        """What is said in place of "holds"; empty without guesses."""
+        """The qualified verdict that replaces "holds"; empty without guesses."""
         guesses = " and ".join(self.guesses)
         return f"holds if {guesses}, which the files do not show" if guesses else ""
 

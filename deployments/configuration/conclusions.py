@@ -1,4 +1,4 @@
-"""What a system's reader concludes from its files: knobs with their origin, and what stays open."""
+"""The result of a system's reader: model parameters with their origins, and open choices."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, Literal
@@ -31,14 +31,14 @@ class Origin:
 class Choice:
     """A knob whose value the files leave open. All its values are checked.
 
-    values: what it may be, and how each is called in a sentence; the likeliest first, numbers in
-        ascending order.
+    values: the possible values with their names in prose; the likeliest first, numbers in
+    ascending order.
     why: why the files do not tell it.
     option: how the user says which it is, such as "--nodes".
-    unit: what the values count, in the singular; "" where they are no numbers.
-    beyond: what holds for values above the last one, and why; "" where there are none.
-    every: the cluster has all of them side by side, as masters that are watched by the same sentinels:
-        what one of them violates is violated.
+    unit: the unit of the values, in the singular; "" if they are not numbers.
+    beyond: the result for values above the last one, with its reason; "" if there are none.
+    every: the cluster has all values at once, like masters that the same sentinels watch, so a
+    violation with any of them counts.
     """
 
     knob: str
@@ -81,17 +81,17 @@ def _know_none(knobs: Mapping[str, Any]) -> StandIn | None:
 
 @frozen
 class Configuration:
-    """What a system's reader makes of its files.
+    """The model parameters that a system's reader derives from its files.
 
     knobs: the model's fields by name (`nodes` among them) that the files or the system's defaults
         decide; each has its origin.
-    open: what they leave open.
+    open: the choices that they leave open.
     explain: why a cluster with these knobs is safe (or not), in the operator's words: the setting and
         its line, what is lost, and what would be right.
     place: the line to look at first: the setting that decides, or where it is missing.
     stand_in: the smaller cluster to look at in place of, or after, one with these knobs.
-    hosts: what the nodes are called in the files, where all of them are named there.
-    doubt: what is said in place of "holds", if the knobs rest on a guess.
+    hosts: the names of the nodes in the files, if all are named there.
+    doubt: the qualified verdict that replaces "holds" if the parameters rest on a guess.
     """
 
     knobs: Mapping[str, Any]
@@ -110,7 +110,7 @@ class Configuration:
 class Membership:
     """With whom a node forms a cluster, as far as its own settings tell.
 
-    name: what the node is called; "" where that is not told.
+    name: the node's name; "" if the files do not give it.
     names: all that others may call it: its name and its addresses.
     peers: the nodes that it looks for. alone: by its settings it joins no other.
     overrides: the settings are no node's own, but lie over those of every node of a running cluster.
@@ -137,14 +137,15 @@ def _derive_nothing(variables: Mapping[str, Setting]) -> Mapping[str, Setting]:
 
 @frozen
 class Image:
-    """What is known of a container image in which a system runs.
+    """The known behaviour of a container image in which a system runs.
 
     version: its release, as in "6.8.23"; "" where the tag does not tell.
-    complete: what is set nowhere else has the system's own defaults. Else the image may hold settings.
+    complete: settings that are not given elsewhere have the system's own defaults. Else the
+    image may hold settings.
     names: variables that the image turns into settings, and which. Those that are called as a setting
         are settings, too, unless `ignores` says why not.
-    derive: what else the image's start script makes of its variables: settings by name, each with the
-        place of the variable that it follows from. It is given the variables that have a value.
+    derive: computes further settings as the image's start script does, by name, each with the
+    location of the variable that it follows from. It is given the variables that have a value.
     """
 
     version: str = ""
@@ -158,7 +159,7 @@ class Image:
 
 @frozen
 class Chart:
-    """What the values of a Helm chart are called. A nested name has strokes: "master/replicas".
+    """The names of a Helm chart's values. A nested name has strokes: "master/replicas".
 
     marks: one of these tells that the values are of this chart. replicas, version: of the nodes; no
         names where the version decides nothing.
@@ -215,7 +216,7 @@ class Reader:
     """How the files of one system are read.
 
     system: its name, as in "Elasticsearch".
-    file: what its settings file is called; in a directory it is looked for first.
+    file: the name of its settings file, which is tried first in a directory.
     knows: whether a name is one of its settings.
     configure: documents, and the knobs given as options -> what follows.
     cluster: the setting that names the cluster of a node.
@@ -225,15 +226,16 @@ class Reader:
     refuses: why a node with these settings, which need not be all, gets no verdict whatever the others
         are, as one of a release without a model; "" where it may get one.
     beside: other systems whose nodes, where the same text runs them, tell something of this one.
-    commands: what commands in any text say of a cluster as a whole, such as the one that creates it.
+    commands: extracts cluster-wide settings from commands in any text, such as the one that
+    creates the cluster.
     charts: the Helm charts whose values are known.
     resource: how its cluster is described to an operator, where that has the settings.
     answer: the answer of a running cluster -> its nodes; () where the text is something else.
     membership: the settings of a node -> with whom it forms a cluster.
     nodes: a text that may hold the settings of several nodes, and variables -> those of each; () for
         the usual format, in which it has those of one.
-    format: what its settings file is written in: "yaml", "properties" (as Java reads them), or
-        "directives" (lines of words, as of Redis).
+    format: the syntax of its settings file: "yaml", "properties" (as Java reads them), or
+    "directives" (lines of words, as in Redis).
     """
 
     system: str
@@ -257,7 +259,7 @@ class Reader:
     format: Literal["yaml", "properties", "directives"] = "yaml"
 
     def named(self, settings: Mapping[str, Setting]) -> Setting | None:
-        """What names the cluster; of a directive with several words the first does."""
+        """The setting that names the cluster. Only the first word of a directive counts."""
         one = settings.get(self.cluster)
         if one and isinstance(one.value, tuple) and self.format == "directives":
             return evolve(one, value=one.value[0])

@@ -1,4 +1,4 @@
-"""What the deployment formats resolve to, before start commands are interpreted."""
+"""The common result of all deployment formats, before start commands are interpreted."""
 
 from collections.abc import Callable, Mapping
 
@@ -97,7 +97,7 @@ class Resource:
 
 @frozen
 class Programs:
-    """What the installed systems know about executables, for the script interpreter.
+    """The installed systems' knowledge of executables, for the script interpreter.
 
     is_server: whether a command (its words) starts a server, given the image reference or "".
     is_tool: whether a command is a client whose arguments describe a cluster.

@@ -1,4 +1,4 @@
-"""What the user declares about a tree, in `splitbrain.toml` or with options, for the readers."""
+"""The user's declarations about a tree, from `splitbrain.toml` or options, for the readers."""
 
 from collections.abc import Callable, Mapping
 

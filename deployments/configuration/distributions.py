@@ -56,12 +56,12 @@ class Distribution:
 
 @frozen
 class BaseImage:
-    """What a script finds in an image.
+    """The environment in which a script runs in an image.
 
     directory: the working directory; "" if it is unknown.
     stock: settings files that a script may copy or edit, and scripts that it may run.
     absent: matches paths that do not exist.
-    entrypoint, command: what runs by default, for a deployment that replaces the entry point's file.
+    entrypoint, command: the image's defaults, for a deployment that replaces the entry point's file.
     wrapper: the name of an entry point that runs any other command, and writes no settings.
     inherited: matches the further variables that it, or Kubernetes, may set.
     """

@@ -1,4 +1,5 @@
-"""What a system declares about each of its servers. The rules in `rules` need nothing else."""
+"""The facts that a system declares about each of its servers. The rules in `rules` need
+nothing else."""
 
 from attrs import frozen
 

@@ -6,7 +6,8 @@ from itertools import islice
 
 import yaml
 
-#: What marks a template, in the order in which it is looked for. Comments are taken out first.
+#: Patterns that identify a template, in the order in which they are tried. Comments are taken
+#: out first.
 TEMPLATES = (
     ("an ERB template (Puppet, Chef, Rails)", r"<%"),
     ("a Jinja template (Ansible, Salt)", r"\{%"),
@@ -19,7 +20,7 @@ TEMPLATES = (
     ("a Jinja template (Ansible, Salt)", r"(?<!\$)\{\{(?:(?!\{\{).)*?\}\}"),
 )
 
-#: What marks a text that is not even YAML.
+#: Patterns that identify a text that is not YAML.
 TEXTS = (
     ("a web page: save the raw file", r"\s*(?i:<!doctype html|<html)"),
     ("an XML file", r"\s*<\?xml"),
@@ -34,7 +35,7 @@ TEXTS = (
 )
 
 SPRING = "a Spring file"
-#: What marks a YAML file of another program: patterns of dotted names that must all occur. The
+#: Patterns of dotted names that identify another program's YAML file if they all occur. The
 #: elements of a list at the top stand under "-".
 FILES = (
     (
@@ -83,18 +84,18 @@ _DEEPEST, _MOST = 4, 5_000
 
 
 def template(text: str) -> str | None:
-    """What kind of template the text is, if any."""
+    """The template language of the text, if any."""
     said = re.sub(r"(?m)(?:^|\s)#.*$", "", text)
     return next((kind for kind, mark in TEMPLATES if re.search(mark, said)), None)
 
 
 def text(text: str) -> str | None:
-    """What the text is where it is no YAML."""
+    """The format of a text that is not YAML, if it is recognised."""
     return next((kind for kind, mark in TEXTS if re.match(mark, text, re.MULTILINE)), None)
 
 
 def nodes(roots: list[yaml.Node], lookalikes: Sequence[tuple[str, ...]]) -> str | None:
-    """Whose file the YAML is, where its names tell that it is another program's."""
+    """The other program to which a YAML file belongs, if its keys identify one."""
     names = names_in(roots)
     if roots and {"apiVersion", "kind"} <= set(names):
         kind = next(v.value for k, v in roots[0].value if k.value == "kind")

@@ -82,7 +82,7 @@ class Health:
 
     @property
     def state(self) -> str:
-        """What is wrong now, in a few words; empty without an outage."""
+        """A short description of the current outage; empty without one."""
         return "split brain now" if self.is_split else "writes are refused now" * bool(self.outages)
 
     @property

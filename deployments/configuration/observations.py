@@ -1,4 +1,4 @@
-"""What the output of a running cluster says, in the same terms for every system."""
+"""The output of a running cluster, in the same terms for every system."""
 
 from enum import Enum, StrEnum, auto
 
@@ -70,7 +70,7 @@ class Notice:
 
 
 class Role(Enum):
-    """What a member is doing."""
+    """The current role of a member."""
 
     LEADER = auto()
     FOLLOWER = auto()

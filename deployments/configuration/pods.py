@@ -1,4 +1,4 @@
-"""What the readers of Helm values and of operators' resources share."""
+"""Shared code of the readers of Helm values and of operators' resources."""
 
 from splitbrain.configuration.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError

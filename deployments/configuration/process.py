@@ -12,7 +12,7 @@ from splitbrain.configuration.sources import Source
 
 
 class Volume(NamedTuple):
-    """What a directory is mounted from.
+    """The volume from which a directory is mounted.
 
     kind: a Docker volume or host path, an anonymous volume, a claim, or a pod's own claim.
     name: the name of the source, and the directory's path in it; "" if no other server can use it.
@@ -24,7 +24,7 @@ class Volume(NamedTuple):
 
 @frozen
 class Storage:
-    """What happens to a directory when its node restarts.
+    """Whether a directory survives a restart of its node.
 
     kind: `ephemeral` for an emptyDir, a tmpfs or a pod's own file system; `persistent` for a volume
         or a claim; `assumed` if it is kept as far as the files show (a host's disk, the file system

@@ -104,9 +104,9 @@ DEFINITIONS = (Platform.VAGRANT, Platform.TERRAFORM, Platform.CLOUDFORMATION)
 
 @frozen
 class Workload:
-    """What a compose file, a manifest or a unit says of the nodes that it runs.
+    """The description of some nodes in a Compose file, a manifest or a unit.
 
-    place: where it begins. name: what it is called there.
+    place: where it begins. name: its name in that file.
     wrapping: the label of its format, for reports only. A `Platform` here also sets `platform`.
     kind: the kind of its Kubernetes object. image: its image, unless that is a well-known one.
     networks, container_name, replica: those of a Compose service, and its number among the replicas.
@@ -193,7 +193,7 @@ class Document:
     """One source, flattened.
 
     format: "yaml", "lines" (NAME=value, or options of a command) or "directives" (lines of words).
-    workload: what runs with these settings, where the text that holds them says so.
+    workload: the workload that uses these settings, if their file describes it.
     tab: where the first tab stands, which some releases of some systems refuse.
     commented: settings that are commented out. They have no effect, but a file as it is shipped names
         those of its release.
@@ -215,8 +215,8 @@ def merge(
 ) -> dict[str, Setting]:
     """The settings that all files must agree on, each as it stands in the first file that has it.
 
-    shared: full name -> how to read the setting; what is read must be equal in every file that
-        gives it. Settings that are not named may differ from node to node and are left out.
+    shared: full name -> how to read the setting; the value must be equal in every file that gives it.
+    Settings that are not named may differ from node to node and are left out.
     """
     merged: dict[str, Setting] = {}
     for document in documents:

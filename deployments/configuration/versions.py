@@ -34,5 +34,5 @@ def possible(releases: Mapping[str, Span], evidence: Iterable[Evidence]) -> tupl
 
 
 def deciding(span: Span, evidence: Sequence[Evidence]) -> list[Evidence]:
-    """What in the files excludes the releases of this span."""
+    """The evidence in the files that excludes the releases of this span."""
     return [one for one in evidence if not one.allows(span)]

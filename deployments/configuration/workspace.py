@@ -46,7 +46,7 @@ class Workspace:
     by_name: the paths of the relevant files, by base name.
     walked: all files in the named folders, each with its folder.
     refused: by absolute path, the problem of each file that has exceeded a limit.
-    declared: what the user declares about the tree.
+    declared: the user's declarations about the tree.
     vocabulary: that of all systems.
     secret_entries: the keys and decoded values of the Kubernetes Secrets that containers read.
     texts: the cache of `text`, which copies of the workspace share.

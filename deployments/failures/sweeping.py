@@ -49,7 +49,7 @@ class Case:
     values: Mapping[str, Any]
     plan: Plan
     smaller: Smaller | None = None
-    #: What is said in place of "holds", if the cluster rests on a guess.
+    #: The qualified verdict that replaces "holds" if the cluster rests on a guess.
     doubt: str = ""
 
     @property
@@ -71,7 +71,7 @@ class Case:
 
 @attrs.frozen
 class Finding:
-    """What a check found of a case. smaller: the smaller cluster that was explored, if one was."""
+    """The result of checking one case. smaller: the smaller cluster that was explored, if one was."""
 
     case: Case
     report: Report
@@ -119,7 +119,7 @@ class Finding:
         return configuration.explain(self.case.plan.values(), self.verdict is Verdict.HOLDS)
 
     def hosts(self, configuration: Configuration) -> dict[str, str]:
-        """What the files call the processes of the run that is shown; {} where they do not say."""
+        """The host names of the processes in the displayed run; {} if the files do not give them."""
         names, ids = configuration.hosts, self.report.system.ids
         distinct = len(ids) == len(names) == len({*names})
         return dict(zip(map(str, ids), names, strict=True)) if distinct else {}
@@ -158,7 +158,8 @@ class Sweep:
         return next(violated, largest)
 
     def answer(self) -> str:
-        """What holds for which values, in a sentence, and what to say; "" where nothing was open."""
+        """A sentence on the verdict for each value, and on how to specify the value; "" if no
+        choice was open."""
         return self._verdicts.answer()
 
 
@@ -206,7 +207,7 @@ def sweep(
             now = monotonic()
             until = now + (begun + limits.seconds - now) / (len(cases) - done)
         if {Verdict.HOLDS, Verdict.VIOLATED} <= {finding.verdict for finding in found.values()}:
-            # The answer is a difference already; what is large only makes it finer.
+            # The verdicts already differ, so large cases can only refine the answer.
             share = attrs.evolve(share, states=limits.states or STATES_FOR_DETAIL)
         found[number] = _check(cases[number], share, until, progress)
         if found[number].report.exploration.interrupted:

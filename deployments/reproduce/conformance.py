@@ -23,7 +23,7 @@ from splitbrain.semantics.system import System
 
 @frozen
 class Comparison:
-    """What the servers did after an input, and what the model allows."""
+    """The servers' observed behaviour after an input, and the behaviour that the model allows."""
 
     input: Input
     observed: Observation

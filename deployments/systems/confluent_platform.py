@@ -1,4 +1,4 @@
-"""What Kafka and ZooKeeper share in Confluent for Kubernetes and in cp-helm-charts 0.6.1."""
+"""Shared code for Kafka and ZooKeeper in Confluent for Kubernetes and cp-helm-charts 0.6.1."""
 
 import re
 

@@ -1,8 +1,8 @@
 """Leases: leave to act alone for a while, told by clocks that differ by no more than is agreed.
 
-What matters is not when a lease ends but who sees its end first. The holder must, for it stops acting
-then; the others wait longer, by as much as clocks may differ. A model with leases has `Leased` for a
-base, and names the lease in its handlers:
+The time at which a lease ends does not matter, only which process sees the end first. The holder
+must, for it stops acting then; the others wait longer, by as much as clocks may differ. A model with
+leases has `Leased` for a base, and names the lease in its handlers:
 
     @timeout(when=lambda s: not s.leads)
     def take_over(self, s: Server, lease: Lease) -> Outcomes:

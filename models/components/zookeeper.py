@@ -55,7 +55,8 @@ class SessionExpiredError(RefusedError):
 
 @frozen
 class Session:
-    """What a client is known by. Who starts again has another one, while the old one may still live."""
+    """The session that identifies a client. A restarted client gets a new one, while the old one may
+    still be alive."""
 
     client: Id
     number: int
@@ -73,8 +74,8 @@ class Node:
 
 @frozen
 class Event:
-    """What a watch tells, once: that a node was created, changed or deleted, or that there are other
-    nodes below it."""
+    """The one-time notification of a watch: a node was created, changed or deleted, or its
+    children changed."""
 
     kind: Literal["created", "changed", "deleted", "children"]
     path: Path
@@ -93,7 +94,8 @@ class Watch:
 class ZooKeeper:
     """The store.
 
-    events: what is yet to be told to each client, in order. left: sessions that their client has left.
+    events: the pending notifications of each client, in order. left: sessions that their
+    client has left.
     counters: how many sequential nodes have been created under each name.
     """
 
@@ -108,7 +110,7 @@ class ZooKeeper:
     # -- sessions --------------------------------------------------------------------------
 
     def connect(self, client: Id) -> tuple[Session, "ZooKeeper"]:
-        """A new session. What the client had before runs out some time later."""
+        """A new session. The client's earlier sessions expire some time later."""
         former = frozenset(s for s in self.sessions if s.client == client)
         taken = {session.number for session in former}
         number = next(n for n in range(len(taken) + 1) if n not in taken)
@@ -217,7 +219,7 @@ class ZooKeeper:
         return evolve(self, watches=self.watches | {Watch(session, path, children)})
 
     def next_event(self, session: Session | None) -> tuple[Event | None, "ZooKeeper"]:
-        """What the client is told next, if there is anything. It hears all in the order in which it
+        """The client's next notification, if there is one. It hears all in the order in which it
         happened."""
         self._check(session)
         told = next((events for other, events in self.events if other == session), ())

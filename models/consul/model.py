@@ -59,7 +59,7 @@ from splitbrain.properties import election
 
 
 class Health(NamedTuple):
-    """What the leader knows of a server that it reaches."""
+    """The health of a reachable server, as the leader sees it."""
 
     alive: bool
     leader: Id | None

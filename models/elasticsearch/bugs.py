@@ -50,7 +50,7 @@ class ElectsUnreachable(Elasticsearch):
 
 @frozen
 class Pinging(Node):
-    #: What others have answered first in this round of pings; None: no round has begun.
+    #: The first response of each other node in this round of pings; None if no round has begun.
     answers: frozenset[tuple[Id, PingResponse]] | None = None
 
 
@@ -182,7 +182,7 @@ class WithTerms(Elasticsearch[Voter]):
         return self.join(s, Join(), src) if elects or admitted else Outcome(s)
 
     def begin_term(self, s: Voter) -> Voter:
-        """What it has kept becomes committed with its first state."""
+        """The state that it has accepted is committed with its first publication."""
         return evolve(s, cluster=s.accepted)
 
     # -- publishing ------------------------------------------------------------------------

@@ -75,7 +75,7 @@ class Join:
 
 @frozen
 class PingResponse:
-    """Whom the node follows, and the version of its cluster state."""
+    """The node's master, and the version of its cluster state."""
 
     master: Id | None
     version: int
@@ -135,7 +135,7 @@ class Elasticsearch(Publisher[N]):
             raise UsageError(f"established={self.established} is not one of the {self.nodes} nodes")
 
     def promises(self) -> tuple[Any, ...]:
-        """What the documentation says of minimum_master_nodes: it avoids split brains. That it saves
+        """The documented guarantee of minimum_master_nodes: it avoids split brains. That it saves
         committed states is not true in all of these versions; such properties are asked for by name."""
         return (no_lasting_split_brain, a_leader_is_elected)
 
@@ -162,8 +162,9 @@ class Elasticsearch(Publisher[N]):
         return min(candidates, key=lambda id: (self.rank(candidates[id].version), id))
 
     def rank(self, version: int) -> int:
-        """What comes before the lowest id: since 5.0 the highest state version (pull request 20384);
-        from 1.4 to 2.x, whether a node has been in a cluster before (hasJoinedOnce)."""
+        """The criterion that precedes the lowest id: since 5.0 the highest state version
+        (pull request 20384); from 1.4 to 2.x, whether a node has been in a cluster before
+        (hasJoinedOnce)."""
         if self.since("6.x"):
             return -version
         return int(self.since("1.7") and version == 0)
@@ -178,7 +179,7 @@ class Elasticsearch(Publisher[N]):
         candidates = self.candidates(s, replies)
         masters = {reply.master for reply in replies.values() if reply.master is not None}
         if self.since("1.7"):
-            # Who is taken for master by others, and is none, does not elect itself for that.
+            # A node does not elect itself merely because others still report it as their master.
             masters.discard(s.id)
         count = len(candidates)
         if not self.on(s).enough(count) and not (masters and self.since("1.7")):
@@ -194,7 +195,7 @@ class Elasticsearch(Publisher[N]):
         return Outcome(evolve(s, target=target, joins=NOBODY), [Send(target, self.join_request(s))])
 
     def candidates(self, s: N, replies: dict[Id, PingResponse]) -> dict[Id, PingResponse]:
-        """Who may be elected: all that answer, and the node itself."""
+        """The candidates: all nodes that answer, and the node itself."""
         return {**replies, s.id: self.ping_response(s)}
 
     @property
@@ -203,7 +204,7 @@ class Elasticsearch(Publisher[N]):
         return self.since("1.7")
 
     def join_request(self, s: N) -> object:
-        """What a node sends to the master that it would join."""
+        """The message with which a node asks to join a master."""
         return Join()
 
     def stand(self, s: N, replies: dict[Id, PingResponse], note: str) -> Outcome:
@@ -238,7 +239,7 @@ class Elasticsearch(Publisher[N]):
         return self.become_master(s, f"{how}; {self.on(s).quorum_text(len(s.joins) + 1)}")
 
     def become_master(self, s: N, note: str) -> Outcome:
-        """The first state of a master: who was in its last one and who has joined."""
+        """Publish a master's first state, with the nodes of its last state and those that joined."""
         s = self.begin_term(s)
         known = s.cluster.nodes if self.since("1.7") else NOBODY
         return self.publish(s, known | s.joins | {s.id}, note=note)
@@ -300,8 +301,7 @@ class Elasticsearch(Publisher[N]):
         return ()
 
     def pinged_version(self, version: int) -> int:
-        """What the ping of a master says of its state version: -1 before 5.6.10 and 6.3.0 (pull request
-        30810)."""
+        """The state version in a master's ping: -1 before 5.6.10 and 6.3.0 (pull request 30810)."""
         return version if self.since("6.x") else -1
 
     # -- disks and rollouts ----------------------------------------------------------------

@@ -1,5 +1,4 @@
-"""What a node of Elasticsearch remembers: the state of one process in
-`splitbrain.models.elasticsearch.model`."""
+"""The local state of a node in `splitbrain.models.elasticsearch.model`."""
 
 from typing import TYPE_CHECKING
 
@@ -45,11 +44,11 @@ class Node:
     term: int = durable(0)
     #: The state applied.
     cluster: Cluster = Cluster()
-    #: Whom it follows; itself when it leads; None while it has no master.
+    #: The master that it follows; itself when it leads; None while it has no master.
     master: Id | None = None
-    #: Whose answer to a join it waits for; itself while it waits for others to join.
+    #: The node that it has asked to join; itself while it waits for others to join.
     target: Id | None = None
-    #: Who has asked to join and is not in the state yet.
+    #: The nodes that have asked to join and are not in the cluster state yet.
     joins: frozenset[Id] = NOBODY
     #: States kept and not committed.
     pending: frozenset[Cluster] = frozenset()

@@ -1,12 +1,12 @@
 """How a master of Elasticsearch before version 7 publishes cluster states: a part of
 `splitbrain.models.elasticsearch.model`, which tells the story.
 
-Until 2.x a master sends its new state to all nodes of the cluster and applies it; who gets it applies
-it. From 5 on (pull request 13062) it sends the state, nodes keep it and say so, and once
-minimum_master_nodes - 1 others have, the master commits it: it tells them to apply it, and does so
-itself. If too few answer within discovery.zen.commit_timeout, it is no longer master. In one phase
-a master in truth applies its state after the others have answered or publish_timeout is over; here
-it applies it at once, as it does when they do not answer.
+Until 2.x a master sends its new state to all nodes of the cluster and applies it; each recipient
+applies it at once. From 5 on (pull request 13062) it sends the state, nodes keep it and say so, and
+once minimum_master_nodes - 1 others have, the master commits it: it tells them to apply it, and does
+so itself. If too few answer within discovery.zen.commit_timeout, it is no longer master. In one phase
+a master in truth applies its state after the others have answered or publish_timeout is over; here it
+applies it at once, as it does when they do not answer.
 """
 
 from attrs import evolve, frozen
@@ -73,7 +73,7 @@ class Publisher(Rules[N]):
         return evolve(s, publishing=Publication(cluster))
 
     def leading(self, s: N, cluster: Cluster) -> N:
-        """A master that applies its own state; what it has kept of others goes."""
+        """A master applies its own state, and discards the pending states of other masters."""
         s = evolve(s, target=None, publishing=None, pending=frozenset())
         return self.save(evolve(s, cluster=cluster, master=s.id))
 

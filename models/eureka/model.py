@@ -249,7 +249,7 @@ class Eureka(Protocol[Instance | Server]):
         return self.tell(server, Task(REGISTER, new))
 
     def enter(self, server: Server, new: Entry) -> Server:
-        """AbstractInstanceRegistry.register: what is strictly newer stays, and so does an override."""
+        """AbstractInstanceRegistry.register: a strictly newer entry stays, and so does an override."""
         old = server.entry
         if old and old.timestamp > new.timestamp:
             return server
@@ -295,7 +295,7 @@ class Eureka(Protocol[Instance | Server]):
         )
 
     def arrives(self, s: Server, peer: Server, task: Task) -> Outcome:
-        """What a task does at the other server, and its answer here."""
+        """Apply a replication task at the peer, and handle the peer's response."""
         note = f"{task.kind.value} at {peer.id}"
         if task.kind is CANCEL or task.entry is None:
             return Outcome(s, peer=self.remove(peer, task), note=note)

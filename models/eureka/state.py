@@ -9,7 +9,7 @@ from splitbrain import Id, durable
 
 @frozen
 class Entry:
-    """What is known of the instance. data: the timestamp at which its data were taken."""
+    """The registry entry of the instance. data: the timestamp at which its data were taken."""
 
     timestamp: int
     data: int
@@ -29,7 +29,7 @@ REGISTER, HEARTBEAT, CANCEL, STATUS = Kind.REGISTER, Kind.HEARTBEAT, Kind.CANCEL
 
 @frozen
 class Task:
-    """What another server is to be told. entry: the copy that it carries, if it carries one."""
+    """A replication task for another server. entry: the copy that it carries, if it carries one."""
 
     kind: Kind
     entry: Entry | None = None

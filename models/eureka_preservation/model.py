@@ -46,7 +46,7 @@ Seconds = Annotated[int, AtLeast(1)]
 @frozen
 class Server:
     id: Id
-    #: Who is listed.
+    #: The registered instances.
     listed: frozenset[Id] = frozenset()
     #: How many are expected to renew (expectedNumberOfClientsSendingRenews).
     expected: int = 1
@@ -128,7 +128,7 @@ class EurekaPreservation(Protocol[Server | Instance]):
         )
 
     def evicted(self, s: Server) -> Server:
-        """Who is removed is not expected any more."""
+        """Stop expecting renewals from an evicted instance."""
         return evolve(s, expected=s.expected - 1)
 
     @timeout(when=lambda s: bool(s.listed))

@@ -79,7 +79,7 @@ class CountsAnyEpoch(Kafka):
 class Answering(Controller):
     """A controller whose answers to the leader take time."""
 
-    #: Who is in sync, as the leader knows it; None where it knows all.
+    #: The ISR as the leader knows it; None if the leader is up to date.
     known: frozenset[Id] | None = durable(None)
 
 

@@ -134,7 +134,7 @@ class Kafka(Rules[State]):
             yield from self.unclean(s.state)
 
     def sync(self, state: LeaderAndIsr, isr: frozenset[Id]) -> LeaderAndIsr:
-        """Who is in sync changes. While they are too few, who leaves them may still lead."""
+        """Change the ISR. While they are too few, who leaves them may still lead."""
         eligible = self.eligible_leader_replicas_version and len(isr) < self.needed
         return evolve(state, isr=isr, elr=(state.isr | state.elr) - isr if eligible else NOBODY)
 
@@ -175,7 +175,7 @@ class Kafka(Rules[State]):
         return tuple(self.alter(s, s.state.isr - {id}, f"{id} lags behind") for id in slow)
 
     def replica(self, s: Broker) -> Broker:
-        """What a broker tells another one."""
+        """The part of a broker's state that other brokers see."""
         return evolve(s, acked=0, unheard=False)
 
     @not_inherited
@@ -209,7 +209,7 @@ class Kafka(Rules[State]):
         return max(leader.hw, own)
 
     def alter(self, s: Controller, isr: frozenset[Id], note: str) -> Outcome:
-        """Who is in sync changes within an epoch, for the controller and the leader at once."""
+        """Change the ISR within an epoch, for the controller and the leader at once."""
         return Outcome(self.rewrite(s, self.sync(s.state, isr)), note=note)
 
     def rewrite(self, s: Controller, state: LeaderAndIsr) -> Controller:
@@ -274,7 +274,7 @@ class Kafka(Rules[State]):
         return (appended, lost) if self.acks == "0" else appended
 
     def position(self, s: State) -> Epochs | Broker | None:
-        """Who is in sync, and how far the followers are."""
+        """The controller replies with the ISR of each epoch, and a follower with its progress."""
         if isinstance(s, Controller):
             return s.epochs
         return None if s.leads else self.replica(s)

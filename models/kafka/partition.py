@@ -1,5 +1,4 @@
-"""What brokers and the controller remember of one partition: the local states of
-`splitbrain.models.kafka.model`."""
+"""The local states of the brokers and the controller in `splitbrain.models.kafka.model`."""
 
 from attrs import frozen
 
@@ -12,11 +11,11 @@ Log = tuple[int, ...]
 
 @frozen
 class LeaderAndIsr:
-    """Who leads in an epoch, and who is in sync; of an epoch that is over, who was so in the end."""
+    """The leader and the ISR of an epoch. A past epoch keeps its final ISR."""
 
     leader: Id | None
     isr: frozenset[Id]
-    #: Who is not in sync any more, and has all that is committed: the eligible leader replicas.
+    #: The eligible leader replicas, which have left the ISR but have all committed records.
     elr: frozenset[Id] = frozenset()
 
 
@@ -37,7 +36,7 @@ class Controller:
 
     @property
     def last_leader(self) -> frozenset[Id]:
-        """Who led last."""
+        """The most recent leader."""
         leaders = (one.leader for one in reversed(self.epochs))
         return frozenset({next(leader for leader in leaders if leader is not None)})
 

@@ -1,4 +1,4 @@
-"""What a partition guarantees after a rollout."""
+"""The guarantees of a partition after a rollout."""
 
 from collections.abc import Sequence
 

@@ -59,7 +59,7 @@ class KafkaFailover(Kafka):
     power_loss: bool = False
     #: The number of brokers; 0 means enough. With fewer than `nodes` the topic is never created.
     brokers: Count = 0
-    #: What the gate `rejoined` of a rollout waits for: registration, or a return to the ISR.
+    #: The condition for the gate `rejoined` of a rollout: registration, or a return to the ISR.
     readiness: Literal["registered", "in-sync"] = "registered"
 
     environment = Environment(budget=Budget(requests=1, partitions=1))

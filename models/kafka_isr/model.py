@@ -126,7 +126,7 @@ class KafkaIsr(Protocol[Controller | Broker]):
         return Outcome(evolve(s, isr=left or s.isr, leader=leader, epoch=s.epoch + 1, known=False))
 
     def last_resort(self, s: Controller) -> Id | None:
-        """Who leads where nobody in sync is left: nobody, until one of them is back."""
+        """The leader if no in-sync replica is left: none, until one of them returns."""
         return None
 
     @poll(reply=heartbeat)
@@ -200,7 +200,8 @@ class KafkaIsr(Protocol[Controller | Broker]):
         return id in controller.registered
 
     def repeated(self, s: Broker, controller: Controller) -> Outcomes:
-        """The version is a newer one. What is as the leader has asked for counts as its own doing."""
+        """The version is a newer one. If the ISR is the one that the leader asked for, the leader
+        takes the change for its own."""
         if controller.isr != s.asked:
             return ()
         return Outcome(evolve(s, asked=None), controller=evolve(controller, known=True))

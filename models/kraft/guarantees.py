@@ -1,4 +1,4 @@
-"""What the controller quorum guarantees after a rollout."""
+"""The guarantees of the controller quorum after a rollout."""
 
 from collections.abc import Sequence
 

@@ -239,7 +239,7 @@ class Kraft(Protocol[Voter]):
         return self.stand(s)
 
     def would_vote(self, s: Voter, epoch: int, leads: bool, age: tuple[int, int]) -> bool:
-        """Who leads in this epoch would not, nor who knows a newer one or has the newer log."""
+        """A voter refuses if it leads in this epoch, knows a newer epoch or has a newer log."""
         return epoch <= s.epoch and not (leads and epoch == s.epoch) and age <= s.age
 
     def stand(self, s: Voter) -> Outcome:

@@ -99,7 +99,7 @@ class Dcs:
 
 @frozen
 class Status:
-    """What a node's REST API, or pg_stat_replication on its upstream, shows of it."""
+    """A node's status, as shown by its REST API or by pg_stat_replication on its upstream."""
 
     in_recovery: bool
     #: None if PostgreSQL is not running.

@@ -153,7 +153,7 @@ class VotesForOutdated(MissedFailover):
         return False
 
 
-#: What a replica has that was of another shard before.
+#: The data of a replica that belonged to another shard before.
 FOREIGN = frozenset({"data of another shard"})
 
 
@@ -321,7 +321,7 @@ class RefusesSilently(RedisCluster):
         return ()
 
     def ask_for_votes(self, s: Node, manual: bool = False) -> Outcome:
-        """Ask in the same epoch each time: who refuses does so in every epoch."""
+        """Ask in the same epoch each time: a master that refuses does so in every epoch."""
         return super().ask_for_votes(evolve(s, epoch=self.nodes + self.elections - 2), manual)
 
 

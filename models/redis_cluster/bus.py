@@ -33,7 +33,7 @@ class Bus(DataNodes[Node]):
         return ids("m", self.nodes)
 
     def shard(self) -> tuple[Id, ...]:
-        """Who has the data of the slots: their master at the start, and its replicas."""
+        """The nodes that hold the data of the slots: their initial master and its replicas."""
         return (*self.masters()[:1], *ids("r", self.replicas))
 
     def position(self, id: Id) -> int:
@@ -74,7 +74,7 @@ class Bus(DataNodes[Node]):
         for id, peer in sorted(replies.items()):
             if heard.master is None and peer.master is None:
                 heard = self.collision(heard, id, peer.config_epoch)
-        # What a master knows of currentEpoch matters when it votes, and the request tells it then.
+        # A master's currentEpoch matters only when it votes, and the request updates it then.
         news = s.master is not None or heard != evolve(s, epoch=highest)
         return Outcome(heard, sync=True) if news else ()
 

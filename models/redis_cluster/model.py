@@ -229,7 +229,7 @@ class RedisCluster(Failover):
         return Outcome(evolve(s, updates=kept, down=s.owner == s.id, outdated=aged, stopping=False))
 
     def data(self, s: Node) -> frozenset[Any] | None:
-        """What a master has for its replicas."""
+        """The data that a master offers to its replicas."""
         return None if s.master else s.updates
 
     @poll(reply=data, when=lambda s: s.master is not None and not s.stalled)

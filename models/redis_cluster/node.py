@@ -1,5 +1,5 @@
-"""What a node of Redis Cluster remembers, and what nodes say to each other: a part of
-`splitbrain.models.redis_cluster.model`, which tells the story."""
+"""The local state and the messages of a Redis Cluster node. `splitbrain.models.redis_cluster.model`
+describes the protocol."""
 
 from typing import Any
 
@@ -24,10 +24,10 @@ class Election:
 
 @frozen
 class Node:
-    """A master or a replica. What is durable stands in nodes.conf, but for the data."""
+    """A master or a replica. The durable fields, except for the data, are stored in nodes.conf."""
 
     id: Id
-    #: Who has the slots, in the table of this node, and with which configEpoch.
+    #: The owner of the slots in this node's table, and its configEpoch.
     owner: Id = durable()
     owner_epoch: int = durable()
     #: currentEpoch: the highest that it has heard of.
@@ -37,11 +37,11 @@ class Node:
     #: lastVoteEpoch, and for whom. Redis does not keep the latter, and no rule reads it.
     voted_epoch: int = durable(0)
     voted: Id | None = durable(None)
-    #: Whose data it copies. None: it is a master.
+    #: The master that it replicates. None: it is a master.
     master: Id | None = durable(None)
     #: Of a replica: masters of the slots that it has marked as FAIL.
     failed: frozenset[Id] = durable(NOBODY)
-    #: The writes that it has. What of them a restart brings back depends on the settings.
+    #: The writes that it has. The settings decide which of them survive a restart.
     updates: frozenset[Any] = durable(frozenset())
     #: Of the master of the slots: it reaches fewer than a majority of the masters.
     minority: bool = False
@@ -69,7 +69,7 @@ class Node:
 
 @frozen
 class Header:
-    """What every message on the cluster bus says of its sender."""
+    """The header of every message on the cluster bus, which describes its sender."""
 
     epoch: int
     config_epoch: int

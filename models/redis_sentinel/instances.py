@@ -1,7 +1,7 @@
 """The instances of Redis that sentinels watch: one master, and replicas that copy it.
 
 A master executes a write and tells the client at once; replicas copy it afterwards (`replicate`).
-What a command of a sentinel does is one step of the instance that obeys it.
+A sentinel's command takes effect in one step of the instance that obeys it.
 """
 
 from typing import Any
@@ -103,7 +103,7 @@ class Instances(DataNodes[Process]):
         return Instance(id, None, writes, good=frozenset(good))
 
     def info(self, s: Instance) -> Info:
-        """What INFO says."""
+        """The reply to INFO."""
         return Info(s.replica_of, len(s.writes), s.synced)
 
     def healthy_info(self, s: Instance) -> Info | None:
@@ -126,7 +126,8 @@ class Instances(DataNodes[Process]):
         return active and len(s.good) >= self.required_replicas(s.id)
 
     def data(self, s: Instance) -> tuple[Any, ...] | None:
-        """What a replica finds at its master. One that has yet to sync itself answers NOMASTERLINK."""
+        """The data that a replica gets from its master. One that has yet to sync itself
+        answers NOMASTERLINK."""
         return s.writes if s.synced or s.replica_of is None else None
 
     @poll(reply=data, when=lambda s: s.replica_of is not None and not s.stalled)
@@ -160,7 +161,7 @@ class Instances(DataNodes[Process]):
     # -- roles -----------------------------------------------------------------------------
 
     def command(self, s: Process) -> Command | Info:
-        """What a sentinel may command, and whether the instance that it calls master is one."""
+        """A sentinel replies with its possible commands, and an instance with its actual role."""
         if isinstance(s, Instance):
             return self.info(s)
         return Command(s.failover, s.master, s.other, s.down, s.config_epoch)

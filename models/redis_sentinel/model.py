@@ -79,7 +79,7 @@ from splitbrain.properties.writes import (
 
 @frozen(kw_only=True, cache_hash=True, slots=False)
 class View(LeaderView, WriteView):
-    """What properties see of a sentinel, which may lead a failover, or of an instance."""
+    """The view of a sentinel, which may lead a failover, or of an instance."""
 
 
 @frozen
@@ -134,9 +134,8 @@ class RedisSentinel(Instances):
     )
 
     def promises(self) -> tuple[Any, ...]:
-        """What the documentation says: each failover has an epoch of its own, and the loss of some
-        sentinels does not keep the others from it. Acknowledged writes are expressly not
-        promised."""
+        """The documented guarantees: each failover has its own epoch, and the loss of some sentinels
+        does not prevent a failover. Acknowledged writes are expressly not promised."""
         return (election_safety, writes_can_resume, a_leader_is_elected)
 
     def sentinels(self) -> tuple[Id, ...]:
@@ -387,7 +386,7 @@ class RedisSentinel(Instances):
     # -- what sentinels tell each other ----------------------------------------------------
 
     def publish(self, s: Sentinel) -> Hello:
-        """What a sentinel says of itself every two seconds."""
+        """The hello message that a sentinel publishes every two seconds."""
         return Hello(s.current_epoch, s.master, s.config_epoch)
 
     @poll(reply=publish, link="incoming")
@@ -452,5 +451,5 @@ class RedisSentinel(Instances):
 
 
 def _changed(s: Sentinel, after: Iterable[Sentinel], note: str = "") -> Outcomes:
-    """What may happen, without what changes nothing."""
+    """The distinct outcomes that change the state."""
     return tuple(Outcome(one, note=note) for one in dict.fromkeys(after) if one != s)

@@ -1,6 +1,4 @@
-"""What a sentinel and an instance of Redis remember: the states of the processes in
-`splitbrain.models.redis_sentinel.model`.
-"""
+"""The local states of sentinels and Redis instances in `splitbrain.models.redis_sentinel.model`."""
 
 from enum import Enum
 from typing import Any
@@ -28,7 +26,7 @@ WAIT_PROMOTION, RECONF_SLAVES = Failover.WAIT_PROMOTION, Failover.RECONF_SLAVES
 
 @frozen
 class Sentinel:
-    """A sentinel. What is durable stands in its own file, sentinel.conf."""
+    """A sentinel. Its durable fields are stored in sentinel.conf."""
 
     id: Id
     #: `sentinel monitor`: the address of the master. From RECONF_SLAVES on that of the promoted one.
@@ -45,7 +43,7 @@ class Sentinel:
     down: bool = False
     failover: Failover = NONE
     failover_epoch: int = 0
-    #: Who has voted for it, as far as it knows.
+    #: The sentinels whose votes it has received.
     votes: frozenset[Id] = NOBODY
     #: In WAIT_PROMOTION the replica that was chosen; in RECONF_SLAVES the old master, whose address the
     #: sentinel still answers to.
@@ -68,7 +66,7 @@ class Instance:
     id: Id
     #: `replicaof`; None for a master.
     replica_of: Id | None = durable(None)
-    #: Its data: the writes in it, first to last. What a restart keeps of them depends on settings.
+    #: Its data: the writes in it, first to last. The settings decide which survive a restart.
     writes: tuple[Any, ...] = durable(())
     #: How many of its writes it has acknowledged as a master.
     acknowledged: int = 0
@@ -96,7 +94,7 @@ class Request:
 
 @frozen
 class Opinion:
-    """What a sentinel answers to it."""
+    """A sentinel's reply to SENTINEL is-master-down-by-addr."""
 
     address: Id
     down: bool
@@ -109,7 +107,7 @@ class Opinion:
 
 @frozen
 class Hello:
-    """What a sentinel publishes of itself and of the master."""
+    """A sentinel's announcement of its epoch and of the master."""
 
     current_epoch: int
     master: Id
@@ -118,7 +116,7 @@ class Hello:
 
 @frozen
 class Command:
-    """What a sentinel has instances do, as far as it depends on itself."""
+    """The part of a sentinel's state that decides its commands to instances."""
 
     failover: Failover
     #: The master that it sends clients to, and the instance that it does not command.
@@ -130,7 +128,7 @@ class Command:
 
 @frozen
 class Info:
-    """What an instance says of itself (INFO replication)."""
+    """An instance's reply to INFO replication."""
 
     replica_of: Id | None
     offset: int

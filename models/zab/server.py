@@ -47,7 +47,7 @@ class Role(Enum):
     LOOKING = "looking"
     FOLLOWING = "following"  # or OBSERVING, for an observer
     LEADING = "leading"
-    STOPPED = "stopped"  # does not start: what it finds on its disk does not fit together
+    STOPPED = "stopped"  # fails to start, because the data on its disk are inconsistent
 
 
 class Phase(Enum):

@@ -1,4 +1,4 @@
-"""What a property may see of one process, in families of words that algorithms share.
+"""Views: the fields of a process that properties may read, in families that algorithms share.
 
 A model's `view` returns the family that its algorithm speaks, or a class of its own with several of
 them for bases. A property names the family over which it speaks in the annotation of its views; a model

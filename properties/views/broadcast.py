@@ -1,4 +1,4 @@
-"""What is seen of atomic broadcast."""
+"""The view of a process in atomic broadcast."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of states that are committed and applied."""
+"""The view of a process that commits and applies states."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""What is seen of consensus."""
+"""The view of a process in consensus."""
 
 from typing import Any
 

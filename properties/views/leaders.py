@@ -1,4 +1,4 @@
-"""What is seen of an election."""
+"""The view of a process in a leader election."""
 
 from attrs import frozen
 

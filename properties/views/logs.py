@@ -1,4 +1,4 @@
-"""What is seen of a log that leaders replicate."""
+"""The view of a replicated log."""
 
 from typing import Any
 

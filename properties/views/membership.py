@@ -1,4 +1,4 @@
-"""What is seen of a cluster whose members change."""
+"""The view of a process in a cluster whose membership changes."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of clients of an object, such as a register or a log."""
+"""The view of a client of an object, such as a register or a log."""
 
 from typing import Any
 

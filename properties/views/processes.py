@@ -1,4 +1,4 @@
-"""What is seen of every process."""
+"""The fields that every view has."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of clients that read."""
+"""The view of client reads."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of registries that copy to each other, and of who is listed there."""
+"""The view of replicated registries and their registered instances."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of who is in sync with the leader of a partition."""
+"""The view of a partition's in-sync replicas."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of a cluster that shares out slots among several masters."""
+"""The view of a process in a cluster that divides slots among several masters."""
 
 from attrs import frozen
 

@@ -1,4 +1,4 @@
-"""What is seen of a store to which leaders write."""
+"""The view of a shared store to which leaders write."""
 
 from attrs import frozen
 

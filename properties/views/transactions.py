@@ -1,4 +1,4 @@
-"""What is seen of a transaction."""
+"""The view of a process in a transaction."""
 
 from attrs import frozen
 

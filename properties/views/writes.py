@@ -1,4 +1,4 @@
-"""What is seen of processes that take writes and copy them to others without waiting."""
+"""The view of a process that accepts writes and replicates them asynchronously."""
 
 from typing import Any
 

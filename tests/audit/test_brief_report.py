@@ -1,4 +1,4 @@
-"""What the text report leaves out, and what it says about operators, logs, code and assumptions."""
+"""The text report: its omissions, and its notes on operators, logs, code and assumptions."""
 
 import json
 from pathlib import Path

@@ -96,7 +96,7 @@ FOLDERS = {
 
 
 @pytest.mark.parametrize("name", FOLDERS)
-def test_who_belongs_together(name: str, tmp_path: Path) -> None:
+def test_nodes_are_grouped_into_clusters(name: str, tmp_path: Path) -> None:
     files, expected = FOLDERS[name]
     folder = write(tmp_path, files)
     found = [

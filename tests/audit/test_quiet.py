@@ -1,4 +1,4 @@
-"""What an audit of a large project leaves out, summarises and explains."""
+"""Omissions, summaries and explanations in the audit of a large project."""
 
 import json
 import re

@@ -59,7 +59,7 @@ LOCATION = record(
         region=record("startLine", startLine=NUMBER, startColumn=NUMBER),
     ),
 )
-#: What section 3 of the standard asks of the parts that are written.
+#: The requirements of section 3 of the standard for the parts that we write.
 SARIF = record(
     "version",
     "runs",
@@ -200,7 +200,7 @@ def test_a_baseline_accepts_one_verdict_on_one_cluster(
         ("[[", "cannot be read"),
     ],
 )
-def test_what_is_wrong_in_a_baseline_is_told(text: str, said: str, tmp_path: Path) -> None:
+def test_errors_in_a_baseline_are_reported(text: str, said: str, tmp_path: Path) -> None:
     file = tmp_path / "accepted.toml"
     file.write_text(text)
     with pytest.raises(UsageError, match=said.replace("?", r"\?")):

@@ -180,7 +180,7 @@ def test_paths_name_test_folders_and_the_rest_is_listed(command):
         ),
     ],
 )
-def test_what_is_declared_must_get_a_verdict(command, line, code):
+def test_a_declared_path_must_get_a_verdict(command, line, code):
     project(line, CHART | {"a/compose.yml": ALONE, "b/compose.yml": PRIVATE, "empty/a": ""})
     assert command("audit", "--fail-on", "violated") == code
     assert command("audit", "--fail-on", "never") == 0

@@ -80,7 +80,9 @@ def test_a_class_has_the_broken_rule_or_the_right_one(tmp_path: Path) -> None:
         assert [type(plan.protocol).__name__ for plan in plans] == expected
 
 
-def test_a_scope_is_searched_to_its_end_for_what_is_promised(ring: Model, tmp_path: Path) -> None:
+def test_a_scope_is_searched_completely_for_the_default_properties(
+    ring: Model, tmp_path: Path
+) -> None:
     (scope,) = read(ring).scopes
     plan = plan_of_scope(ring, scope)
     assert plan.request.until == "explored" and [p.name for p in plan.properties] == ["one_leader"]

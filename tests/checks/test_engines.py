@@ -30,7 +30,7 @@ RAFT = "benchmarks/models/raft_election.py:RaftElection"
 
 @pytest.fixture(scope="module", autouse=True)
 def code() -> None:
-    """Whatever a search may need is compiled, unless a test says otherwise."""
+    """Compile all kernels that a search may need, unless a test says otherwise."""
     compiling.compile_all()
 
 
@@ -140,7 +140,7 @@ def test_compiling_counts_for_the_time_limit(monkeypatch: pytest.MonkeyPatch) ->
     assert 0.2 < report.seconds.compiling <= report.seconds.total
 
 
-def test_an_interrupt_between_the_engines_keeps_what_was_found(monkeypatch):
+def test_an_interrupt_between_the_engines_keeps_the_results(monkeypatch):
     def interrupt(task, draft):
         signal.raise_signal(signal.SIGTERM)
         return True
@@ -169,7 +169,9 @@ def many() -> tuple[Property, ...]:
 
 
 @pytest.mark.extended
-def test_what_outgrows_the_tables_stays_with_the_reference(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_model_that_outgrows_the_tables_stays_on_the_reference_engine(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     monkeypatch.setattr(engines, "SMALL", 100)
     report = check(evolve(plan(), properties=many()))
     assert (report.engine, report.exploration.counts.distinct) == ("reference", 2855)
@@ -193,7 +195,7 @@ def test_many_random_walks_move_to_the_tables(
     assert moved.exploration.stopped == StopReason("walks", 11, 10)
 
 
-def test_what_few_walks_decide_needs_no_tables(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_property_that_few_walks_decide_needs_no_tables(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(engines, "SMALL", 20_000)
     report = check(plan(True, search="random", limits=Limits(walks=1_000_000)))
     assert (report.engine, report.verdict) == ("reference", Verdict.VIOLATED)

@@ -69,6 +69,6 @@ def test_no_hint_advises_a_refused_option(command, monkeypatch):
 @pytest.mark.parametrize(
     "option", [("--symmetry",), ("--max-states", 9), ("--engine", "table"), ("--spill", "unused")]
 )
-def test_a_hunt_refuses_what_needs_stored_states(command, option):
+def test_a_hunt_refuses_options_that_need_stored_states(command, option):
     assert command("check", "paxos", "--search", "hunt", *option) == 2
     assert "a hunt stores no states" in command.err

@@ -1,4 +1,4 @@
-"""`check --reduce`: what it applies, what it reports, and that its counterexamples are real."""
+"""`check --reduce`: the choice of reductions, the report, and the validity of counterexamples."""
 
 import json
 from itertools import count

@@ -236,7 +236,7 @@ def test_set_order_is_checked_in_a_function_that_pytest_has_rewritten():
 def test_a_property_may_not_depend_on_it(engine):
     @invariant()
     def arbitrary(views):
-        """Whoever comes first is not ahead of the others."""
+        """The first node of the set is not ahead of the others."""
         first = min({view.id for view in views}, key=len)
         return all(views[first.number - 1].term <= view.term for view in views)
 
@@ -363,7 +363,7 @@ def test_a_copy_does_not_configure_logging_again(choosing, no_processes):
 
 
 @pytest.mark.parametrize("source", [True, False])
-def test_the_report_says_what_the_seeds_miss(choosing, monkeypatch, source):
+def test_the_report_states_the_limits_of_hash_seeds(choosing, monkeypatch, source):
     monkeypatch.setattr(hash_seeds, "_verify", lambda *_: None)
     (note,) = check(choosing("s.id", "hash(0)", source)).report.notes
     assert "sets of integers" in note

@@ -37,7 +37,7 @@ def one_job_at_a_time(messages: Any) -> bool | str:
 
 @invariant()
 def who_works_is_up(views: Any, world: Any) -> bool | str:
-    """Whoever has done something is up."""
+    """Every worker that has done a job is up."""
     return next((f"{v.id} is down" for v in views if v.done and v.id in world.down), True)
 
 
@@ -82,7 +82,7 @@ PROPERTIES = (
 
 @frozen
 class Jobs(Protocol):
-    """n1 sends out two jobs; whoever gets one has done it. A worker may also claim to have done one."""
+    """n1 sends out two jobs, and each is done on receipt. A worker may also claim to have done one."""
 
     nodes: int = 2
 

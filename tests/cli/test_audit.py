@@ -1,4 +1,4 @@
-"""`splitbrain audit`: what it prints and writes, its exit code, and how others run it."""
+"""`splitbrain audit`: its output, files and exit code, and its use by other tools."""
 
 import json
 import os
@@ -96,7 +96,7 @@ def test_which_verdicts_fail(
     assert command("audit", path, "--fail-on", fail_on) == code
 
 
-def test_what_a_baseline_accepts_does_not_fail(command: Command, folder: Path) -> None:
+def test_a_finding_in_the_baseline_does_not_fail(command: Command, folder: Path) -> None:
     entry = 'file = "b/large.yml"\ncluster = "large"\nverdict = "violated"\nreason = "a toy"\n'
     Path("accepted.toml").write_text(f"[[accepted]]\n{entry}")
     assert command("audit", "a", "b", "--baseline", "accepted.toml") == 0
@@ -105,7 +105,7 @@ def test_what_a_baseline_accepts_does_not_fail(command: Command, folder: Path) -
     assert "large is no longer violated: remove the entry" in command.err
 
 
-def test_what_is_not_there_or_has_no_cluster(command: Command, folder: Path) -> None:
+def test_a_path_that_is_missing_or_has_no_cluster(command: Command, folder: Path) -> None:
     assert command("audit", "nowhere") == 2
     assert "there is no such file or folder" in command.err
     assert command("audit", "nowhere", "--format", "json") == 2

@@ -29,7 +29,7 @@ def test_in_a_pipe_lines_are_80_characters_wide_and_end_without_blanks(
     assert [line for line in lines if len(line) > 80 or line.endswith(" ")] == []
 
 
-def test_what_holds_ends_with_0(command: Command, ring: str, monkeypatch) -> None:
+def test_a_check_that_holds_exits_with_0(command: Command, ring: str, monkeypatch) -> None:
     Clock(monkeypatch)
     assert command("check", ring) == 0
     lines = command.out.splitlines()
@@ -44,7 +44,7 @@ def test_what_holds_ends_with_0(command: Command, ring: str, monkeypatch) -> Non
     assert " s, reference engine" in command.out
 
 
-def test_what_is_violated_ends_with_12(command: Command, ring: str) -> None:
+def test_a_violation_exits_with_12(command: Command, ring: str) -> None:
     assert command("check", ring, "--set", "keep=true") == 12
     assert "violated  one_leader" in command.out
     assert "n1 and n2 both believe that they lead" in command.out
@@ -53,7 +53,7 @@ def test_what_is_violated_ends_with_12(command: Command, ring: str) -> None:
     assert "ended early: all properties are decided" in command.out
 
 
-def test_what_speaks_of_nothing_ends_with_21(command: Command, ring: str) -> None:
+def test_a_vacuous_check_exits_with_21(command: Command, ring: str) -> None:
     assert command("check", ring, "--set", "start=nobody") == 21
     assert "vacuous  one_leader" in command.out
     assert "unreachable: Some process believes that it leads." in " ".join(command.out.split())
@@ -157,7 +157,7 @@ def test_symmetry_counts_orbits(command: Command) -> None:
 # -- what is asked for -----------------------------------------------------------------------------
 
 
-def test_only_what_is_promised_is_checked_unless_more_is_asked_for(
+def test_only_default_properties_are_checked_unless_more_are_requested(
     command: Command, ring: str
 ) -> None:
     def names(*options: str) -> list[str]:
@@ -217,7 +217,7 @@ def test_a_setting_is_known_by_its_full_name_or_its_last_part(command: Command) 
         assert found["settings"]["discovery.zen.minimum_master_nodes"]["from"] == "--set"
 
 
-def test_json_tells_what_was_checked_and_found(command: Command, ring: str) -> None:
+def test_json_has_the_scope_and_the_results(command: Command, ring: str) -> None:
     found = command.json("check", ring, "--set", "keep=true")
     assert found["model"] == ring
     assert found["knobs"] == {"keep": True, "start": "n1", "rounds": 1}
@@ -241,7 +241,7 @@ def test_json_tells_what_was_checked_and_found(command: Command, ring: str) -> N
     assert found["stored_bytes"] is None
 
 
-def test_what_a_model_prints_does_not_spoil_the_result(command: Command, tmp_path: Path) -> None:
+def test_prints_in_a_model_do_not_corrupt_the_result(command: Command, tmp_path: Path) -> None:
     ring = write_model(tmp_path, ("        after = ", "        print('here')\n        after = "))
     assert command.json("check", ring)["verdict"] == "holds"
     assert "here" in command.err
@@ -306,7 +306,7 @@ def test_where_nothing_is_violated_no_file_is_written(
 def test_no_counterexample_of_an_earlier_run_stays_without_a_word(
     command: Command, ring: str, tmp_path: Path
 ) -> None:
-    """What this run disproves is removed; what it leaves open stays, and is told of."""
+    """A trace that this run disproves is removed; an undecided one stays and is mentioned."""
     main, beside = tmp_path / "x.json", tmp_path / "x.one_leader.json"
     options = ("--out", main)
     assert command("check", ring, "--set", "keep=true", *options) == 12
@@ -349,7 +349,7 @@ def test_a_limit_is_told_once(command: Command, ring: str) -> None:
     assert command.out.partition("verdict:")[0].count("state limit 1") == 1
 
 
-def test_what_grows_without_an_end_is_named(command: Command, tmp_path: Path) -> None:
+def test_an_unbounded_field_is_named(command: Command, tmp_path: Path) -> None:
     limit = ", limit=lambda self, s: s.passed < self.rounds"
     endless = write_model(tmp_path, (limit, ""), name="endless.py")
     assert command("check", endless, "--max-states", "50") == 20
@@ -367,7 +367,7 @@ def test_where_the_scope_is_too_large_a_hunt_is_named(command: Command) -> None:
 
 @pytest.mark.parametrize("search", [[], ["--search", "bfs"], ["--search", "dfs"]])
 @pytest.mark.parametrize("option", [["--seed", "0"], ["--walks", "100"]])
-def test_what_is_for_random_walks_alone_says_so(
+def test_options_of_random_walks_are_refused_in_other_searches(
     command: Command, ring: str, search: list[str], option: list[str]
 ) -> None:
     """Also where the value is what would be taken anyway."""
@@ -377,7 +377,7 @@ def test_what_is_for_random_walks_alone_says_so(
     assert command.out == ""
 
 
-def test_random_walks_say_what_they_covered(command: Command, ring: str) -> None:
+def test_random_walks_report_their_coverage(command: Command, ring: str) -> None:
     """Each of 3 nodes has 2 views; a walk of 1 step does not bring the token anywhere."""
     walks = ("check", ring, "--search", "random", "--seed", "5")
     assert command(*walks, "--walks", "4", "--depth", "1") == 20

@@ -73,7 +73,7 @@ from tests.support.cli_samples import Command, write_model
         (["graph", "bully", "--out", "never.dot", "--max-states", "5"], "more than 5 states"),
     ],
 )
-def test_a_slip_ends_with_2_and_says_what_would_be_right(
+def test_a_usage_error_exits_with_2_and_suggests_a_fix(
     command: Command, args: list[str], message: str
 ) -> None:
     assert command(*args) == 2
@@ -193,7 +193,7 @@ def test_a_handler_that_breaks_the_rules_is_named(
 ) -> None:
     ring = write_model(tmp_path, *changes)
     assert command("check", ring) == 75
-    # What fails at an event has a run to it, which is part of the result.
+    # A failure at an event has a run that leads to it, which is part of the result.
     told = command.out + command.err
     assert message in told
     lines = (tmp_path / "ring.py").read_text().splitlines()
@@ -286,7 +286,7 @@ def test_a_property_that_raises_is_named(command: Command, tmp_path: Path) -> No
     assert "property never raised IndexError" in command.out
 
 
-def test_what_else_a_model_raises_is_its_fault_too(command: Command, tmp_path: Path) -> None:
+def test_any_other_exception_of_a_model_is_a_model_error(command: Command, tmp_path: Path) -> None:
     ring = write_model(tmp_path, ("return (one_leader,)", "return self.nothing"))
     lines = (tmp_path / "ring.py").read_text().splitlines()
     line = 1 + next(i for i, text in enumerate(lines) if "self.nothing" in text)
@@ -340,7 +340,7 @@ def test_debug_shows_the_traceback_wherever_it_stands(command: Command, args: li
 
 
 @pytest.mark.extended
-def test_what_a_file_holds_cannot_command_the_terminal(command: Command, tmp_path: Path) -> None:
+def test_control_characters_from_a_file_are_escaped(command: Command, tmp_path: Path) -> None:
     file = tmp_path / "elasticsearch.yml"
     file.write_text('discovery.zen.minimum_master_nodes: 2\n"\\e[2J\\e]0;x\\a": 1\n')
     command("check", "elasticsearch", "--nodes", "3", "--config", file, "--max-states", 100)

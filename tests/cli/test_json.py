@@ -57,7 +57,7 @@ def test_a_counterexample_comes_inline_on_request(command: Command, ring: str) -
     assert len(found["itf"]["states"]) == found["trace_length"] + 1
 
 
-def test_what_is_known_of_models_and_bugs(command: Command, blessed: str) -> None:
+def test_descriptions_of_models_and_bugs(command: Command, blessed: str) -> None:
     assert "bully" in [model["name"] for model in checked(command, "models")["models"]]
     shown = checked(command, "show", blessed)
     assert [knob["name"] for knob in shown["knobs"]] == ["nodes", "keep", "start", "rounds"]
@@ -101,7 +101,7 @@ def test_a_replay(command: Command, blessed: str, tmp_path: Path) -> None:
     assert (found["replays"], found["departs"], found["exit_code"]) == (False, 2, 30)
 
 
-def test_what_lint_finds(command: Command, tmp_path: Path) -> None:
+def test_lint_findings(command: Command, tmp_path: Path) -> None:
     ring = write_model(tmp_path, ("    @upon(Token)\n", ""))
     assert [f["rule"] for f in checked(command, "lint", ring)["findings"]] == ["message", "handler"]
 

@@ -1,4 +1,4 @@
-"""What somebody begins with: a new model with its test, and the examples."""
+"""Starting points for users: a new model with its test, and the examples."""
 
 import runpy
 import sys

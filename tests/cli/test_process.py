@@ -71,7 +71,7 @@ def start(*args: Any, **more: Any) -> "subprocess.Popen[str]":
 
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("as_json", [False, True])
-def test_ctrl_c_prints_what_was_found_and_ends_with_130(tmp_path: Path, as_json: bool) -> None:
+def test_ctrl_c_prints_the_results_so_far_and_exits_with_130(tmp_path: Path, as_json: bool) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     model = f"{tmp_path / 'endless.py'}:Endless"
     (tmp_path / "interrupt").touch()
@@ -166,7 +166,7 @@ def test_a_reader_that_goes_away_takes_nothing_from_the_verdict(
     assert (process.wait(HUNG), err) == (code, "")
 
 
-def test_rows_end_where_nobody_reads_what_becomes_of_them(tmp_path: Path) -> None:
+def test_rows_stop_when_the_output_pipe_closes(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     row = '[[scope]]\nname = "{}"\nstory = "Counts."\nset = {{nodes = 1, most = {}}}\n'
     rows = row.format("one", 3), row.format("two", 1_000_000_000)
@@ -236,7 +236,7 @@ def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
         ("splitbrain check bully --time", "plain,--time-limit"),
     ],
 )
-def test_a_shell_is_offered_what_fits(words: str, offered: str) -> None:
+def test_shell_completion_offers_matching_words(words: str, offered: str) -> None:
     environ = {"COMP_WORDS": words, "COMP_CWORD": str(len(words.split()) - 1)}
     environ |= {"_SPLITBRAIN_COMPLETE": "bash_complete", **os.environ}
     process = start(env=environ)

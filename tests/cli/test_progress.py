@@ -1,4 +1,4 @@
-"""What is told of a search while it runs: a live line on a terminal, plain lines elsewhere."""
+"""Progress reports of a search: a live line on a terminal, plain lines elsewhere."""
 
 from io import StringIO
 from typing import Any
@@ -46,7 +46,7 @@ class Told:
         self.ticker.tick(counts)
 
     def line(self) -> str:
-        """What stands on the terminal."""
+        """The line that the terminal shows."""
         return self.ticker.line()
 
 
@@ -124,7 +124,7 @@ def test_a_search_that_begins_anew_is_not_slower_than_nothing(
     assert "12,500/s, 1,670/s overall, 345 MB, 25% new" in capsys.readouterr().err
 
 
-def test_walks_are_told_in_place_of_what_waits(capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_walk_count_replaces_the_queue_length(capsys: pytest.CaptureFixture[str]) -> None:
     told = Told()
     told.tick(PLAIN, counts(100, 200, walks=1017))
     line = capsys.readouterr().err
@@ -137,7 +137,7 @@ def test_where_nothing_was_generated_nothing_is_new(capsys: pytest.CaptureFixtur
     assert capsys.readouterr().err.endswith(" 0% new\n")
 
 
-#: What is left out, one after the other, as the terminal gets narrower.
+#: The line at each width: parts are dropped in turn as the terminal gets narrower.
 WIDTHS = {
     107: "searching, depth 18, 4.14M states, 25M generated, 123k waiting, 2.07M/s, 1.04M/s overall,"
     " 345 MB, 17% new",
@@ -155,7 +155,7 @@ WIDTHS = {
 
 
 @pytest.mark.parametrize(("width", "line"), WIDTHS.items())
-def test_a_live_line_leaves_out_what_does_not_fit(width: int, line: str) -> None:
+def test_a_live_line_drops_parts_that_do_not_fit(width: int, line: str) -> None:
     told = Told(width)
     with told.ticker:
         told.tick(2, counts(1, 0))
@@ -212,7 +212,7 @@ def test_short_numbers(number: int, text: str) -> None:
     assert short(number) == text
 
 
-def test_who_waits_for_the_rest_is_told_that_a_counterexample_is_there() -> None:
+def test_progress_mentions_a_counterexample_while_the_search_continues() -> None:
     """A search goes on for the properties that are still open, which may take long."""
     told = Told(60)
     with told.ticker:

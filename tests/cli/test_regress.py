@@ -248,7 +248,7 @@ def test_bless_writes_the_trace_anew(
          "the verdict is vacuous, expected holds"),
     ],
 )  # fmt: skip
-def test_bless_refuses_what_numbers_do_not_mend(
+def test_bless_refuses_a_row_that_new_counts_cannot_fix(
     command: Command, blessed: str, tmp_path: Path, change: tuple[str, str], why: str
 ) -> None:
     write_catalogue(tmp_path, change, ("depth = 2", "depth = 9"))
@@ -275,7 +275,7 @@ def test_bugs_are_listed(command: Command, blessed: str) -> None:
     assert "monnand/bully#1" in command.out and "elasticsearch" in command.out
 
 
-def test_the_commands_of_a_story_do_what_it_says(
+def test_the_commands_of_a_story_work_as_described(
     command: Command, blessed: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

@@ -1,5 +1,5 @@
 """`splitbrain replay`: a stored trace is a run of the model and shows what it claims, or departs at a
-step that is named. What it names is not run."""
+step that is named. A model file that only the trace names is not executed."""
 
 import json
 import shlex
@@ -70,7 +70,7 @@ def test_a_trace_can_be_drawn_again(command: Command, stored: Path, tmp_path: Pa
         (lambda d: d["#meta"]["splitbrain"]["scope"].update(network="set", drops=1), 0, "a set net"),
     ],
 )  # fmt: skip
-def test_a_trace_that_does_not_show_what_it_claims_departs(
+def test_a_trace_with_a_false_claim_departs(
     command: Command, stored: Path, change: Callable[[Any], object], step: int, why: str
 ) -> None:
     edit(stored, change)
@@ -114,7 +114,7 @@ def test_a_repaired_property_departs_at_the_end(
     assert last == "departs  at step 2: the last state does not violate one_leader"
 
 
-def test_what_the_trace_does_not_say_is_told(command: Command, stored: Path) -> None:
+def test_settings_missing_from_the_trace_are_reported(command: Command, stored: Path) -> None:
     edit(stored, lambda d: d["#meta"]["splitbrain"]["scope"].pop("timing"))
     assert replay(command, stored) == 0
     assert command.out.splitlines()[-1] == "the trace does not specify timing: using the default"
@@ -230,7 +230,9 @@ def test_a_byte_order_mark_is_no_part_of_a_trace(command: Command, stored: Path)
         ('{"states": ' + "9" * 5000 + "}", "an integer with too many digits"),
     ],
 )
-def test_what_is_no_trace_is_named(command: Command, tmp_path: Path, text: str, why: str) -> None:
+def test_an_invalid_trace_file_is_named(
+    command: Command, tmp_path: Path, text: str, why: str
+) -> None:
     (tmp_path / "x.json").write_text(text, encoding="utf-8")
     assert command("replay", tmp_path / "x.json") == 2
     assert f"{tmp_path / 'x.json'}: " in command.err and why in command.err

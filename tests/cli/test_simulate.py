@@ -69,7 +69,7 @@ def test_an_error_of_the_model_keeps_the_run(as_json, tmp_path):
     assert (result["exit_code"], result["steps"]) == (75, ["n1 tick"] * 2)
 
 
-def test_a_search_from_a_run_says_what_it_covers(elected, capsys):
+def test_a_search_from_a_run_reports_its_coverage(elected, capsys):
     assert run(["check", "raft", "--from", str(elected), "--property", "election_safety"]) == 0
     assert "the verdicts cover only the continuations of its 4 steps" in capsys.readouterr().out
 

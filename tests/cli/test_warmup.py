@@ -9,7 +9,7 @@ from splitbrain.table.native import cache as compiling
 from splitbrain.table.native import kernel_cache
 
 
-def test_it_compiles_what_is_missing_and_says_where(
+def test_it_compiles_missing_kernels_and_names_the_cache(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     done: list[str] = []
@@ -22,7 +22,7 @@ def test_it_compiles_what_is_missing_and_says_where(
     assert "already" in capsys.readouterr().out
 
 
-def test_where_nothing_can_be_kept_it_says_what_would_help(
+def test_without_a_writable_cache_it_suggests_a_fix(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(compiling, "compiled", lambda search="all": False)

@@ -254,7 +254,7 @@ def test_a_large_file_is_refused_before_it_is_read(tmp_path):
         read_file(path)
 
 
-#: What configuration files are made of, so that mutations reach every branch of the readers.
+#: Fragments of configuration files, chosen so that mutations reach every branch of the readers.
 PIECES = st.sampled_from(
     [
         *(
@@ -367,7 +367,7 @@ def test_missing_names_matter_where_their_settings_are_used_all_at_once():
 
 
 @pytest.mark.parametrize("name", [system.models[0].name for system in SYSTEMS])
-def test_a_number_without_an_end_is_refused_whoever_reads_it(name, tmp_path):
+def test_every_reader_refuses_a_huge_number(name, tmp_path):
     (tmp_path / "any.txt").write_text(f"a\nb {'9' * 5000}\n")
     with pytest.raises(ConfigurationError, match=r"any\.txt:2: a number of 5,000 digits"):
         choose(name, (str(tmp_path / "any.txt"),), None, (), (), False)
@@ -526,7 +526,7 @@ def test_an_option_is_its_own_text_and_may_not_be_repeated():
         ("a: @MASTER@", "unresolved placeholder: render the template first"),
     ],
 )
-def test_mistakes_in_yaml_are_told_with_what_is_right(line, right):
+def test_yaml_errors_suggest_a_correction(line, right):
     said = refusal(f"b: 1\n{line}\nc: 2\n")
     assert said.startswith("es.yml:2:") and said.endswith(f"; {right}")
 
@@ -539,7 +539,7 @@ def test_mistakes_in_yaml_are_told_with_what_is_right(line, right):
         ("b: 1\nc\u200b: 2\n", "contains U+200B, which is not white space in YAML"),
     ],
 )
-def test_what_only_looks_like_a_blank_is_named(text, said):
+def test_a_character_that_only_looks_like_a_blank_is_named(text, said):
     assert said in refusal(text)
 
 

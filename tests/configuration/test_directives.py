@@ -51,7 +51,7 @@ def test_words_are_those_of_sdssplitargs(line, words):
 
 @given(st.lists(st.text(max_size=6), max_size=5))
 @example(["\\", '"', "'", "\\'"])
-def test_what_redis_would_write_is_read_back(words):
+def test_words_quoted_as_redis_does_are_read_back(words):
     """`sdscatrepr` puts quotes around a word and a stroke before what would end it."""
     quoted = ['"' + word.replace("\\", r"\\").replace('"', r"\"") + '"' for word in words]
     assert split(" ".join(quoted)) == words
@@ -155,7 +155,7 @@ def test_any_file_is_read_or_refused(tmp_path_factory, text):
         )
 
 
-def test_a_generated_line_keeps_its_origin_and_what_it_depends_on():
+def test_a_generated_line_keeps_its_origin_and_missing_variables():
     places = (Place("start.sh", 4), Place("start.sh", 9))
     source = Source("start.sh", "port 1\nsave ${SAVE}", places=places, missing={2: ("SAVE",)})
     port, save = read_directives(source).directives

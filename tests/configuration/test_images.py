@@ -106,7 +106,7 @@ def test_a_dockerfile_tells_the_settings_and_not_how_many_nodes(tmp_path):
     assert found[0].workload.version.text == "6.8.22"
 
 
-def test_a_service_that_is_built_has_what_its_dockerfile_says(tmp_path):
+def test_a_built_service_has_the_settings_of_its_dockerfile(tmp_path):
     build(tmp_path)
     compose = (
         "services:\n  es:\n    image: registry.example/ours\n"

@@ -117,7 +117,7 @@ def test_a_character_that_is_not_finished_is_refused():
         read("a=1\nb=C:\\users")
 
 
-def test_what_is_too_large_is_refused_soon():
+def test_oversized_input_is_refused_early():
     with pytest.raises(ConfigurationError, match=f"more than {MOST_SETTINGS} settings"):
         read("a=1\n" * (MOST_SETTINGS + 1))
     assert read("a=" + "1\\\n" * 150_000)["a"] == "1" * 150_000

@@ -89,7 +89,7 @@ def test_a_long_diagram_is_sent_in_parts():
     assert numbers(client("/run.svg", run=path).text) == {*range(1, last + 1)}
 
 
-def test_a_search_without_a_violation_says_what_it_covers(raft):
+def test_a_search_without_a_violation_reports_its_coverage(raft):
     result = raft.search(raft("/quiescent", run="0.0").json["run"])
     assert "run" not in result and "covers only these continuations" in result["message"]
 

@@ -51,7 +51,7 @@ def test_all_searches_together_keep_the_limit_on_time(
         ({"invariant": "undetermined", "reachable": "holds"}, "undetermined"),
     ],
 )
-def test_settings_are_not_blamed_for_what_so_small_a_scope_leaves_out(
+def test_settings_are_not_blamed_for_the_limits_of_a_small_scope(
     verdicts: dict[str, str], expected: str
 ) -> None:
     """A cluster that elects and commits is not one of which nothing can be said."""

@@ -1,4 +1,4 @@
-"""What a new user runs first. `.ci/platforms` repeats these tests on other kinds of machines."""
+"""A new user's first commands. `.ci/platforms` repeats these tests on other kinds of machines."""
 
 import json
 import re

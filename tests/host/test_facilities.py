@@ -111,7 +111,7 @@ def test_large_blocks_need_no_advice(bare_system):
 
 
 @pytest.mark.parametrize("answer", [ABSENT, REFUSED])
-def test_the_profiler_says_what_it_lacks(monkeypatch, command, answer):
+def test_the_profiler_names_the_missing_signal(monkeypatch, command, answer):
     alter(monkeypatch, "signal.setitimer", answer)
     assert command("check", "paxos", "--profile") == 2
     assert "SIGPROF, which this platform lacks" in command.err

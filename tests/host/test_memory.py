@@ -15,7 +15,7 @@ MEGABYTE = 1 << 20
 
 
 @pytest.mark.parametrize("statm", ["/proc/self/statm", "/nowhere"])
-def test_what_is_held_is_what_psutil_says(statm: str) -> None:
+def test_resident_memory_agrees_with_psutil(statm: str) -> None:
     before = resident(Path(statm))
     assert abs(before - psutil.Process().memory_info().rss) < 4 * MEGABYTE
     block = np.ones(64 * MEGABYTE, dtype=np.int8)
@@ -24,12 +24,12 @@ def test_what_is_held_is_what_psutil_says(statm: str) -> None:
 
 
 @pytest.mark.parametrize("meminfo", ["/proc/meminfo", "/nowhere"])
-def test_what_is_free_is_what_psutil_says(meminfo: str) -> None:
+def test_available_memory_agrees_with_psutil(meminfo: str) -> None:
     # Others take and give back memory meanwhile.
     assert available(Path(meminfo)) == pytest.approx(psutil.virtual_memory().available, rel=0.2)
 
 
-def test_what_the_kernel_says_is_read(tmp_path: Path) -> None:
+def test_available_memory_is_read_from_meminfo(tmp_path: Path) -> None:
     told = tmp_path / "meminfo"
     told.write_text(
         "MemTotal: 9000 kB\nMemFree: 10 kB\nMemAvailable: 7000 kB\nHugePages_Total: 0\n"
@@ -44,7 +44,7 @@ def test_what_the_kernel_says_is_read(tmp_path: Path) -> None:
      "MemTotal:\nMemAvailable:\n"],
     ids=["empty", "old", "more than all", "no figures", "others", "nothing", "words", "blank"],
 )  # fmt: skip
-def test_what_the_kernel_does_not_say_psutil_does(tmp_path: Path, text: str) -> None:
+def test_psutil_is_the_fallback_for_an_unusable_meminfo(tmp_path: Path, text: str) -> None:
     told = tmp_path / "meminfo"
     told.write_text(text)
     assert available(told) > 9001 << 10
@@ -68,7 +68,7 @@ def test_where_no_size_is_told_psutil_tells_it(tmp_path: Path, text: str) -> Non
 def test_limits_of_all_groups_around_it_count(
     tmp_path: Path, line: str, root: str, limit: str, used: str
 ) -> None:
-    """What files take of a group is not in the way of more."""
+    """A group's file cache does not count as used memory."""
     (tmp_path / "own").write_text(line)
     box = tmp_path / root / "box"
     (box / "inner").mkdir(parents=True)

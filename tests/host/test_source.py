@@ -8,7 +8,7 @@ import pytest
 from tests.support.places import ROOT
 
 pytestmark = pytest.mark.extended
-#: What differs between platforms, as it is imported or called.
+#: Imports and calls that differ between platforms.
 FACILITY = re.compile(
     r"(fcntl|msvcrt|psutil|pwd|resource|select|selectors|termios)\b.*|sys\.platform|mmap\.MA[DP].*"
     r"|signal\.([gs]etitimer|alarm|SIG(?!INT|TERM|_).*)"

@@ -55,7 +55,8 @@ def shown(view, fields):
 
 
 class QuorumModel:
-    """seen: what the safety properties have been asked. real: if set, they fail on anything else."""
+    """seen: the inputs on which the safety properties were evaluated. real: if set, they fail
+    on anything else."""
 
     most_states = 1_000
     real = None

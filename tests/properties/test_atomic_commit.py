@@ -72,7 +72,7 @@ def test_only_blocking_asks_while_somebody_is_down() -> None:
     assert says(promised.never_blocked, itself) is True, "who is down does not wait"
 
 
-def test_what_may_happen() -> None:
+def test_reachability_properties() -> None:
     for prop, view in (
         (promised.a_transaction_commits, COMMITTED),
         (promised.a_transaction_aborts, ABORTED),

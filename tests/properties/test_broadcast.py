@@ -32,7 +32,7 @@ def seen_by(fold: Fold, *views: BroadcastView) -> Any:
     return seen
 
 
-def test_total_order_remembers_what_was_delivered_before() -> None:
+def test_total_order_remembers_earlier_deliveries() -> None:
     seen = seen_by(promised.deliveries, has(N1, A, B), has(N1), has(N2, A))
     assert says(promised.total_order, (), seen) is True
     seen = seen_by(promised.deliveries, has(N1, A, B), has(N1), has(N2, A, C))
@@ -63,7 +63,7 @@ def test_integrity() -> None:
     )
 
 
-def test_only_what_is_of_the_epoch_is_broadcast_in_it() -> None:
+def test_only_transactions_of_an_epoch_count_as_broadcast_in_it() -> None:
     assert seen_by(promised.broadcasts, BroadcastView(id=N2, leads=True, term=2, log=(A, C))) == {C}
 
 
@@ -90,7 +90,7 @@ def test_a_leader_of_a_later_epoch_has_all_that_was_delivered() -> None:
     assert broken == "n2 leads epoch 3 without transaction (1, 1), delivered in 2"
 
 
-def test_what_an_epoch_was_begun_without_does_not_return() -> None:
+def test_a_transaction_that_an_epoch_began_without_does_not_return() -> None:
     prop = promised.discarded_never_returns
     seen = seen_by(promised.epochs_established, has(N2, term=2), has(N2, A, term=2, leads=True))
     assert seen == {(2, N2, frozenset({(1, A)}))}
@@ -189,7 +189,7 @@ def test_votes_only_improve() -> None:
     assert seen_by(promised.votes_given_up, voter(1), voter(None), voter(1, N2)) == frozenset()
 
 
-def test_what_the_promises_speak_of() -> None:
+def test_reachability_properties() -> None:
     assert says(promised.a_transaction_is_delivered, (has(N1), has(N2, A))) is True
     assert says(promised.a_transaction_is_delivered, (has(N1),)) is False
     assert says(promised.a_later_epoch_commits, (has(N1, A, B),)) is False

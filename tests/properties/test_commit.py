@@ -36,7 +36,7 @@ def seen_by(fold: Fold, *views: UpdateView) -> Any:
 # -- one chain of committed states ---------------------------------------------------------
 
 
-def test_two_states_of_one_version_break_the_chain_whoever_has_them() -> None:
+def test_two_states_of_one_version_break_the_chain_on_any_nodes() -> None:
     seen = seen_by(
         promised.states_committed,
         UpdateView(id=N1, committed=frozenset({(1, (N1, 1))})),
@@ -65,7 +65,7 @@ def test_a_state_is_committed() -> None:
 # -- acknowledged updates ------------------------------------------------------------------
 
 
-def test_who_is_elected_later_without_the_update_loses_it() -> None:
+def test_a_later_leader_without_the_update_loses_it() -> None:
     views = view(N1, A, leads=True), view(N2), view(N2, leads=True)
     seen = seen_by(promised.updates_acknowledged, *views)
     assert seen.lost == {(N2, A, 1)}
@@ -89,7 +89,7 @@ def test_nothing_is_lost(views: tuple[UpdateView, ...]) -> None:
     assert says(promised.acknowledged_updates_survive, views, seen) is True
 
 
-def test_only_what_a_leader_has_applied_is_acknowledged() -> None:
+def test_only_updates_that_a_leader_has_applied_are_acknowledged() -> None:
     seen = seen_by(promised.updates_acknowledged, view(N1, A), view(N2, B, leads=True))
     assert (seen.updates, seen.applied) == ({B}, {(N1, A), (N2, B)})
     assert says(promised.an_update_is_acknowledged, (), seen) is True

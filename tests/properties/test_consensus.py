@@ -45,7 +45,7 @@ def test_validity() -> None:
     assert broken == "n1 learns x for slot 1, which was never proposed"
 
 
-def test_histories_remember_what_a_process_has_forgotten() -> None:
+def test_histories_keep_values_that_a_process_has_forgotten() -> None:
     old = ConsensusView(
         id=N1,
         committed=frozenset({(1, "x")}),
@@ -104,7 +104,7 @@ def test_learners_agree(a: ConsensusView, b: ConsensusView, broken: bool | str) 
     assert says(promised.learners_agree, (a, b)) == broken
 
 
-def test_what_is_chosen_is_executed() -> None:
+def test_chosen_values_are_executed() -> None:
     prop = promised.what_is_chosen_is_executed
     assert prop.kind == "at_rest"
     hole = learner(N1, (1, "x"), (3, "y"), version=1)
@@ -113,7 +113,7 @@ def test_what_is_chosen_is_executed() -> None:
     assert says(prop, (learner(N1, (3, "y"), version=1, up=False),)) is True
 
 
-def test_what_may_happen() -> None:
+def test_reachability_properties() -> None:
     assert says(promised.a_value_is_learned, (learner(N1), learner(N2, (1, "x")))) is True
     assert says(promised.a_value_is_learned, (learner(N1),)) is False
     assert says(promised.a_value_is_accepted, (acceptor(N1, (1, 1, "x")),)) is True

@@ -20,7 +20,7 @@ def follower(id: Id, of: Id | None, term: int = 1, up: bool = True) -> LeaderVie
 
 
 def says(prop: Property, *args: object) -> bool | str:
-    """What the property says, where lists of views are given as tuples."""
+    """Evaluate the property. Lists of views are given as tuples."""
     return prop.function(*args)
 
 
@@ -30,7 +30,7 @@ def test_election_safety_compares_terms() -> None:
     assert broken == "n1 and n3 both lead in term 2"
 
 
-def test_one_leader_per_term_remembers_who_has_led() -> None:
+def test_one_leader_per_term_remembers_former_leaders() -> None:
     first, second = leader(N1, 2), leader(N2, 2)
     (elected,) = promised.one_leader_per_term.folds
     seen = elected.update(frozenset(), None, first)

@@ -1,4 +1,4 @@
-"""What `properties.fencing` promises, in views that break it and in views that keep it."""
+"""`properties.fencing`, on views that violate it and views that satisfy it."""
 
 from splitbrain.properties import fencing as promised
 from splitbrain.properties.views.stores import StoreView

@@ -1,4 +1,4 @@
-"""What is promised of replicas in sync, on states written by hand."""
+"""The properties of in-sync replicas, on explicitly constructed states."""
 
 import pytest
 

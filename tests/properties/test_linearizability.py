@@ -141,6 +141,6 @@ def test_a_log_has_a_property_of_its_own() -> None:
     assert said == "n1 receives 2 from Append(entry='a'), but only 1 is linearizable"
 
 
-def test_what_an_object_does_not_do_is_told() -> None:
+def test_an_unsupported_operation_is_an_error() -> None:
     with pytest.raises(ValueError, match=r"not one of Read\(\), Append"):
         log((), Write(1))

@@ -1,4 +1,4 @@
-"""What `properties.membership` promises, in views that break it and in views that keep it."""
+"""`properties.membership`, on views that violate it and views that satisfy it."""
 
 import pytest
 from attrs import evolve

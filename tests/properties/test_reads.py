@@ -1,4 +1,4 @@
-"""What `properties.reads` promises, in views that break it and in views that keep it."""
+"""`properties.reads`, on views that violate it and views that satisfy it."""
 
 from typing import Any
 
@@ -18,7 +18,7 @@ def says(prop: Property, *args: object) -> bool | str:
 
 
 def told(*views: ReadView) -> Seen:
-    """What is remembered after one process has looked like this, in turn."""
+    """The history after one process has had these views in turn."""
     seen, before = begin(0), None
     for now in views:
         seen, before = promised.reads_answered.update(seen, before, now), now
@@ -41,7 +41,7 @@ def test_the_latest_version_is_that_of_a_write_or_a_read() -> None:
     assert latest(told(shown(N1, 0, 3))) == 3
 
 
-def test_a_read_may_not_be_older_than_what_was_committed_when_it_was_asked() -> None:
+def test_a_read_may_not_be_older_than_the_version_committed_at_its_start() -> None:
     asked = told(shown(N1, 0), shown(N1, 1), shown(N1, 1, reading=True))
     update: Any = promised.reads_answered.update
     waits = shown(N1, 1, reading=True)
@@ -51,7 +51,7 @@ def test_a_read_may_not_be_older_than_what_was_committed_when_it_was_asked() -> 
     stale = update(asked, waits, shown(N1, 0, 0))
     broken = says(promised.linearizable_reads, (), stale)
     assert broken == "n1 answers with version 0, although 1 was committed before the read began"
-    # What is written while it waits, it may see or not.
+    # A read may or may not see concurrent writes.
     later = update(asked, shown(N2, 1), shown(N2, 5))
     for version in range(1, 6):
         assert update(later, waits, shown(N1, 1, version)).broken is None

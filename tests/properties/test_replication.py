@@ -26,7 +26,7 @@ def leader(id: Id, *terms: int, **more: Any) -> ReplicaView:
 
 
 def says(prop: Property, *args: object) -> bool | str:
-    """What the property says, where lists of views are given as tuples."""
+    """Evaluate the property. Lists of views are given as tuples."""
     return prop.function(*args)
 
 
@@ -52,7 +52,7 @@ def test_a_match_index_never_falls() -> None:
     assert says(prop, (knows,), (leader(N1, 1, 1, commit=2),)) is True
 
 
-def test_what_was_committed_is_remembered_with_the_term_of_who_committed_it_first() -> None:
+def test_an_entry_is_remembered_with_the_term_of_its_first_commit() -> None:
     update: Any = promised.entries_committed.update
     none, one = view(N1, 1, 2, term=2), view(N1, 1, 2, term=2, commit=1)
     seen = update(frozenset(), none, one)
@@ -63,7 +63,7 @@ def test_what_was_committed_is_remembered_with_the_term_of_who_committed_it_firs
     assert update(seen, view(N2, 2), view(N2, 2, commit=1)) == committed((1, 1, 2), (1, 2, 1))
 
 
-def test_what_is_there_to_speak_of() -> None:
+def test_reachability_properties() -> None:
     some = committed((1, 1, 1))
     for prop in (promised.an_entry_is_committed, promised.a_later_term_commits):
         assert says(prop, (), frozenset()) is False

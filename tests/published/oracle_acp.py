@@ -2,8 +2,8 @@
 
 Rules: Babaoglu and Toueg, "Non-blocking atomic commitment" (1993), as the specifications ACP_SB,
 ACP_NB and ACP_NB_WRONG of tlaplus/Examples have them. `simple`: a decision is broadcast simply.
-`non-blocking`: a participant passes it on to all before it decides. `wrong`: it decides first. What
-is sent stands in the state of the sender, and is read there: every step is a poll.
+`non-blocking`: a participant passes it on to all before it decides. `wrong`: it decides first. Sent
+messages are stored in the sender's state and read from there, so every step is a poll.
 """
 
 from collections.abc import Iterable
@@ -39,7 +39,7 @@ class Participant:
     decision: str = UNDECIDED
     #: The decision that it has taken over but not yet made its own.
     heard: str = ""
-    #: What it has passed on to whom.
+    #: The decisions that it has forwarded, with their recipients.
     passed: frozenset[tuple[Id, str]] = frozenset()
     alive: bool = True
 

@@ -1,8 +1,7 @@
 """The bakery algorithm, on memory that may be read while it is being written.
 
 Rules: Lamport, the specification Bakery in tlaplus/Examples, with its invariants. Each process writes
-its own variables, and reads those of one other at a time. What is being written may
-be read as anything.
+its own variables, and reads those of one other at a time. A read during a write may return any value.
 """
 
 from collections.abc import Sequence
@@ -15,7 +14,7 @@ from splitbrain import Environment, Id, Outcome, Outcomes, Protocol, bound, inva
 At = Literal["idle", "e1", "e2", "e3", "e4", "w1", "w2", "critical", "exit"]
 
 
-#: Whom every process has in view at the start.
+#: The process that every process initially points to.
 FIRST = Id("n", 1)
 
 

@@ -2,8 +2,8 @@
 
 Rules: Srikanth and Toueg, "Simulating authenticated broadcasts to derive simple fault-tolerant
 algorithms" (1987), figure 7, as the specification bcastByz in tlaplus/Examples has them, by Konnov,
-Tran and Widder. Who is faulty is chosen at the start, and so is who has heard the sender. A faulty
-process may send an echo to anybody at any time: that is a choice of who receives it.
+Tran and Widder. The faulty processes, and those that have heard the sender, are chosen at the start.
+A faulty process may send an echo to anybody at any time: that is a choice of who receives it.
 """
 
 from collections.abc import Iterator, Sequence
@@ -86,7 +86,7 @@ class ReliableBroadcast(Protocol):
         return tuple(outcome for new in subsets for outcome in self.act(s, s.echoes | {*new}))
 
     def act(self, s: Process, echoes: frozenset[Id]) -> Iterator[Outcome]:
-        """What a process does once it has had these echoes."""
+        """The steps of a process that has received these echoes."""
         enough = len(echoes) >= self.nodes - self.bearable
         waits = s.phase in ("silent", "heard")
         heard = evolve(s, echoes=echoes, sent=True)

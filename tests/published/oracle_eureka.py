@@ -1,9 +1,9 @@
 """Eureka's registry of one instance at two peers that copy to each other.
 
 Rules: Netflix/eureka, PeerAwareInstanceRegistryImpl, PeerEurekaNode and AbstractInstanceRegistry.
-Nobody is elected. What a peer is told by the client it queues for the other peer; a queue is first in
-first out. An entry is (timestamp of the client, data); the data is the timestamp it was made with, so
-that a mixture shows. Expiry and self-preservation are left out: a client renews or is gone.
+Nobody is elected. A peer puts the client's updates into a FIFO queue for the other peer. An entry is
+(timestamp of the client, data); the data is the timestamp it was made with, so that a mixture shows.
+Expiry and self-preservation are left out: a client renews or is gone.
 """
 
 from collections.abc import Iterator

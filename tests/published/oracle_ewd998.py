@@ -28,7 +28,7 @@ from splitbrain import (
 
 @frozen(cache_hash=True)
 class Token:
-    """What the probe has counted so far, and whether it has met a black node."""
+    """The probe's count so far, and whether it has met a black node."""
 
     count: int
     black: bool
@@ -69,8 +69,8 @@ def termination_detection(views: Nodes, messages: Sequence[Envelope]) -> bool:
 
 @invariant()
 def safra(views: Nodes, messages: Sequence[Envelope]) -> bool:
-    """What was sent and not received is on its way; and the token is right about the nodes behind it,
-    or some node before it has more to tell. [EWD 998, P0 to P4]"""
+    """Every unreceived message is in flight; and the token is right about the nodes behind it, or
+    some node ahead of it has more to report. [EWD 998, P0 to P4]"""
     counters = [node.counter for node in views]
     if len(messages) - 1 != sum(counters):
         return False

@@ -148,7 +148,7 @@ class Simplified(Coarse):
 
     def promises(self) -> Promises:
         def decided_once(s: State) -> bool:
-            """What could be decided now is what is decided."""
+            """Any value that could be decided now equals the decision."""
             return all(
                 after.decision == s.decision
                 for action, after in self.moves(s)

@@ -38,7 +38,7 @@ class Replica(NamedTuple):
 
 
 class Partition(NamedTuple):
-    """logs: records (id, epoch). quorum: what the controller holds for true. requests: all that it
+    """logs: records (id, epoch). quorum: the controller's state. requests: all that it
     has published, sorted."""
 
     logs: tuple[Log, ...]

@@ -1,5 +1,5 @@
-"""What Kafka's settings keep of acknowledged records: acks, min.insync.replicas, unclean elections,
-and the eligible leader replicas of KIP-966.
+"""The durability of acknowledged records under Kafka's settings: acks, min.insync.replicas, unclean
+elections, and the eligible leader replicas of KIP-966.
 
 The controller acts at once; there is one partition. A crash may lose the last record of a log, since
 nothing is flushed to disk. Rules: Kafka's documentation of these settings, and KIP-966.
@@ -42,7 +42,7 @@ class KafkaSettings(Coarse):
     min_insync_replicas: int = 1
     acks_all: bool = True
     unclean: bool = False
-    #: Eligible leader replicas, and with them: what is acknowledged needs a full ISR.
+    #: Eligible leader replicas, with which an acknowledgement needs a full ISR.
     elr: bool = False
     hw_needs_min: bool = False
     #: A broker is elected, or joins the ISR, whatever it has.

@@ -41,7 +41,7 @@ class Release:
 
 @frozen(cache_hash=True)
 class Node:
-    """requests: who wants to enter as far as it knows, each with the clock of the request."""
+    """requests: the nodes known to want the lock, each with the clock of its request."""
 
     id: Id
     clock: int = 1

@@ -180,7 +180,7 @@ class MultiPaxos(Protocol[Replica]):
         return Outcome(evolve(self.promised(s, msg.ballot), leader=src))
 
     def chosen(self, votes: Iterable[Vote]) -> str:
-        """What has to be proposed for a slot on which there are these votes."""
+        """The value that must be proposed for a slot with these votes."""
         return max(votes)[1]
 
     @poll(reply=given, when=lambda s: s.leader == s.id and not s.prepared)

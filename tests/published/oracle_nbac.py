@@ -2,8 +2,8 @@
 
 Rules: Guerraoui, "On the hardness of failure-sensitive agreement problems" (2001), as the specification
 nbacg_guer01 in tlaplus/Examples has them, by Thanh Hai Tran, Igor Konnov and Josef Widder. Messages are
-only counted there, so they are here: all processes read the same counters. Who votes what, and whom the
-detector suspects, is open at the start.
+only counted there, so they are here: all processes read the same counters. The initial states cover
+all votes and all suspicions of the detector.
 """
 
 from collections.abc import Iterator, Sequence

@@ -1,11 +1,11 @@
 """Paxos and what it refines: consensus, and voting.
 
 `Consensus` and `Voting`: Lamport's modules of the same names in tlaplus/Examples (Paxos and
-PaxosHowToWinATuringAward). `Paxos`: Lamport, "Paxos Made Simple" (2001), section 2, with the state of
-his module Paxos: what each acceptor keeps on disk, and the set of all messages ever sent. A ballot
-is a process. 1a and 2a travel; 1b and 2b stand in the state of the acceptor that sent them, since a
-ballot acts on several of them in one step. A value is a process that does nothing, so that values
-can be interchangeable.
+PaxosHowToWinATuringAward). `Paxos`: Lamport, "Paxos Made Simple" (2001), section 2, with the
+state of his module Paxos: the durable state of each acceptor, and the set of all messages
+ever sent. A ballot is a process. 1a and 2a travel; 1b and 2b stand in the state of the
+acceptor that sent them, since a ballot acts on several of them in one step. A value is a
+process that does nothing, so that values can be interchangeable.
 """
 
 from collections.abc import Iterator

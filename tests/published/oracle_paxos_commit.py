@@ -22,7 +22,7 @@ LOOKS, COMMITS, ABORTS, MAY_FAIL, DONE = range(5)
 
 class Managers(NamedTuple):
     """rm: of each resource manager; ended: whether it has noticed that it is at its end. decision:
-    what can be seen of the transaction manager. tm, backup: where they stand."""
+    the visible state of the transaction manager. tm, backup: where they stand."""
 
     rm: tuple[int, ...]
     ended: tuple[bool, ...]
@@ -34,7 +34,7 @@ class Managers(NamedTuple):
 @frozen
 class BackupManager(Coarse):
     managers: int = 3
-    #: Whoever decides may abort though somebody has committed.
+    #: The deciding manager may abort although a resource manager has committed.
     abort_after_commit: bool = False
 
     def initial_states(self) -> list[State]:
@@ -78,7 +78,7 @@ class BackupManager(Coarse):
 
 # -- Paxos Commit ----------------------------------------------------------------------------------
 
-#: What was prepared, aborted, or not heard of.
+#: The values "prepared", "aborted" and "none".
 YES, NO, NOTHING = 1, 2, 0
 
 
@@ -154,7 +154,7 @@ class PaxosCommit(Coarse):
                     )
 
     def free(self, s: Instance, b: int) -> set[int]:
-        """What the leader of the ballot may propose, for each majority that has promised."""
+        """The values that the ballot's leader may propose, for each majority that has promised."""
         values = set()
         for majority in combinations(s.promises, self.acceptors // 2 + 1):
             reports = [dict(promises).get(b) for promises in majority]

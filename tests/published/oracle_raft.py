@@ -3,7 +3,7 @@
 Rules: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014). `Coarse
 Raft` has elections, replication and commitment (sections 5.2 to 5.4); `Reads` adds what a leader does
 before it answers a read: nothing, a round of heartbeats, or a lease (Ongaro's thesis, section 6.4).
-What depends on stale messages does not show here; see oracle_raft_messages.
+Behaviour that depends on stale messages is not modelled; see oracle_raft_messages.
 """
 
 from collections.abc import Iterator
@@ -48,9 +48,9 @@ class Raft(Coarse):
     commit_old_terms: bool = False
     #: How a voter compares its log with the candidate's.
     compare: Comparison = "raft"
-    #: Who has voted in a term votes in it again.
+    #: A server may vote twice in one term.
     vote_twice: bool = False
-    #: What a restart loses.
+    #: The state that a restart loses.
     forget_term: bool = False
     lose_last_entry: bool = False
     #: Half of the servers are a quorum.

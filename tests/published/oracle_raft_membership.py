@@ -30,7 +30,7 @@ class Members(NamedTuple):
 
 @frozen
 class Changing(Coarse):
-    """What both ways of changing the configuration have in common."""
+    """The common base of both ways of changing the configuration."""
 
     servers: int = 3
     #: The highest term, and the longest log.
@@ -59,7 +59,7 @@ class Changing(Coarse):
             yield from self.apply(state, i)
 
     def members(self, s: State, i: int) -> tuple[int, ...]:
-        """Whom i takes for members."""
+        """The members in the configuration of server i."""
         raise NotImplementedError
 
     def decides(self, s: State, i: int, servers: tuple[int, ...]) -> bool:
@@ -71,7 +71,7 @@ class Changing(Coarse):
         raise NotImplementedError
 
     def apply(self, s: State, i: int) -> Iterator[Move]:
-        """What follows from what is committed."""
+        """The steps that apply committed entries."""
         yield from ()
 
     def may_campaign(self, s: State, i: int) -> bool:

@@ -95,7 +95,7 @@ def state_machine_safety(views: tuple[Shown, ...], entries: frozenset[Any]) -> b
 
 @invariant(about=something_is_committed, folds=[committed])
 def committed_durable(views: tuple[Shown, ...], entries: frozenset[Any]) -> bool:
-    """What is committed is in the logs of a majority. [Ongaro and Ousterhout 2014, section 5.3]"""
+    """Every committed entry is in the logs of a majority. [Ongaro and Ousterhout 2014, section 5.3]"""
     for x, term in entries:
         if 2 * sum(view.log[x - 1 : x] == (term,) for view in views) <= len(views):
             return False
@@ -114,7 +114,7 @@ class Raft(Protocol):
     empty: bool = False
     #: A candidate counts replies, refusals too.
     count_replies: bool = False
-    #: What a restart loses.
+    #: The state that a restart loses.
     forget_vote: bool = False
     forget_term: bool = False
     #: A follower cuts its log to where the message begins, conflict or none.

@@ -18,7 +18,7 @@ REQUEST, VOTE, CORRECTION = range(3)
 
 
 class Node(NamedTuple):
-    """slots, version: who has the slots, and with which epoch. current: the highest epoch heard of.
+    """slots, version: the owner of the slots, and its epoch. current: the highest epoch heard of.
 
     own: of a master, its epoch. ballot: (epoch, for whom) of the last vote; recent: that was a
     moment ago. copies: its master. dead: masters that it takes for failed. asking: (epoch,
@@ -67,7 +67,7 @@ class RedisCluster(Coarse):
                     yield name, s._replace(nodes=put(s.nodes, p, after), mail=s.mail | sent)
 
     def crashed(self, s: State, p: int, node: Node) -> State:
-        """What is in memory only is lost, and so is what was on its way there."""
+        """The node loses its volatile state and the messages in flight to it."""
         node = node._replace(recent=False, asking=None, stopped=p == 0, old=p >= self.masters)
         mail = frozenset(m for m in s.mail if m[1] != p)
         return s._replace(nodes=put(s.nodes, p, node), down=p, mail=mail)

@@ -14,7 +14,8 @@ IDLE, WAITING, ELECTED = range(3)
 
 
 class Sentinel(NamedTuple):
-    """down: sees that the master does not answer. vote: (for whom, epoch). votes: who voted for it."""
+    """down: sees that the master does not answer. vote: (for whom, epoch). votes: the sentinels that
+    voted for it."""
 
     epoch: int = 0
     vote: tuple[int, int] = (NOBODY, 0)

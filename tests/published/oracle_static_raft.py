@@ -58,7 +58,7 @@ def one_leader_per_term(views: Views) -> bool:
 
 @invariant()
 def leader_completeness(views: Views) -> bool:
-    """Who leads has all that was committed in earlier terms. [LeaderCompleteness]"""
+    """A leader has all entries that were committed in earlier terms. [LeaderCompleteness]"""
     *servers, committed = views
     assert isinstance(committed, Committed)
     return all(
@@ -78,7 +78,7 @@ def state_machine_safety(views: Views) -> bool:
 
 
 def rank(log: Log) -> tuple[int, int]:
-    """What decides between two logs."""
+    """The key by which two logs are compared."""
     return log[-1] if log else 0, len(log)
 
 

@@ -21,7 +21,7 @@ TM = Id("tm", 0)
 
 @frozen
 class TCommit(Coarse):
-    """What a commit protocol may do; one step looks at all resource managers."""
+    """The specification of a commit protocol; one step reads all resource managers."""
 
     managers: int = 3
 

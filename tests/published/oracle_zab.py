@@ -4,7 +4,7 @@ It is the protocol of Junqueira, Reed and Serafini, "Zab: High-performance broad
 systems" (2011): discovery, synchronization and broadcast over FIFO channels. An oracle says who leads,
 so ids do not count and servers are interchangeable. A lost connection clears both channels in the same
 step, and a leader without a quorum gives up together with its followers, so this is a plain
-transition system. What a leader knew is not forgotten when it gives up, and is part of the state.
+transition system. A leader's variables are not reset when it gives up, and remain part of the state.
 The label of the last action, which the specification records too, stands only in `LabelledZab`.
 """
 

@@ -1,4 +1,5 @@
-"""ZAB in coarse steps, with the order of votes as a knob: who wins an election decides what is lost.
+"""ZAB in coarse steps. The order of votes is a parameter, because the winner of an election decides
+which transactions are lost.
 
 Rules: Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems"
 (2011), and ZooKeeper's leader election of 3.4 and later: the larger epoch, then the larger zxid, then
@@ -44,7 +45,7 @@ class CoarseZab(Coarse):
     epochs: int = 2
     transactions: int = 1
     crashes: int = 1
-    #: What is compared, the most important first. ZooKeeper up to 3.3 did not look at the epoch.
+    #: The compared fields, most significant first. ZooKeeper up to 3.3 did not look at the epoch.
     order: Literal["epoch, zxid, id", "zxid, id", "id"] = "epoch, zxid, id"
     #: A follower that is synchronised keeps what its history has beyond the leader's.
     keep_suffix: bool = False

@@ -1,4 +1,4 @@
-"""What a state of oracle_zab is made of, and how one is made from another."""
+"""The states of oracle_zab, and the functions that update them."""
 
 from collections.abc import Callable
 from typing import Any, NamedTuple
@@ -9,7 +9,7 @@ LOOKING, FOLLOWING, LEADING = range(3)
 ELECTION, DISCOVERY, SYNCHRONIZATION, BROADCAST = range(4)
 CEPOCH, NEWEPOCH, ACKEPOCH, NEWLEADER, ACKLD, COMMITLD, PROPOSE, ACK, COMMIT = range(9)
 
-#: What can go wrong that the specification says never does.
+#: Flags for the errors that the specification rules out.
 STATE, PROPOSAL, COMMITTING, ACKNOWLEDGEMENT, MESSAGE = (1 << bit for bit in range(5))
 MAX_EPOCH = 10
 
@@ -44,8 +44,8 @@ class Server(NamedTuple):
 
 
 class Servers(NamedTuple):
-    """channels[i][j]: what is on its way from i to j. leaders: (epoch, server) pairs, sorted.
-    proposals: (server, epoch, zxid, value), sorted. broken: what has gone wrong. transactions: the
+    """channels[i][j]: the messages in flight from i to j. leaders: (epoch, server) pairs, sorted.
+    proposals: (server, epoch, zxid, value), sorted. broken: the error flags. transactions: the
     length of the longest history when the last one was begun."""
 
     servers: tuple[Server, ...]

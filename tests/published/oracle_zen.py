@@ -1,8 +1,8 @@
 """Elasticsearch's consensus: elections by terms, and publications of versions in two phases.
 
 Rules: the specification ZenWithTerms in elastic/elasticsearch-formal-models, by Yannick Welsch, David
-Turner and others, as of 2019, with all its invariants. What its variable `descendant` says, which value
-came out of which, is a history here: it follows from what the nodes show.
+Turner and others, as of 2019, with all its invariants. Its variable `descendant`, which records the
+ancestry of values, is a history here, computed from the nodes' views.
 """
 
 from collections.abc import Iterator, Sequence
@@ -103,14 +103,14 @@ def _sent(messages: Messages, kind: Any) -> list[Envelope]:
 
 
 def _committed(messages: Messages) -> set[tuple[int, int]]:
-    """What was committed of all that was published."""
+    """The published values that were committed."""
     published = {envelope.message.at for envelope in _sent(messages, Publish)}
     return published & {envelope.message.at for envelope in _sent(messages, Commit)}
 
 
 @invariant()
 def single_node(views: Sequence[Node]) -> bool:
-    """What a node remembers of itself fits together. [SingleNodeInvariant]"""
+    """The local state of each node is consistent. [SingleNodeInvariant]"""
     return all(
         s.accepted[0] <= s.term
         and s.won == has_won(s, s.votes)
@@ -143,7 +143,7 @@ def descent_is_strictly_ordered(views: Sequence[Node], descent: frozenset[Descen
 
 @invariant(folds=[descent])
 def descent_is_transitive(views: Sequence[Node], descent: frozenset[Descent]) -> bool:
-    """What comes out of a value comes out of those before it. [DescendantRelationIsTransitive]"""
+    """A value's descendants also descend from its ancestors. [DescendantRelationIsTransitive]"""
     return all((a, d) in descent for a, b in descent for c, d in descent if b == c)
 
 
@@ -151,7 +151,7 @@ def descent_is_transitive(views: Sequence[Node], descent: frozenset[Descent]) ->
 def newer_values_descend_from_committed_ones(
     descent: frozenset[Descent], messages: Messages
 ) -> bool:
-    """What is published later comes out of what was committed. [NewerOpsBasedOnOlderCommittedOps]"""
+    """Later publications descend from every committed value. [NewerOpsBasedOnOlderCommittedOps]"""
     published = {envelope.message.at for envelope in _sent(messages, Publish)}
     return all(
         (old, new) in descent
@@ -189,7 +189,7 @@ def committed_values_descend_from_the_first(
 
 @invariant()
 def commits_have_a_quorum(messages: Messages) -> bool:
-    """What is committed was accepted by a majority of the configuration committed before.
+    """A committed value was accepted by a majority of the previously committed configuration.
     [CommitHasQuorumVsPreviousCommittedConfiguration]"""
     committed = _committed(messages)
     accepted = {at: frozenset[Id]() for at in committed}
@@ -202,7 +202,7 @@ def commits_have_a_quorum(messages: Messages) -> bool:
 
 @invariant()
 def later_terms_have_later_versions(messages: Messages) -> bool:
-    """What is published in a later term than something was committed has a later version.
+    """A value published in a later term than a committed one has a later version.
     [P2bInvariant]"""
     published = {envelope.message.at for envelope in _sent(messages, Publish)}
     commits = {envelope.message.at for envelope in _sent(messages, Commit)}

@@ -1,4 +1,4 @@
-"""What the test models whose exact counts are published, or were counted with TLC, have in common.
+"""Shared code of the test models whose exact counts are published, or were obtained with TLC.
 
 A coarse model, in which one step reads or changes several processes, is a plain transition system;
 where a step is one process's, the model is a `Protocol` and both engines run it. Numbers are told as
@@ -45,11 +45,11 @@ class Coarse:
         raise NotImplementedError
 
     def promises(self) -> Promises:
-        """What must be true of every state."""
+        """The invariants."""
         return {}
 
     def least(self, state: State) -> State:
-        """What stands for all images of a state."""
+        """The representative of all symmetric images of a state."""
         return min(self.images(state))
 
 

@@ -34,7 +34,7 @@ def test_non_blocking_broadcast(engine: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("engine", ENGINES)
-def test_who_decides_before_it_passes_on(engine: str) -> None:
+def test_deciding_before_forwarding_breaks_consistency(engine: str) -> None:
     model = Committing(nodes=2, broadcast="wrong")
     assert broken_by(engine, model, consistent) == 13
 

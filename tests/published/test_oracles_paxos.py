@@ -25,7 +25,9 @@ PATIENT = [pytest.param("reference", marks=pytest.mark.slow), "table"]
     ],
     ids=shown,
 )
-def test_what_paxos_refines(model: Coarse, symmetric: bool, distinct: int, depth: int) -> None:
+def test_the_specifications_that_paxos_refines(
+    model: Coarse, symmetric: bool, distinct: int, depth: int
+) -> None:
     assert counted(model, symmetric) == (distinct, depth)
 
 

@@ -11,7 +11,7 @@ from tests.published.oracles import counted, counted_by
 
 @frozen
 class OneCrash(Model):
-    """What the second model has, too."""
+    """The fault model that the second model has too."""
 
     environment = Environment(network="set", budget=Budget(crashes=1))
 

@@ -36,7 +36,7 @@ def told(s: Modelled) -> Sentinel:
 
 
 def modelled(sentinels: int, quorum: int, epochs: int) -> set[tuple[Sentinel, ...]]:
-    """What the sentinels come to once the master is dead, which has no replicas."""
+    """The reachable states of the sentinels after a master without replicas has died."""
     model = Election(nodes=sentinels, quorum=quorum, epochs=epochs, replicas=0)
     system = System(model, Environment(budget=Budget(crashes={"redis": 1})))
     (start,) = system.initial_states()

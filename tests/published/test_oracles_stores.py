@@ -57,7 +57,7 @@ def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: 
 @pytest.mark.parametrize(
     ("start", "promise"), [("refused", nobody_commits), ("agreed", nobody_aborts)]
 )
-def test_what_a_start_promises(start: Any, promise: Any) -> None:
+def test_the_initial_votes_determine_the_decision(start: Any, promise: Any) -> None:
     answer = told(question(Commitment(start=start), promise).tables())
     assert [*map(str, answer["verdicts"].values())] == ["holds"]
 

@@ -133,7 +133,7 @@ SCHEDULES |= {"rocketmq": 4, "rocketmq-controller": 6}
     ("model", "seed"),
     [(model, seed) for model in SCENARIOS for seed in range(SCHEDULES.get(model, 20))],
 )
-def test_the_model_allows_what_the_servers_do(model, seed):
+def test_the_model_allows_the_behaviour_of_the_servers(model, seed):
     require(model)
     result = conform(model, *SCENARIOS[model][seed % len(SCENARIOS[model])], seed)
     assert result.explained, str(result)

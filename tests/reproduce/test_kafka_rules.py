@@ -1,4 +1,4 @@
-"""What audit says about Kafka's start-up, and reads from its tools, agrees with a real Kafka."""
+"""The audit's rules on Kafka's start-up, and its reading of Kafka's tools, agree with a real Kafka."""
 
 from functools import partial
 

@@ -279,7 +279,7 @@ class Told(Steady):
         return Outcome(evolve(s, heard=s.heard | {src}, x=min(s.x + chance, 3)))
 
 
-def test_the_table_engine_keeps_a_share_of_what_it_need_not_ask_again(
+def test_the_table_engine_keeps_a_sample_of_its_calls_for_confirmation(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A handler is run twice at first, and then but now and then."""

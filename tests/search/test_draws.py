@@ -40,7 +40,7 @@ def numbers(wanted: list[int]) -> Draws:
     return Given(0)
 
 
-def test_what_would_favour_some_is_drawn_again() -> None:
+def test_a_draw_that_would_cause_bias_is_repeated() -> None:
     """Of 2**32 numbers, 3 get 1431655765 each; the one left over, 0, is thrown away."""
     assert HALF % 3 == 1
     third = HALF // 3

@@ -42,7 +42,7 @@ from tests.support.table_samples import (
 )
 
 LINES = Path(__file__).read_text().splitlines()
-#: What may fail.
+#: The parts of a model that may fail.
 PARTS = ("handler", "guard", "limit", "reply", "view", "answer", "destination")
 
 
@@ -139,7 +139,7 @@ def compare(
         patch.setattr(expansion, "LEAST", 1 if workers > 1 else 64)
         tables, reference = told(question.tables()), told(question.reference())
     if search != "bfs" and reference["failure"]:
-        # How much of the last state is counted differs; what is found does not.
+        # The engines count different parts of the last state, but their results are equal.
         tables, reference = (
             {name: answer[name] for name in ("failure", "runs", "decided", "verdicts")}
             for answer in (tables, reference)
@@ -239,7 +239,7 @@ def test_a_failure_ends_with_the_event_that_fails() -> None:
     assert "called with Desk(id=n1, holder=n2, asked=False), Ask(), n3" in failure.message
 
 
-def test_what_fails_before_there_is_a_state_has_no_run() -> None:
+def test_a_failure_before_the_initial_state_has_no_run() -> None:
     @frozen
     class Stillborn(Lock):
         def initial(self, id: Id) -> Desk:
@@ -253,8 +253,8 @@ def test_what_fails_before_there_is_a_state_has_no_run() -> None:
 
 
 def test_beyond_the_bound_of_the_scope_nothing_fails() -> None:
-    """Whether a state is at rest is asked without limits. What fails there is never reached, but
-    something could happen, so that state is not at rest."""
+    """Whether a state is at rest is asked without limits. A failure beyond a limit is never reached,
+    but an event is enabled, so that state is not quiescent."""
 
     @frozen
     class Bounded(Lock):

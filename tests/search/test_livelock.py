@@ -136,13 +136,13 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
 
 @pytest.mark.sampled(0)
 @pytest.mark.parametrize("many", [FEW, pytest.param(300, marks=pytest.mark.slow)])
-def test_both_engines_find_what_is_there(many: int) -> None:
+def test_both_engines_find_the_existing_livelocks(many: int) -> None:
     models = st.builds(Wander, seed=NUMBERS)
     drawn_from(many, compare, models, environments(), st.integers(1, 2), st.booleans())
 
 
 def test_a_bound_is_no_livelock() -> None:
-    """Whoever is held back by a limit alone might have come to rest beyond it."""
+    """A process that only a limit blocks might have become quiescent beyond it."""
 
     @frozen
     class Bounded(Protocol):

@@ -65,7 +65,7 @@ def test_an_unfair_cycle_is_no_violation(decide):
     assert decide(graph(spin=("weak", "01 10"), leave=("weak", "09 19"))).verdict == "holds"
 
 
-def test_strong_fairness_forces_what_is_enabled_only_now_and_then(decide):
+def test_strong_fairness_forces_an_intermittently_enabled_step(decide):
     weak = decide(graph(spin=("weak", "01 10"), leave=("weak", "19")))
     assert (weak.verdict, places(weak), weak.lasso.loop) == ("violated", [0, 1, 0], 0)
     assert decide(graph(spin=("weak", "01 10"), leave=("strong", "19"))).verdict == "holds"

@@ -50,7 +50,7 @@ def goal_of(salt: int, rare: int, healed: bool, restarts: bool) -> Property:
 
 @frozen
 class Expected:
-    """What follows from the rules, on the whole graph. unsure: whether a bound leaves it open."""
+    """The result of applying the rules to the whole graph. unsure: whether a bound leaves it open."""
 
     verdict: Verdict
     trapped: int
@@ -278,7 +278,7 @@ HOLDS, VIOLATED, VACUOUS, UNDETERMINED = (
 )  # fmt: skip
 #: So many places that rows have to be packed anew when it comes to them.
 MANY = tuple((1, place) for place in range(20, 60))
-#: A machine; its budget of faults; options of the property; what is to be said.
+#: A machine, its fault budget, options of the property, and the expected verdict.
 RULES: dict[str, tuple[Machine, Budget, dict[str, Any], Verdict]] = {
     "a cycle that may be left": (Machine(own=((0, 1), (1, 0), (1, 9))), Budget(), {}, HOLDS),
     "a cycle that may not": (Machine(own=((0, 9), (0, 1), (1, 2), (2, 1))), Budget(), {}, VIOLATED),
@@ -344,7 +344,7 @@ def test_rule(rule: str) -> None:
     assert monitor.verdict(question.properties[0], True) is RULES[rule][3]
 
 
-def test_what_is_suspected_names_the_bound() -> None:
+def test_a_suspected_trap_names_the_bound() -> None:
     for rule, names in (
         ("no way beyond a bound", ("leap",)),
         ("a spent budget of restarts", ("restarts",)),

@@ -217,7 +217,7 @@ def test_the_limit_of_memory() -> None:
     assert exploration.stopped == StopReason("memory", 1) and not exploration.complete
 
 
-def test_an_interrupt_keeps_what_was_found() -> None:
+def test_an_interrupt_keeps_the_results() -> None:
     exploration = explored(Counter(), Looking(goals=[4], interrupt=20), until="explored")
     assert exploration.interrupted and not exploration.complete
     assert states(exploration.runs["goal"]) == [0, 1, 2, 3, 4]

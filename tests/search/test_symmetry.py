@@ -289,7 +289,7 @@ def test_a_guard_a_limit_a_message_and_a_report_that_single_out_an_id() -> None:
     assert "suspect, with " in refused(Report(), environment=environment)
 
 
-def test_whom_a_handler_tells_may_not_depend_on_the_id() -> None:
+def test_the_recipients_of_a_handler_may_not_depend_on_the_id() -> None:
     def told(choose: Any) -> str:
         @frozen
         class Tell(Chat):

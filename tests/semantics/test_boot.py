@@ -1,4 +1,4 @@
-"""With what a process comes back after a crash: what is durable, and otherwise what it starts with."""
+"""After a crash, a process keeps its durable fields, and the others get their initial values."""
 
 from typing import Any
 
@@ -58,7 +58,7 @@ FAULTS = {"crashes": 2, "restarts": 1}
 
 
 @pytest.mark.parametrize("storage", ["write-through", "write-back"])
-def test_a_crash_sets_volatile_fields_to_what_initial_gives(storage: Any) -> None:
+def test_a_crash_resets_volatile_fields_to_their_initial_values(storage: Any) -> None:
     system = System(Named(), world(storage=storage, **FAULTS))
     state = after(system, "tick n2", "flush n2", "crash n2") if storage == "write-back" else after(
         system, "tick n2", "crash n2"
@@ -87,7 +87,7 @@ class Chosen(Named):
         return tuple(Node(id, name=name, disk=name) for name in (1, 2))
 
 
-def test_what_a_process_began_with_is_not_guessed() -> None:
+def test_the_initial_state_of_a_process_is_not_guessed() -> None:
     with pytest.raises(ModelError, match="n1 may start with different values of name, which a cr"):
         explored(Chosen(), world(crashes=1))
     assert explored(Chosen())[0].complete

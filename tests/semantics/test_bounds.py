@@ -1,4 +1,4 @@
-"""Bounds on states: what is met beyond them, what is left out, and what is said of it."""
+"""State bounds: which states beyond them are checked or omitted, and how that is reported."""
 
 from random import random
 from typing import Any
@@ -85,7 +85,7 @@ def test_states_beyond_are_counted_and_not_gone_on_from(most: int) -> None:
     assert found["complete"]
 
 
-def test_states_beyond_are_checked_and_what_follows_is_not_known() -> None:
+def test_states_beyond_a_bound_are_checked_but_their_successors_are_unknown() -> None:
     found = answer(below_four, four, five, two_and_five)
     assert {name: str(verdict) for name, verdict in found["verdicts"].items()} == {
         "below_four": "violated",
@@ -96,7 +96,7 @@ def test_states_beyond_are_checked_and_what_follows_is_not_known() -> None:
 
 
 class Telling(Counting):
-    """Who counts tells another one how far it has come."""
+    """A node that counts sends its count to another one."""
 
     @timeout()
     def go_on(self, s: Counter) -> Outcomes:
@@ -129,7 +129,7 @@ class OneMore(Counting):
         return max(view.count for view in views) < 2 and not world.down
 
 
-def test_who_overrides_a_bound_decides_whether_it_is_one() -> None:
+def test_an_override_decides_whether_it_is_still_a_bound() -> None:
     found = assert_agreement(Question(OneMore(), world(), (), until="explored"))
     assert (found["distinct"], found["bounded"]) == (8, 4)
 
@@ -159,7 +159,7 @@ class Tossed(Counting):
         (Tossed, ModelError, "Tossed.lucky is not deterministic"),
     ],
 )
-def test_what_a_bound_may_not_rest_on_is_found_out(
+def test_an_asymmetric_or_nondeterministic_bound_is_detected(
     engine: Engine, model: Any, error: type[Exception], message: str
 ) -> None:
     plan = Plan(Model("counting", model), model(), world(), (below_four,))
@@ -245,7 +245,7 @@ class Once(Round):
         (Once, 3, "undetermined"),
     ],
 )
-def test_what_recovers_is_told_where_no_state_is_beyond(
+def test_recoverability_is_decided_only_if_no_state_exceeds_a_bound(
     model: Any, most: int, verdict: str
 ) -> None:
     prop = both_at_zero if model is Round else both_at_one

@@ -25,7 +25,7 @@ from tests.support.toys import N1, N2, N3
 
 @frozen
 class Token:
-    """Whoever has it may count."""
+    """Its holder may count."""
 
 
 @frozen
@@ -43,7 +43,8 @@ def nobody_counts(views: tuple[Node, ...]) -> bool | str:
 
 @frozen
 class Ranks(Protocol):
-    """Nodes with ranks in any order. A token is on its way to the first; who has it may pass it on."""
+    """Nodes with ranks in any order. A token is in flight to the first, and its holder may
+    pass it on."""
 
     environment = Environment()
     properties = (nobody_counts,)
@@ -78,7 +79,7 @@ def test_only_clusters_that_are_given_are_begun_with() -> None:
     # Six orders. n1 counts and sends two tokens; each of the others takes its own, and sends one more.
     asked = question(Ranks())
     assert_agreement(asked)
-    # Who has counted: nobody; n1; n1 and n2; n1 and n3; all, and then the order makes no difference.
+    # The nodes that have counted: none; n1; n1 and n2; n1 and n3; all, in either order.
     assert expected(asked)["distinct"] == 6 * 5
 
 
@@ -145,7 +146,7 @@ def test_symmetry_needs_clusters_that_are_symmetric() -> None:
         ),
     ],
 )
-def test_what_is_no_cluster_is_told(clusters: Any, told: str) -> None:
+def test_an_invalid_initial_cluster_is_an_error(clusters: Any, told: str) -> None:
     @frozen
     class Wrong(Ranks):
         def clusters(self) -> Any:

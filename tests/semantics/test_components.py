@@ -1,4 +1,4 @@
-"""Shared components: who reaches one, how sessions and clocks end, and what a model may not say."""
+"""Shared components: reachability, the expiry of sessions and clocks, and invalid models."""
 
 from typing import Any
 
@@ -40,7 +40,7 @@ class Client:
 
 @frozen
 class Locking(Protocol):
-    """Whoever finds the lock free takes it, and gives it back."""
+    """A node takes the lock if it is free, and releases it."""
 
     nodes: int = 2
 
@@ -128,7 +128,7 @@ def test_a_handler_may_do_without_the_component() -> None:
     assert lost and all(not action.reads for action in lost)
 
 
-def test_sessions_of_those_who_do_not_answer_run_out() -> None:
+def test_sessions_of_unresponsive_clients_expire() -> None:
     assert "expire lock" not in steps(Sessions(), world(), "acquire n1")
     assert "expire lock" in steps(Sessions(), world(expiries=1), "acquire n1")
     for fault in ("crash", "pause"):
@@ -143,7 +143,7 @@ def test_a_clock_drifts_as_often_as_the_scope_says() -> None:
     assert "drift lock" not in steps(Sessions(), world(drifts=1), "drift lock")
 
 
-def test_what_a_model_may_not_say() -> None:
+def test_invalid_uses_of_a_component_are_errors() -> None:
     @frozen
     class First(Locking):
         @request()

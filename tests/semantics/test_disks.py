@@ -60,12 +60,12 @@ def test_a_disk_is_lost_while_its_process_is_down(m: int) -> None:
     )  # fmt: skip
 
 
-def test_nothing_is_lost_by_who_never_comes_back() -> None:
+def test_a_node_that_never_restarts_loses_no_disk() -> None:
     system = System(Ticker(on_disk=True), world(crashes=1, lost_disks=1))
     assert enabled(system, after(system, "tick n1", "crash n1")) == []
 
 
-def test_the_model_says_what_is_left() -> None:
+def test_the_model_decides_which_data_survive() -> None:
     system = System(Torn(), world(**DAMAGED))
     down = after(system, "tick n1", "tick n1", "crash n1")
     left = [s.locals[0].kept for a, s in system.successors(down) if a.name == "disk-damaged"]
@@ -73,7 +73,7 @@ def test_the_model_says_what_is_left() -> None:
 
     @frozen
     class Copied(Ticker):
-        """Who loses its disk has a copy of the first count."""
+        """A node that loses its disk has a backup of the first count."""
 
         on_disk: bool = True
 
@@ -86,13 +86,13 @@ def test_the_model_says_what_is_left() -> None:
 
 
 @pytest.mark.parametrize("m", [1, 4])
-def test_who_cannot_write_stops(m: int) -> None:
+def test_a_node_that_cannot_write_stops(m: int) -> None:
     crashing = size(Ticker(most=m, on_disk=True), world(crashes=1))
     assert size(Ticker(most=m, on_disk=True), world(failed_disks=1)) == crashing
 
 
 @pytest.mark.parametrize("m", [1, 4])
-def test_who_goes_on_without_a_disk_falls_back_in_a_crash(m: int) -> None:
+def test_a_node_that_continues_without_a_disk_loses_its_writes_in_a_crash(m: int) -> None:
     """As it should be; stuck at c and counting to k, c <= k <= m; down after either."""
     states, _ = size(Careless(most=m), world(crashes=1, failed_disks=1))
     assert states == (m + 1) + triangle(m) + 2 * (m + 1)
@@ -135,7 +135,7 @@ def test_both_engines_agree(protocol: Any, budget: Any, storage: Any, symmetry: 
     assert_agreement(Question(protocol, environment, (), symmetry=symmetry, until="explored"))
 
 
-def test_who_is_down_sends_nothing() -> None:
+def test_a_crashed_node_sends_nothing() -> None:
     @frozen
     class Loud(Ticker):
         @upon(DiskLost)
@@ -147,7 +147,7 @@ def test_who_is_down_sends_nothing() -> None:
         after(system, "crash n1", "disk-lost n1")
 
 
-def test_what_has_no_effect_is_told(command: Command, ring: str) -> None:
+def test_a_budget_without_an_effect_is_reported(command: Command, ring: str) -> None:
     assert command("check", ring, "--lost-disks", 1) == 2
     assert "lost_disks: 1 has no effect: it needs a crash and a restart" in command.err
     assert command("check", ring, "--crashes", 1, "--restarts", 1, "--damaged-disks", 1) == 2

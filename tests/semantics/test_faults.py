@@ -1,4 +1,4 @@
-"""What the world may do: crashes, restarts, losses, duplicates, partitions, pauses, and budgets.
+"""The fault model: crashes, restarts, losses, duplicates, partitions, pauses and budgets.
 
 T(m) = (m + 1)(m + 2) / 2 is the number of pairs 0 <= j <= k <= m, and 0 for m < 0.
 """
@@ -35,20 +35,20 @@ from tests.support.toys import (
 
 
 @pytest.mark.parametrize("m", [1, 4])
-def test_a_crash_loses_what_is_not_on_disk(m: int) -> None:
+def test_a_crash_loses_volatile_state(m: int) -> None:
     """Up with all its crashes left or after the restart: m + 1 counts each; down, once or twice: at
     0. A crash from each of the 2 (m + 1), the restart, and m ticks in each of two lives."""
     assert size(Ticker(most=m), world(crashes=2, restarts=1)) == (2 * (m + 1) + 2, 4 * m + 3)
 
 
 @pytest.mark.parametrize("m", [1, 4])
-def test_a_crash_keeps_what_is_on_disk(m: int) -> None:
+def test_a_crash_keeps_durable_state(m: int) -> None:
     """Four phases (up, down, up, down) of m + 1 counts; ticks in two; three ways on from each."""
     environment = world(crashes=2, restarts=1)
     assert size(Ticker(most=m, on_disk=True), environment) == (4 * (m + 1), 2 * m + 3 * (m + 1))
 
 
-def test_a_crash_wipes_at_once_and_what_is_down_takes_no_step() -> None:
+def test_a_crash_wipes_at_once_and_a_crashed_node_takes_no_step() -> None:
     """Rule 2: the memory is gone in the very state in which the process is down."""
     system = System(Ticker(nodes=2), world(crashes=1))
     state = after(system, "tick n1", "tick n1", "crash n1")
@@ -156,7 +156,7 @@ def test_a_duplicate_in_a_channel_comes_right_behind_the_first() -> None:
 
 
 def test_a_cut_is_consulted_when_a_message_arrives() -> None:
-    """Rule 5: what was sent before the cut waits behind it, what is sent meanwhile too."""
+    """Rule 5: messages sent before or during a cut wait until it heals."""
     system = System(Sender(), world("fifo", partitions=1))
     before = after(system, "send n1", "cut None")
     assert enabled(system, before) == ["send n1", "heal None"]
@@ -226,7 +226,7 @@ def test_pauses(m: int, p: int) -> None:
     assert size(Ticker(most=m), world(pauses=p)) == (states, transitions)
 
 
-def test_what_stands_still_keeps_its_memory_and_receives_nothing() -> None:
+def test_a_paused_node_keeps_its_memory_and_receives_nothing() -> None:
     system = System(Sender(), world(pauses=1))
     state = after(system, "send n1", "Note n2", "send n1", "pause n2")
     assert state.locals[1].last == 1 and len(state.flight) == 1

@@ -128,7 +128,7 @@ def test_a_message_is_handled_once_for_each_state() -> None:
     assert len(Model.calls) == 2
 
 
-def test_what_was_asked_ahead_is_found_once_and_then_forgotten() -> None:
+def test_a_precomputed_result_is_used_once_and_then_forgotten() -> None:
     @frozen
     class Model(Ticker):
         nodes: int = 2

@@ -1,4 +1,4 @@
-"""Steps of two processes and of many: who takes part, what becomes of them, and what is an error."""
+"""Joint steps of two or more processes: their participants, effects and errors."""
 
 from typing import Any
 
@@ -36,7 +36,7 @@ class Runner:
 
 @frozen
 class Relay(Protocol):
-    """One baton goes from hand to hand; whoever gave it away may be thanked."""
+    """Nodes pass one baton around, and the recipient may thank the sender."""
 
     polite: bool = False
 
@@ -125,7 +125,7 @@ def test_both_engines_take_steps_of_two(search: Any) -> None:
         assert_agreement(asked)
 
 
-def test_what_an_outcome_may_not_say() -> None:
+def test_invalid_outcomes_are_errors() -> None:
     @frozen
     class Misnamed(Relay):
         @meet()
@@ -156,7 +156,7 @@ def test_what_an_outcome_may_not_say() -> None:
 
 @frozen
 class Gossip(Relay):
-    """Who has no baton looks for one who has; judges do not answer."""
+    """A runner without the baton polls for its holder; judges do not answer."""
 
     def seen(self, s: Runner) -> bool | None:
         return s.holds if s.id != N3 else None
@@ -178,7 +178,7 @@ def test_a_meeting_may_read_no_more_than_is_replied() -> None:
 
 @frozen
 class Assembly(Protocol):
-    """Whoever holds the baton may let all others hold it, who then say thanks."""
+    """The holder may share the baton with all others, which then send their thanks."""
 
     nodes: int = 3
 
@@ -202,7 +202,7 @@ class Assembly(Protocol):
         return Outcome(evolve(s, thanks=1))
 
 
-def test_a_step_of_many_changes_all_who_can_be_reached() -> None:
+def test_a_step_of_many_changes_all_reachable_processes() -> None:
     system = System(Assembly(), world(crashes=1))
     state = after(system, "share n1")
     assert [local.holds for local in state.locals] == [False, True, True]
@@ -238,7 +238,7 @@ def test_a_step_of_many_leads_to_the_goal_in_both_engines() -> None:
     assert set(map(str, assert_agreement(asked)["verdicts"].values())) == {"holds"}
 
 
-def test_what_a_step_of_many_may_not_say() -> None:
+def test_invalid_outcomes_of_a_step_of_many_are_errors() -> None:
     @frozen
     class Foreign(Assembly):
         @poll()

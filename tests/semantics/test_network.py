@@ -57,7 +57,7 @@ def test_a_bag_is_a_counter(ops: Ops) -> None:
 
 
 @given(OPS)
-def test_a_set_keeps_what_was_sent(ops: Ops) -> None:
+def test_a_set_keeps_all_sent_messages(ops: Ops) -> None:
     net, flight, naive = network("set"), NOTHING, set[Envelope]()
     for op, what in ops:
         if op == "put":

@@ -1,4 +1,4 @@
-"""What polls, meetings and the detector do on a link that works in one direction."""
+"""Polls, joint steps and the failure detector on a link that works in one direction."""
 
 import pytest
 from attrs import evolve, frozen

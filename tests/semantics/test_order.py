@@ -49,7 +49,7 @@ def test_successors_come_in_the_order_of_kind_process_and_content() -> None:
     ]
 
 
-def test_an_action_tells_what_happened() -> None:
+def test_an_action_describes_its_event() -> None:
     system = System(Sender(), world())
     (start,) = system.initial_states()
     ((sent, state),) = system.successors(start)

@@ -82,7 +82,7 @@ def test_both_engines_agree(by: str, symmetry: bool, storage: Any) -> None:
     assert_agreement(Question(Desk(by=by), world, (), symmetry=symmetry, until="explored"))
 
 
-def test_a_message_to_a_role_without_a_handler_says_what_to_add() -> None:
+def test_a_message_to_a_role_without_a_handler_suggests_the_handler() -> None:
     @frozen
     class Astray(Desk):
         def ask(self, s: Client) -> Outcomes:
@@ -128,7 +128,7 @@ class Naming(Desk):
 
 @frozen
 class Overriding(Naming):
-    """What has no annotation of its own takes that of what it replaces."""
+    """An override without an annotation inherits that of the overridden handler."""
 
     def one(self, s) -> Outcomes: ...  # type: ignore[no-untyped-def]
     def any(self, s: Server) -> Outcomes: ...

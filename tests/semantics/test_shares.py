@@ -87,7 +87,7 @@ def test_only_the_link_is_cut(link: Any) -> None:
     assert sorted(one_way) == [((C1, S1),), ((S1, C1),)]
 
 
-def test_a_message_to_who_never_comes_back_is_discarded() -> None:
+def test_a_message_to_a_node_that_never_restarts_is_discarded() -> None:
     budget = Budget(crashes={"server": 1, "client": 1}, restarts={"client": 1})
     system = System(Desk(), Environment(budget=budget))
     assert len(after(system, "ask client1").flight) == 1
@@ -111,7 +111,7 @@ def test_both_engines_agree(budget: Any, symmetry: bool) -> None:
     assert_agreement(Question(Desk(), world, (), symmetry=symmetry, until="explored"))
 
 
-def test_what_is_not_there_is_refused() -> None:
+def test_invalid_shares_are_refused() -> None:
     def refused(words: str, **budget: Any) -> None:
         with pytest.raises(ModelError, match=words):
             System(Desk(), Environment(budget=Budget(**budget)))

@@ -1,4 +1,4 @@
-"""What a search says of why it ended."""
+"""The reason that a search reports for stopping."""
 
 import pytest
 

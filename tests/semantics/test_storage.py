@@ -1,5 +1,5 @@
-"""Write-back storage: what is in memory is on disk only after a flush, and what is sent may overtake
-it. Counts are worked out by hand; then both engines, symmetry, traces and pictures."""
+"""Write-back storage: a write reaches the disk only at a flush, and messages may overtake it. Counts
+are worked out by hand; then both engines, symmetry, traces and pictures."""
 
 from typing import Any, get_args
 
@@ -39,7 +39,7 @@ class Clerk:
     id: Id
     #: The highest promise given.
     promised: int = durable(0)
-    #: What it was promised, at most.
+    #: The highest number that it was promised.
     heard: int = 0
     asked: int = durable(0)
 
@@ -75,7 +75,7 @@ class Office(Protocol):
 
 @invariant()
 def promises_are_kept(views: Any) -> bool | str:
-    """Who has promised a number to another one remembers it."""
+    """A node remembers the number that it has promised to another."""
     a, b = views
     for giver, other in ((a, b), (b, a)):
         if other.heard > giver.promised:
@@ -106,7 +106,7 @@ def test_memory_and_disk() -> None:
     assert lag(behind) == {"promised": 1} and lag(old) == {}
 
 
-def test_what_is_as_on_disk_is_not_wrapped() -> None:
+def test_a_state_equal_to_its_disk_is_not_wrapped() -> None:
     old = Clerk(N1, promised=1)
     assert written(old, evolve(old, heard=2), FRESH) == evolve(old, heard=2)
     again = written(Unflushed(evolve(old, promised=2), Clerk(N1, promised=1)), old, FRESH)
@@ -135,7 +135,7 @@ def test_a_handler_leaves_the_disk_behind_unless_it_syncs() -> None:
     assert handled(sync=False, storage="write-through").local == Clerk(N1, promised=1)
 
 
-def test_a_synced_outcome_takes_what_was_written_before_to_disk() -> None:
+def test_a_synced_outcome_flushes_earlier_writes() -> None:
     model_cache = ModelCache(Office(sync=True), "write-back")
     (promise,) = (h for h in model_cache.of("timeout") if h.name == "promise")
     lagging = model_cache.value(Unflushed(Clerk(N1, promised=1, asked=3), Clerk(N1)))
@@ -153,7 +153,7 @@ def test_flush_happens_whenever_the_disk_lags() -> None:
     assert FLUSH not in ModelCache(Office()).table
 
 
-def test_the_model_sees_what_is_in_memory() -> None:
+def test_the_model_sees_the_state_in_memory() -> None:
     model_cache = ModelCache(Office(), "write-back")
     lagging = model_cache.value(Unflushed(Clerk(N1, promised=2), Clerk(N1)))
     (promise,) = (h for h in model_cache.of("timeout") if h.name == "promise")
@@ -196,7 +196,7 @@ def test_a_crash_falls_back_to_the_disk(m: int) -> None:
 
 
 @pytest.mark.parametrize("m", [1, 4])
-def test_what_is_not_durable_needs_no_flush(m: int) -> None:
+def test_volatile_fields_need_no_flush(m: int) -> None:
     for faults in ({}, {"crashes": 1}, FAULTS):
         ways = [
             size(Ticker(most=m), world(storage=s, **faults))
@@ -282,7 +282,7 @@ def test_both_engines_agree_at_random(
     assert_agreement(attrs.evolve(asked, symmetry=symmetry))
 
 
-def test_a_trace_says_what_the_disk_still_has() -> None:
+def test_a_trace_shows_the_old_values_on_disk() -> None:
     report = verdict(False, "write-back")
     trace = load(dump(record(report, report.results[0])))
     assert trace.scope["storage"] == "write-back"

@@ -71,7 +71,9 @@ def test_equal_notes_in_a_bag_are_counted() -> None:
 
 
 @pytest.mark.parametrize("kind", ["bag", "set"])
-def test_what_a_process_sends_at_once_to_one_is_ordered_only_in_a_fifo_network(kind: Any) -> None:
+def test_messages_of_one_step_to_one_recipient_are_ordered_only_in_a_fifo_network(
+    kind: Any,
+) -> None:
     @frozen
     class Burst(Sender):
         @timeout(when=lambda s: s.id == N1 and s.sent == 0)
@@ -150,7 +152,7 @@ def test_outcomes_and_initial_states_are_choices() -> None:
     assert [s.locals[0].lost for _, s in system.successors(first)] == [1, 2]
 
 
-def test_what_changes_nothing_is_no_transition() -> None:
+def test_a_step_without_an_effect_is_not_a_transition() -> None:
     @frozen
     class Still(Ticker):
         @timeout()
@@ -242,7 +244,7 @@ def test_a_true_report_spends_no_suspicion() -> None:
     assert state.locals[0].suspected == {N2}
 
 
-def test_who_does_not_monitor_gets_no_report() -> None:
+def test_a_process_that_does_not_monitor_gets_no_report() -> None:
     assert size(Store(nodes=2), world(detector="perfect", partitions=1)) == (3, 2)
 
 

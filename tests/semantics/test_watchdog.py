@@ -99,7 +99,7 @@ def checked(where: str, *properties: Property, number: int = 0, **more: Any) -> 
 @pytest.mark.parametrize("engine", ["reference", "table"])
 @pytest.mark.parametrize("where", ["handler", "view", "property"])
 def test_a_function_that_never_returns_is_ended_and_named(engine: Any, where: str) -> None:
-    """What was found before stays."""
+    """Earlier results are kept."""
     compile_all()
     report = checked(where, stays_below_three, goes_on, engine=engine, until="explored")
     stopped = report.exploration.stopped
@@ -111,7 +111,7 @@ def test_a_function_that_never_returns_is_ended_and_named(engine: Any, where: st
 
 
 def test_nor_is_it_waited_for_when_the_result_is_told() -> None:
-    """What keeps growing is looked for where a search came to no end, by asking the model again."""
+    """After an incomplete search, the model is called again to find unbounded fields."""
     assert growing(System(Sleeper(where="handler"), Environment())) == ()
 
 

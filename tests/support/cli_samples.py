@@ -39,7 +39,7 @@ class Node:
 class Ring(Protocol):
     #: Keep the token although it is passed on: two processes lead.
     keep: bool = False
-    #: Who holds the token first; "nobody": nothing ever happens.
+    #: The first holder of the token; "nobody": nothing ever happens.
     start: Literal["n1", "nobody"] = "n1"
     #: How often each node passes the token on: the bound that keeps every run finite.
     rounds: int = 1

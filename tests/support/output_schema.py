@@ -1,4 +1,4 @@
-"""What `--json` prints, as docs/output.schema.json describes it."""
+"""The output of `--json`, as docs/output.schema.json describes it."""
 
 import json
 from typing import Any

@@ -9,13 +9,13 @@ _HARMLESS = {
     "fractions", "functools", "heapq", "itertools", "math", "operator", "re", "splitbrain", "string",
     "textwrap", "types", "typing", "typing_extensions",
 }  # fmt: skip
-#: What is built in and asks for something else, or is another in each run.
+#: Built-in functions that read outside state, or whose result differs between runs.
 _ASKING = {"__import__", "breakpoint", "eval", "exec", "globals", "hash", "input", "open"}
 
 
 def outside_of(texts: Mapping[str, bytes]) -> str:
-    """What a model asks besides its arguments, such as a file or the time, as far as its sources tell;
-    "" if nothing. texts: of its modules, by name."""
+    """An outside input that the model's source uses, such as a file or the time; "" if there is none.
+    texts: of its modules, by name."""
     for module, text in texts.items():
         for node in ast.walk(ast.parse(text)):
             names: list[str] = []

@@ -1,4 +1,4 @@
-"""Protocols, worlds and properties drawn at random: what Hypothesis is asked for."""
+"""Hypothesis strategies for protocols, fault models and properties."""
 
 from inspect import isfunction
 from typing import Any, get_args
@@ -24,7 +24,7 @@ SOME = settings(
 
 
 def drawn_from(many: int, test: Any, *strategies: Any) -> None:
-    """Run a test on so many examples. What fails is not made smaller, which takes long."""
+    """Run a test on so many examples. Failures are not shrunk, because that is slow."""
     settings(SOME, max_examples=many, phases=[Phase.generate])(given(*strategies)(test))()
 
 

@@ -1,4 +1,4 @@
-"""Blocks and tables as arrays of NumPy's: what tests look into and spoil."""
+"""Blocks and tables as NumPy arrays, which tests inspect and corrupt."""
 
 from typing import Any
 

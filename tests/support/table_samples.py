@@ -86,7 +86,7 @@ class Question:
         return folds_of(self.properties)
 
     def begin(self) -> tuple[System, Monitor, Symmetry | None]:
-        """What either engine begins with."""
+        """The objects from which either engine starts."""
         folds = folds_of(self.properties)
         system = System.checking(self.protocol, self.environment, self.properties)
         return system, Monitor(system, self.properties, folds), (
@@ -107,7 +107,7 @@ class Question:
         return explorer.explore(), monitor
 
     def engine(self, **more: Any) -> TableExplorer:
-        """The table engine, before its search. more: what a user does not ask for."""
+        """The table engine, before its search. more: internal options."""
         system, monitor, symmetry = self.begin()
         return TableExplorer(
             system, monitor, self.request, symmetry=symmetry, capacities=self.capacities, **more
@@ -142,7 +142,7 @@ def _expected(question: Question) -> dict[str, Any]:
 
 
 def expected(question: Question) -> dict[str, Any]:
-    """What the reference explorer says, which knows nothing of workers and capacities. It is asked once
+    """The result of the reference engine, which has no workers or capacities. It is asked once
     for questions that differ only in these, for it is the slower one by far."""
     return _expected(evolve(question, workers=1, capacities=NORMAL))
 
@@ -387,7 +387,7 @@ class DrawnShared(Drawn):
         return Board(id)
 
     def _written(self, part: int, s: Any, board: Board | None, *event: Any) -> Any:
-        """What `_drawn` gives, with the board after it."""
+        """The result of `_drawn`, with the next state of the board."""
         if board is None:
             return self._drawn(part, s, None, "alone", *event)
         known = (board.value, board.owner is None, board.owner == s.id, board.lines)
@@ -504,7 +504,7 @@ def quiet_when_healed(views: Any, lost: int) -> bool:
 
 @step(about=somebody_is_at_two)
 def memories_stay(before: Any, after: Any) -> bool | str:
-    """What is remembered is not forgotten while a value changes by two."""
+    """The value of a node with a non-empty memory never rises by two."""
     for old, new in zip(before, after, strict=True):
         if new.value - old.value == 2 and old.memory:
             return f"{new.id} jumps"

@@ -75,7 +75,7 @@ class Toggles:
 
 @frozen
 class TokenRing:
-    """N places; whoever holds the token passes it on."""
+    """A ring of N positions, in which the holder of the token passes it on."""
 
     size: int
 
@@ -154,7 +154,7 @@ class Looking:
 
 
 def wiped(local: Any) -> Any:
-    """What a crash leaves of a process that starts with the defaults of its class."""
+    """The state after a crash of a process that starts with the defaults of its class."""
     return values.wiped(local, type(local)(local.id))
 
 
@@ -163,7 +163,7 @@ ENOUGH = Limits(states=100_000)
 
 
 def world(network: Any = "bag", **settings: Any) -> Environment:
-    """An environment; what is no field of it is a budget."""
+    """An environment. Settings that are not its fields are fault budgets."""
     rules = {k: settings.pop(k) for k in ("timing", "detector", "storage", "cuts") if k in settings}
     return Environment(network=network, budget=Budget(**settings), **rules)
 
@@ -210,7 +210,7 @@ def reached(system: System) -> list[ClusterState]:
 
 
 def enabled(system: System, state: ClusterState) -> list[str]:
-    """What may happen, each as `name process`."""
+    """The enabled actions, each as `name process`."""
     return [f"{action.name} {action.process}" for action, _ in system.successors(state)]
 
 
@@ -231,7 +231,7 @@ class Note:
 
 @frozen
 class Post:
-    """A process of `Sender`: what it has sent, and what it has last received."""
+    """A process of `Sender`: its count of sent messages, and the last one received."""
 
     id: Id
     sent: int = durable(0)

@@ -35,7 +35,7 @@ class Run:
         leads: str | None = None,
         **parts: Any,
     ) -> "Run":
-        """Append a step; what the action takes from and puts into the network follows from it."""
+        """Append a step, and derive the messages in flight from its action."""
         network = list(self.state.network)
         if action.envelope is not None:
             if action.kind in ("deliver", "drop") and not (self.keeps and action.kind == "deliver"):

@@ -1,4 +1,4 @@
-"""What every system promises, checked on the deployments in `NAME/contract/`."""
+"""The contract of every system, checked on the deployments in `NAME/contract/`."""
 
 import os
 import pickle

@@ -1,4 +1,4 @@
-"""What the probes and the update strategy of a StatefulSet mean for a rollout."""
+"""The effect of a StatefulSet's probes and update strategy on a rollout."""
 
 import json
 

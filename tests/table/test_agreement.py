@@ -59,7 +59,7 @@ def lengths(found: dict[str, Any]) -> list[int]:
 @pytest.mark.sampled(16, extended=150)
 @pytest.mark.parametrize(("model", "name"), rows())
 def test_rows_of_the_catalogues(model: str, name: str) -> None:
-    """What is found within so many states is what the row says; `splitbrain regress` looks at all."""
+    """Results within the state limit match the row; `splitbrain regress` searches all states."""
     catalogue = read(find(model))
     row = next(row for row in catalogue.rows if row.name == name)
     if isinstance(row, Scope):
@@ -182,7 +182,9 @@ def all_is_well(views: Any) -> bool:
     return True
 
 
-def test_what_several_workers_come_upon_is_decided_once(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_property_that_several_workers_hit_is_decided_once(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     """Each of them finds a state that decides the same, while the search goes on."""
     monkeypatch.setattr(expansion, "LEAST", 2)
     model = Picks(nodes=2)
@@ -218,7 +220,7 @@ def test_many_messages_at_once_outgrow_every_first_size() -> None:
     assert_agreement(Question(model, Environment(network="bag"), (), limits=limits))
 
 
-def test_what_the_states_take_is_told() -> None:
+def test_the_memory_of_stored_states_is_reported() -> None:
     """A row of one word, a parent, and a place in a set that is not too full."""
     model = TwoPhase(nodes=7)
     limits = Limits(states=100_000)
@@ -231,7 +233,7 @@ def test_what_the_states_take_is_told() -> None:
 def test_a_search_that_makes_no_progress_is_a_fault_not_a_hang(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Whoever says that room was made, and made none, is found out at the second time."""
+    """A store that claims to have grown, but has not, is detected on the second attempt."""
     monkeypatch.setattr("splitbrain.table.search.state_store.StateStore.room", 20)
     model = RaftElection(nodes=3, max_term=1)
     for search in ("dfs", "random"):

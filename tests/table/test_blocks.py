@@ -15,7 +15,7 @@ KINDS = tuple(WIDTHS)
 
 
 def head(block: Block, words: int) -> list[int]:
-    """What compiled code reads where a block is said to be."""
+    """The words that compiled code reads at a block's address."""
     return list((ctypes.c_int64 * words).from_address(block.head))
 
 
@@ -64,7 +64,7 @@ def test_numbers_that_do_not_fit_are_refused() -> None:
         Block("int64", 2, 3).set_row(0, [1, 2])
 
 
-def test_what_grows_keeps_its_numbers() -> None:
+def test_a_grown_block_keeps_its_contents() -> None:
     block = Block("int64", LARGE // 8, 2)
     for at in range(0, len(block), 777):
         block.set_row(at, [at, -at])
@@ -75,7 +75,7 @@ def test_what_grows_keeps_its_numbers() -> None:
 
 
 @pytest.mark.parametrize("length", [PAGED // 8, LARGE])
-def test_what_is_given_back_is_no_other_memory(length: int, monkeypatch: Any) -> None:
+def test_releasing_a_range_leaves_other_memory_intact(length: int, monkeypatch: Any) -> None:
     """Whole pages alone, and none of what lies before or behind."""
     block = Block("int64", length)
     array_of(block)[:] = 1

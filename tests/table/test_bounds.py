@@ -76,7 +76,7 @@ def test_nor_with_polls_faults_and_histories(name: str) -> None:
 
 
 @pytest.mark.parametrize("index", [-1, 4, (-1,)])
-def test_strict_arrays_refuse_what_lies_outside(index: Any) -> None:
+def test_strict_arrays_refuse_indices_out_of_range(index: Any) -> None:
     slots = np.zeros(4, dtype=np.int64).view(Strict)
     with pytest.raises(IndexError):
         slots[index]

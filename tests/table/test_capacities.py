@@ -36,7 +36,7 @@ def test_a_small_search(search: Search, symmetry: bool) -> None:
 
 @pytest.mark.extended
 @pytest.mark.parametrize("symmetry", [False, True])
-def test_what_stays_within_reach(symmetry: bool) -> None:
+def test_recoverability(symmetry: bool) -> None:
     asked_for = attrs.evolve(asked(RAFT, symmetry=symmetry), properties=RAFT.properties)
     assert asked_for.properties[-1].kind == "recoverable"
     assert_agreement(asked_for)

@@ -21,7 +21,7 @@ from tests.support.processes import HUNG
 from tests.support.table_arrays import array_of
 
 RAFT = "benchmarks/models/raft_election.py:RaftElection"
-#: What may differ between two runs.
+#: The keys that may differ between two runs.
 CHANGING = ("seconds", "seconds_in", "states_per_second", "peak_memory_bytes", "stored_bytes")
 
 
@@ -79,7 +79,7 @@ def test_so_does_one_whose_states_take_two_words(
     assert checked(capsys, *scope, "--max-states", 3500, "--resume", tmp_path) == whole
 
 
-def test_what_a_killed_search_was_writing_goes_though_this_one_writes_nothing(
+def test_temporary_files_of_a_killed_search_are_removed_without_a_new_write(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     dead = subprocess.Popen([sys.executable, "-c", ""])
@@ -160,7 +160,7 @@ def test_a_signal_leaves_a_checkpoint(
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
         text=True,
-        # Whoever runs the tests may ignore some signals, as `nohup` does.
+        # The test runner's parent may ignore some signals, as `nohup` does.
         preexec_fn=lambda: signal.signal(number, signal.SIG_DFL),
     )
     out, err = process.communicate(timeout=HUNG)
@@ -297,7 +297,9 @@ def test_a_helper_that_has_changed_is_told(tmp_path: Path) -> None:
     assert ended("--resume", str(tmp_path / "kept")) == (0, "")
 
 
-def test_what_is_no_checkpoint_is_said(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+def test_a_missing_or_damaged_checkpoint_is_reported(
+    capsys: pytest.CaptureFixture[str], tmp_path: Path
+) -> None:
     assert "there is no checkpoint" in error(capsys, "--resume", tmp_path)
     (tmp_path / "checkpoint.0").write_text("nonsense")
     assert "is damaged" in error(capsys, "--resume", tmp_path, code=10)
@@ -357,7 +359,7 @@ class Lopsided(Protocol):
 """
 
 
-def test_symmetry_is_checked_on_what_was_asked_before_the_checkpoint(
+def test_symmetry_is_checked_on_calls_from_before_the_checkpoint(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     """Only the first states of this search show that the property singles out a process."""
@@ -372,7 +374,7 @@ def test_symmetry_is_checked_on_what_was_asked_before_the_checkpoint(
 def test_a_checkpoint_of_the_same_search_is_not_replaced(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Whoever forgets --resume would lose what hours have found. Once the model has changed, nobody can
+    """A user who forgets --resume would lose hours of work. Once the model has changed, nobody can
     go on from it."""
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
     before = (tmp_path / "checkpoint.0").read_bytes()

@@ -29,7 +29,7 @@ from tests.support.places import ROOT
 from tests.support.table_arrays import array_of
 
 KERNEL = "schema.memo_put"
-#: What is remembered of files, and of the machine.
+#: The functions that cache facts about files and the machine.
 REMEMBERED = kernel_cache.folders, compiling._list, fingerprint.platform
 
 
@@ -166,7 +166,7 @@ def test_compiling_can_be_ended(place: Path) -> None:
 
 
 @pytest.mark.extended
-def test_what_cannot_be_compiled_is_told(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:
+def test_a_compilation_failure_is_reported(monkeypatch: pytest.MonkeyPatch, place: Path) -> None:
     monkeypatch.setattr(compiling, "_list", lambda: "0123456789abcdef.kernels")
     with pytest.raises(SplitbrainError, match="source changed during compilation"):
         compiling.compile_all()
@@ -215,7 +215,7 @@ vendor_id\t: GenuineIntel
 """
 
 
-def test_processors_that_differ_in_what_they_can_are_told_apart(tmp_path: Path) -> None:
+def test_processors_with_different_features_are_distinguished(tmp_path: Path) -> None:
     def told(text: str) -> tuple[str, ...]:
         (tmp_path / "cpuinfo").write_text(text)
         return fingerprint.processor(tmp_path / "cpuinfo")
@@ -232,7 +232,7 @@ def test_processors_that_differ_in_what_they_can_are_told_apart(tmp_path: Path) 
      CPUINFO.replace("flags", "flags" * 1000), "\xff"],
     ids=["nothing", "another processor", "no flags", "cut off", "longer than a page", "no text"],
 )  # fmt: skip
-def test_what_the_kernel_does_not_say_of_the_processor_llvm_does(
+def test_llvm_describes_the_processor_if_cpuinfo_does_not(
     tmp_path: Path, text: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "cpuinfo").write_bytes(text.encode("latin-1"))
@@ -294,7 +294,7 @@ def test_a_kernel_is_given_arrays_as_they_are() -> None:
     [Block("int32", 8, 2), Block("int64", 16), np.zeros((8, 2), dtype=np.int64), []],
     ids=["type", "axes", "not a block", "no array"],
 )
-def test_what_is_no_such_array_is_refused(memo: Any) -> None:
+def test_an_array_of_the_wrong_type_is_refused(memo: Any) -> None:
     put = Kernel(arrays.memo_put.function)
     with pytest.raises(TypeError, match=r"memo_put: combinations must be an array of int64 with 2"):
         put(memo, 1, 1)

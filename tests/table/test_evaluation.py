@@ -47,7 +47,7 @@ class Raising(Protocol[Flag]):
 
 @history(None)
 def first(seen: Id | None, before: Flag | None, after: Flag) -> Id | None:
-    """Who has raised its flag first."""
+    """The first node that raised its flag."""
     return seen or (after.id if after.raised else None)
 
 

@@ -26,8 +26,8 @@ SYMMETRIC = Question(MODEL, MODEL.environment, MODEL.promises(), symmetry=True)
 def spoilt(
     question: Question, spoil: Any, change: Any = lambda search: None
 ) -> dict[str, Any] | None:
-    """What the table engine says if something is spoilt once it has met a hundred states; None if it
-    notices. change: something else that is done to the search before it runs."""
+    """The table engine's result if its data are corrupted after a hundred states; None if it notices.
+    change: something else that is done to the search before it runs."""
     done = False
 
     def prepare(search: BreadthFirst) -> None:
@@ -108,7 +108,7 @@ def test_it_agrees_where_few_needs_can_be_noted(question: Question, room: int) -
 
 
 @pytest.mark.extended
-def test_what_was_asked_is_written_before_what_was_found_takes_effect(
+def test_pending_table_entries_are_written_before_results_take_effect(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Also where a chunk ends because the successors have no room."""
@@ -162,8 +162,8 @@ def test_a_word_that_hides_a_violation_is_caught(local) -> None:
 
 @pytest.mark.parametrize("states", [15, 35])
 def test_a_model_fails_only_where_the_search_comes_to_it(states: int) -> None:
-    """What is filled in ahead of the search does not raise: of 36 states with 2 processes, the 21st
-    in order of depth is the first that counts beyond 5."""
+    """Entries that are filled ahead of the search do not raise: of 36 states with 2 processes, the
+    21st in order of depth is the first that counts beyond 5."""
     question = Question(Brittle(nodes=2), Environment(), (), limits=Limits(states=states))
     if states < 21:
         assert told(question.tables()) == expected(question)

@@ -72,7 +72,7 @@ def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any)
 @pytest.mark.extended
 @settings(SOME, max_examples=12)
 @given(drawn(), environments(), st.booleans())
-def test_what_happens_of_itself(protocol: Any, environment: Any, livelocks: bool) -> None:
+def test_recoverability_and_livelocks(protocol: Any, environment: Any, livelocks: bool) -> None:
     """Whether the search finds the same traps, and the same runs that never rest."""
     assert_agreement(
         Question(

@@ -21,7 +21,7 @@ def test_a_row_gives_back_its_fields(bits: list[int], data: st.DataObject) -> No
 
 
 @given(WIDTHS, st.lists(st.integers(1, 2000), min_size=30, max_size=30))
-def test_a_grown_layout_holds_what_it_must_in_as_few_words_as_can_be(
+def test_a_grown_layout_fits_its_fields_in_the_fewest_words(
     bits: list[int], most: list[int]
 ) -> None:
     counts = most[: len(bits)]
@@ -30,12 +30,12 @@ def test_a_grown_layout_holds_what_it_must_in_as_few_words_as_can_be(
     assert grown.words == RowLayout([(count - 1).bit_length() for count in counts]).words
 
 
-def test_what_is_left_goes_to_the_fields_that_are_nearly_full() -> None:
+def test_spare_bits_go_to_the_fields_that_are_nearly_full() -> None:
     counts = [1 << 21, (1 << 20) + 1, (1 << 19) + 1]
     assert RowLayout([21, 21, 20]).grown(counts).bits == [22, 21, 20]
     # The third has just outgrown its own.
     assert RowLayout([21, 21, 19]).grown(counts).bits == [21, 21, 21]
-    # What needs no place gets none; and no field gets more than its mask can say.
+    # A field with one value gets no bits, and no field gets more than its mask can hold.
     assert RowLayout([20, 0]).grown([1 << 20, 1]).bits == [31, 0]
 
 

@@ -1,4 +1,4 @@
-"""A search may have to stop at any moment: what it counts by then is true, and it is never complete."""
+"""A search may stop at any moment: its counts are then correct, and it is reported as incomplete."""
 
 from typing import Any
 

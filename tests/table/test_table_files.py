@@ -80,7 +80,7 @@ def runs(monkeypatch: pytest.MonkeyPatch) -> Callable[[], int]:
 
 
 def searched(question: Question) -> dict[str, Any]:
-    """What the table engine says, which begins with the file that is there, and leaves its own."""
+    """The result of the table engine, which loads the existing table file and saves its own."""
     engine = question.engine(file=TableFile(NAME))
     answer = engine.explore(), engine.monitor
     engine.save()
@@ -186,13 +186,13 @@ def nobody_is_beyond(views: Any) -> bool:
     return all(view.place < 70 for view in views)
 
 
-def test_what_was_decided_is_decided_again(place: Path) -> None:
+def test_cached_tables_give_the_same_verdicts(place: Path) -> None:
     """The second time round properties are asked again, but not those that are decided."""
     properties = somebody_is_at_one, nobody_is_beyond
     assert_alike(Question(Turning(nodes=10), Environment(), properties, until="explored"), place)
 
 
-def test_what_is_on_its_way_is_decided_again(place: Path) -> None:
+def test_cached_tables_give_the_same_verdicts_on_messages_in_flight(place: Path) -> None:
     """Rows are packed otherwise after something was decided, and what properties said is forgotten."""
     names = "two_messages_are_on_their_way", "nobody_is_cut_off_at_two", "few_values"
     properties = tuple(prop for prop in ALL + WIDE if prop.name in names)
@@ -239,7 +239,9 @@ def test_reports_of_the_command_line(
 
 
 @pytest.mark.extended
-def test_what_may_not_be_read_is_asked_anew(place: Path, runs: Callable[[], int]) -> None:
+def test_tables_that_may_not_be_read_are_computed_again(
+    place: Path, runs: Callable[[], int]
+) -> None:
     first, asked = searched(ASKED), runs()
     file = place / NAME
     whole = file.read_bytes()
@@ -305,7 +307,7 @@ def name_of(protocol: Protocol, request: SearchRequest = SearchRequest(), **more
     return found._name if found else ""
 
 
-def test_what_changes_tables_changes_the_name(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_input_of_the_tables_changes_the_file_name(monkeypatch: pytest.MonkeyPatch) -> None:
     raft = find("raft").protocol()
     world = raft.world()
     names = [

@@ -1,4 +1,4 @@
-"""Kernels do, compiled, what they do in Python; what cannot be translated is refused, with its line."""
+"""Compiled kernels behave as in Python, and untranslatable code is refused with its line."""
 
 from ctypes import CFUNCTYPE, c_int64
 from types import SimpleNamespace
@@ -208,7 +208,7 @@ def test_fields_of_records_are_found() -> None:
      ({"height": 3}, "Board has the fields cells, counters, width, marks")],
     ids=["kind", "axes", "record", "nothing", "unknown"],
 )  # fmt: skip
-def test_what_is_no_such_field_is_refused(fields: dict[str, Any], why: str) -> None:
+def test_an_invalid_field_is_refused(fields: dict[str, Any], why: str) -> None:
     """Compiled code would read other memory."""
     with pytest.raises(TypeError, match=why):
         board().replace(**fields)
@@ -251,7 +251,7 @@ def flat(rows: Int64_2D) -> int:
          (misspelt, "board.widht, which Board lacks")],
     ids=lambda value: value.name if isinstance(value, Kernel) else "",
 )  # fmt: skip
-def test_what_is_not_for_a_kernel_is_refused(function: Kernel, why: str) -> None:
+def test_unsupported_code_in_a_kernel_is_refused(function: Kernel, why: str) -> None:
     line = function.function.__code__.co_firstlineno + 2
     with pytest.raises(SplitbrainError, match=rf"test_translation.py:{line}: .*{why}"):
         translate(function)

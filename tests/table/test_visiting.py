@@ -74,7 +74,7 @@ def hashes(rows: Any) -> list[int]:
 
 
 def entered(store: StateStore, rows: Any, codes: list[int], k: int) -> int:
-    """What a visit by the worker who owns the key returns."""
+    """The result of a visit by the worker that owns the key."""
     at = v.home_slot(codes[k], store.slots)
     low, high = next(r for r in store.ranges() if r[0] <= at < r[1])
     return int(v.find_or_put(array_of(store.slots), low, high, rows, k, at))
@@ -139,7 +139,7 @@ def test_states_that_are_taken_over_are_known(workers: int) -> None:
 
 
 @pytest.mark.parametrize(("workers", "brim"), [(1, 9), (4, 7)])
-def test_it_grows_only_for_what_is_met_or_could_overflow_it(workers: int, brim: int) -> None:
+def test_it_grows_only_for_visited_states_or_a_possible_overflow(workers: int, brim: int) -> None:
     """States that may all be known fill it to the brim; not where a worker's range is small, of which
     some may be much fuller than others."""
     store = StateStore(RowLayout([31]), WorkerPool(workers))

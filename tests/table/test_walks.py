@@ -55,7 +55,7 @@ def test_protocols_of_the_peers(model: Any, symmetry: bool, until: Until) -> Non
 
 @step()
 def nothing_changes(before: Any, after: Any) -> bool | str:
-    """What is shown never changes."""
+    """The views never change."""
     return "something changes"
 
 
@@ -183,7 +183,7 @@ def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were()
     assert few and few == {name: many[name] for name in few}
 
 
-def test_views_are_pairs_of_a_process_and_what_it_shows() -> None:
+def test_views_are_counted_per_process() -> None:
     """Of 3 processes, each follows or leads in terms 0, 1 and 2, and nobody leads in term 0."""
     system = System(RAFT, RAFT.environment)
     shown = {pair for state in every(system) for pair in enumerate(system.views(state))}
@@ -222,7 +222,7 @@ def test_seconds_spent_before_count() -> None:
     ).stopped == StopReason("time", 100)
 
 
-def test_an_interrupt_keeps_what_was_found(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_interrupt_keeps_the_results(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(walking, "TIMES", 5_000)
     search = begun(walks(BROKEN, 10**9, until="explored", seed=3))
 
@@ -282,7 +282,8 @@ def test_thirty_properties_at_once_are_the_most() -> None:
 
 
 def spoilt(question: Question, spoil: Any, monkeypatch: Any) -> dict[str, Any] | None:
-    """What the tables say if something is spoilt each time the kernel pauses; None if it notices."""
+    """The table engine's result if its data are corrupted at each pause of the kernel; None
+    if it notices."""
     monkeypatch.setattr(walking, "TIMES", 100)
 
     search = begun(question)
@@ -304,7 +305,7 @@ def forgotten_states(search: Any) -> None:
 
 
 def wrong_entry(search: Any) -> None:
-    """Whatever a message does, it has the effect of another."""
+    """Give every delivery the effect of another one."""
     table = table_of(search.workspace.tables.storage.arena, "deliveries")
     known = table[table > 0]
     if len(set(known)) > 1:
@@ -375,7 +376,7 @@ def claimed(kind: int, *args: Any) -> int:
     return kind if answer == w.PAUSED else answer
 
 
-def test_what_the_monitor_does_not_confirm_is_a_fault_of_ours(monkeypatch: Any) -> None:
+def test_a_hit_that_the_monitor_does_not_confirm_is_an_internal_error(monkeypatch: Any) -> None:
     """A step or a state said to break what it does not break."""
     for kind in (looking.DECIDES, looking.BREAKS):
         monkeypatch.setattr(walking, "TIMES", 20)

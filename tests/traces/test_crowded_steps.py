@@ -15,7 +15,7 @@ def written(source, folder, name, *options):
     return (folder / name).read_text()
 
 
-def test_a_diagram_keeps_what_views_show_and_all_of_a_quiet_step(tmp_path):
+def test_a_diagram_keeps_visible_changes_and_all_of_a_quiet_step(tmp_path):
     svg = written(TRACE, tmp_path, "run.svg")
     assert UNSEEN not in svg and "accepted.members: added" not in svg
     assert SEEN in svg and QUIET in svg and "+ 9 more changes" in svg

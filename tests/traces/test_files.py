@@ -1,4 +1,4 @@
-"""Trace files: what is written can be read again, and what is wrong is named."""
+"""Trace files can be read back, and errors in them are named."""
 
 import json
 import os
@@ -48,7 +48,7 @@ def test_the_file_is_in_the_informal_trace_format() -> None:
     assert last["blocked"]["#set"][0] == {"#tup": ["n1", "n2"]}
 
 
-def test_what_cannot_be_read_again_is_not_written() -> None:
+def test_data_that_cannot_be_read_back_are_not_written() -> None:
     run = Run("n1", x=None)
     with pytest.raises(TraceError, match=r"processes.*None is not valid"):
         dump(run.trace())
@@ -92,7 +92,7 @@ Change = Callable[[dict[str, Any]], Any]
         (lambda d: d["states"][1]["#meta"]["action"].pop("kind"), 'action: has no "kind"'),
     ],
 )
-def test_what_is_wrong_in_a_file_is_named(change: Change, words: str) -> None:
+def test_errors_in_a_file_are_named(change: Change, words: str) -> None:
     document = json.loads(dump(split_brain()))
     change(document)
     with pytest.raises(TraceError, match=rf"^broken.json: .*{words}"):

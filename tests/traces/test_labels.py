@@ -1,4 +1,4 @@
-"""What people read of a run where processes have roles, and where an event has several outcomes."""
+"""The labels of a run in which processes have roles, or an event has several outcomes."""
 
 from io import StringIO
 from typing import Any

@@ -41,7 +41,7 @@ def test_samples_are_clean(name: str) -> None:
 
 @pytest.mark.sampled(25, extended=120)
 @pytest.mark.parametrize("path", STORED, ids=lambda path: path.stem)
-def test_stored_counterexamples_are_clean_and_tell_who_breaks_the_property(path: Path) -> None:
+def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> None:
     trace = stored_trace(path)
     picture = draw(trace)
     assert_clean(picture)
@@ -80,7 +80,7 @@ def roles(trace: Trace) -> dict[str, int]:
     return counts
 
 
-def test_what_the_split_brain_shows() -> None:
+def test_the_shapes_of_a_split_brain() -> None:
     counts = roles(split_brain())
     assert counts["arrow"] == 5
     assert counts["wall"] == 1
@@ -91,7 +91,7 @@ def test_what_the_split_brain_shows() -> None:
     assert "lost" not in counts
 
 
-def test_what_the_faults_show() -> None:
+def test_the_shapes_of_faults() -> None:
     counts = roles(faults())
     assert counts["lost"] == 2  # one cross
     assert counts["crash"] == 2
@@ -255,7 +255,7 @@ def test_the_crosses_of_messages_that_wait_side_by_side_do_not_touch() -> None:
     assert len(ends) == 4 and ends[2] - ends[1] >= (left + right) / 2
 
 
-def test_what_is_lost_at_once_ends_in_a_cross_without_a_head_beside_what_flies() -> None:
+def test_a_message_lost_at_once_ends_in_a_cross_clear_of_messages_in_flight() -> None:
     lost, flies = (Envelope("n1", dst, message("Ping")) for dst in ("n2", "n3"))
     run = Run("n1", "n2", "n3").crash("n2")
     run.step(Action("timeout", "send", "n1", sends=(lost, flies)), down=("n2",), network=(flies,))
@@ -271,7 +271,7 @@ def test_what_is_lost_at_once_ends_in_a_cross_without_a_head_beside_what_flies()
     assert y - top > (x - start) * (low - top) / (far - start) + 4, "below the other line"
 
 
-def test_a_look_at_a_lane_begins_below_what_it_has_just_sent() -> None:
+def test_a_poll_of_a_lane_begins_below_its_last_sent_message() -> None:
     sent = Envelope("n1", "n2", message("Ping"))
     run = Run("n1", "n2").local("n1", "send", sent)
     run.step(Action("poll", "look", "n2", reads=("n1",)))

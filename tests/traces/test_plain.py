@@ -116,7 +116,7 @@ def test_every_combination_of_flags_has_a_name() -> None:
     assert [plain(mode(n)) for n in range(4)] == ["Mode(0)", "READ", "WRITE", "READ|WRITE"]
 
 
-def test_short_refuses_what_is_not_plain() -> None:
+def test_short_refuses_data_that_are_not_plain() -> None:
     with pytest.raises(TypeError, match="is not plain data"):
         short(frozenset({1}))
 

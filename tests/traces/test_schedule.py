@@ -1,4 +1,4 @@
-"""Runs as text: what is written is read again, and what is wrong is named with its line."""
+"""Runs as text can be read back, and errors in them are named with their line."""
 
 import pytest
 from attrs import evolve
@@ -61,7 +61,7 @@ def test_a_schedule_has_the_settings_the_claim_and_the_events() -> None:
         ("\n\n", "\nloop = 1\n\n", "loop: is valid only in a trace with"),
     ],
 )
-def test_what_is_wrong_is_named(old: str, new: str, message: str) -> None:
+def test_errors_are_named(old: str, new: str, message: str) -> None:
     assert old in TEXT
     with pytest.raises(TraceError) as caught:
         load(TEXT.replace(old, new), "x.trace")
@@ -96,7 +96,7 @@ def test_any_run_can_be_written_and_read(run: Run) -> None:
     assert (schedule.length, schedule.reason) == (trace.length, trace.reason)
 
 
-def test_outcomes_of_one_event_are_told_apart_by_what_differs() -> None:
+def test_outcomes_of_one_event_are_labelled_by_their_differences() -> None:
     state = split_brain().steps[0].state
     votes = [
         Action("deliver", "Ask", "n1", sends=(Envelope("n1", "n2", message("Vote", yes=yes)),))

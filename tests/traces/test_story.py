@@ -1,4 +1,4 @@
-"""What a picture tells: the way of each message, partitions, bands and changes."""
+"""The content of a diagram: the path of each message, partitions, bands and changes."""
 
 import re
 from collections import Counter
@@ -208,7 +208,7 @@ def test_a_new_term_begins_a_new_band() -> None:
     assert [(band.first, band.last) for band in story(run.trace()).bands] == [(1, 1), (2, 2)]
 
 
-def test_a_cell_shows_only_what_changed() -> None:
+def test_a_cell_shows_only_changed_fields() -> None:
     cells = {(cell.lane, cell.row): cell for cell in story(split_brain()).cells}
     assert cells["n1", 3].changes == ("joined: added n2",)
     assert cells["n1", 4].leads == "leads, version 1"
@@ -230,7 +230,7 @@ def test_of_a_record_only_the_fields_that_differ_are_told() -> None:
     )
 
 
-def test_what_stands_above_is_not_written_out_again() -> None:
+def test_a_long_value_shown_above_is_not_repeated() -> None:
     long = {"type": "Update", "content": "a" * 40}
     assert changes({"kept": long}, {"kept": 0}) == ("kept: … → 0",)
     assert changes({"kept": 0}, {"kept": long}) == (f"kept: 0 → Update(content {'a' * 40})",)
@@ -241,7 +241,7 @@ def test_what_stands_above_is_not_written_out_again() -> None:
     assert (received.received, received.told) == ("← n1", 1)
 
 
-def test_the_head_tells_what_was_chosen_and_the_bounds_that_are_not_zero() -> None:
+def test_the_heading_lists_chosen_settings_and_nonzero_bounds() -> None:
     scope = {"nodes": 3, "detector": "none", "cuts": [], "crashes": 0, "restarts": 1}
     knobs = {"quorum": 1, "lease": False}
     told = story(Run("n1").trace(knobs=knobs, scope=scope, chosen=("lease",)))
@@ -265,7 +265,7 @@ def test_fates_are_told_beside_the_send() -> None:
     assert cells["n1", 1].sent[2].text.endswith(" (in flight)")
 
 
-def test_a_message_to_somebody_who_has_no_lane_is_told_but_not_drawn() -> None:
+def test_a_message_to_a_process_without_a_lane_is_listed_but_not_drawn() -> None:
     reply = Envelope("n1", "client", message("Ok"))
     told = story(Run("n1").local("n1", "answer", reply).trace())
     assert told.flights == ()

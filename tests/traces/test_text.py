@@ -60,7 +60,7 @@ def test_the_end_says_why_and_since_when() -> None:
     assert "after step 10" not in trace_text(evolve(plain, ending="open"))
 
 
-def test_what_decides_is_marked(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_decisive_steps_are_marked(monkeypatch: pytest.MonkeyPatch) -> None:
     for width in (80, 200):
         text = at(width, split_brain(), monkeypatch)
         assert re.findall(r"^ *> *(\d+)", text, re.MULTILINE) == ["4", "10"]
@@ -100,7 +100,7 @@ def test_no_line_is_too_long_or_ends_in_blanks(
     trace = stored_trace(next(file for file in STORED if file.stem == name))
     lines = at(width, trace, monkeypatch).splitlines()
     assert [line for line in lines if len(line) > width or line != line.rstrip()] == []
-    # Whatever the width, every word is there, and no word is cut for want of room.
+    # At any width, every word is present and none is truncated.
     words = "".join("".join(lines).split())
     assert "".join(trace.reason.split()) in words
 
@@ -170,7 +170,7 @@ def heard(sender: str, vote: int) -> dict[str, object]:
          "x[by n1].vote: 1 → 2 x: removed by n2 x: added Heard(by n3, vote 1)"),
     ],
 )  # fmt: skip
-def test_of_a_collection_only_what_left_and_joined_is_told(
+def test_a_collection_shows_only_added_and_removed_elements(
     old: object, new: object, words: str
 ) -> None:
     assert " ".join(changes({"x": old}, {"x": new})) == words
@@ -190,7 +190,7 @@ def test_no_control_character_reaches_a_text() -> None:
     assert r"\x1b[2J" in text
 
 
-def test_what_is_piped_has_a_fixed_width(
+def test_piped_output_has_a_fixed_width(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delenv("COLUMNS", raising=False)

@@ -56,7 +56,7 @@ class Inventory:
 
     expected: the system that every named file must concern (`check --config`); None in an audit.
     rendering: run Helm and kustomize. progress: called with the number of files read.
-    secrets: receives those of the files. limits: what reading one deployment may take.
+    secrets: receives those of the files. limits: the resource limits for reading one deployment.
     skipped: unreadable files that show no sign of a supported system.
     omitted: the paths that were not searched, with reasons.
     projects: the folders that were left out because they have settings of their own.

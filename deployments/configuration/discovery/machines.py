@@ -34,12 +34,12 @@ _SUPERVISOR = "/etc/supervisor"
 _STARTERS = (_SUPERVISOR, "/etc/init/")
 #: A machine that receives Ansible roles runs them on others.
 ROLE = re.compile(r"(?:^|/)roles/[^/]+/(?:templates|files|tasks|defaults|vars|handlers)/")
-#: What was not applied, each with the text that shows which systems it concerns; None for any.
+#: Unapplied constructs, each with the text that shows which systems it concerns; None for any.
 Problems = dict[Diagnostic, str | None]
 
 
 def search(hosts: Sequence[Machine], problems: Problems, discovery: Discovery) -> Found:
-    """Whatever was not applied on any host makes all nodes of its system unknown."""
+    """An unapplied construct on any host makes all nodes of its system unknown."""
     found, nodes, guesses = Found(), [], list[tuple[SystemSpec, Guess]]()
     results = [(host, *_running(host, discovery)) for host in hosts]
     serving = any(not (node.unknown or node.fragment) for _, r, _ in results for _, node in r.nodes)

@@ -1,4 +1,5 @@
-"""What decides the verdicts of some nodes, and a second attempt for Compose projects without one."""
+"""The inputs that decide the verdicts of some nodes, and a second attempt for Compose projects
+without a verdict."""
 
 from collections import defaultdict
 from collections.abc import Callable, Container, Sequence

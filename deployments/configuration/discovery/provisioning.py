@@ -55,7 +55,7 @@ _FORMATS = (
     ("configuration", r"\.(?:nix|jsonnet|bicep|container)$", ""),
     (_SCRIPT, r"(?:[Mm]akefile|Jenkinsfile|\.(?:mk|bat|cmd|ps1))$", ""),
 )
-#: What a text must have before a slow pattern is tried.
+#: Keywords that a text must contain before a slow pattern is tried.
 _WORDS = {
     "Ansible playbook": (" tasks:", " roles:", " import_playbook:"),
     "cloud-init file": ("#cloud-config",),

@@ -48,7 +48,7 @@ _SERVICE = re.compile(r"(?m)^ {1,4}[\w-]+:[ \t]*$")
 _TOOL = re.compile(
     r"(?i)(?<![a-z])[a-z]+[-_](?:(?:web)?ui|dashboard|exporter|browser|console)(?![a-z])"
 )
-#: What may follow a product's name in one word.
+#: Suffixes that may follow a product's name in one word.
 _ENDINGS = (
     "s|db?|ha|server|cluster|node|broker|master|slave|replica|primary|secondary|agent"
     "|image|img|tag|version|repo|conf|config"

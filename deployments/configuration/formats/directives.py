@@ -22,10 +22,10 @@ MOST_DIRECTIVES = 20_000
 #: More files than any other includes: those that include each other have no end.
 MOST_INCLUDED = 100
 INCLUDE = "include"
-#: Whose name has a second word: `sentinel monitor`, `sentinel myid`.
+#: Directives whose name has a second word: `sentinel monitor`, `sentinel myid`.
 GROUPS = ("sentinel",)
 
-#: What C's isspace() takes for a blank, and what ends a word outside of quotes.
+#: The characters that C's isspace() accepts, and those that end an unquoted word.
 _BLANKS = " \t\n\v\f\r"
 _ENDS = " \t\n\r"
 _ESCAPED = {"n": "\n", "r": "\r", "t": "\t", "b": "\b", "a": "\a"}
@@ -68,7 +68,7 @@ def _past_blanks(line: str, at: int) -> int:
 
 
 def _meant(piece: "re.Match[str]") -> str:
-    """What a piece of a quoted word stands for."""
+    """Decode one piece of a quoted word."""
     said = piece.groupdict()
     if said.get("byte"):
         return chr(int(said["byte"], 16))

@@ -48,7 +48,7 @@ def read_properties(file: str, text: str, environ: Mapping[str, str]) -> Documen
 
 
 def entries(file: str, text: str) -> Iterator[Entry]:
-    """What each line says, in order, repeated names among them. Raises ConfigurationError."""
+    """Yield the entry of each line in order, including repeated names. Raises ConfigurationError."""
     for count, (place, line) in enumerate(_logical_lines(file, text)):
         if count == MOST_SETTINGS:
             raise InputError(Place(file, 1), f"more than {MOST_SETTINGS} settings")

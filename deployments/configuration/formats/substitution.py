@@ -17,7 +17,7 @@ from splitbrain.traces.characters import printable
 #: Characters that the substitutions of one file may look at; no real file needs a tenth.
 MOST_CHARACTERS = 500_000
 DEEPEST = 50
-#: What stands behind the colon in a shell, before the default.
+#: The shell operators that can follow the colon, before the default.
 SHELL = ("-", "=", "?", "+")
 
 _BRACE = re.compile(r"\$\{|\}")

@@ -1,8 +1,8 @@
 """Templates of which only settings without weight are still to be filled in.
 
 A templated value becomes a variable without a value, so that its setting is refused where it decides
-and passed over where it does not. What a template does to more than values is not guessed: then nothing
-is read.
+and passed over where it does not. If a template affects more than values, its effect is not guessed,
+and nothing is read.
 """
 
 import re

@@ -179,7 +179,7 @@ def _setting(name: str, place: Place, node: yaml.Node, substitution: Substitutio
 
 
 def _advice(line: str) -> str:
-    """What would be right where a line is no YAML, for the mistakes that real files have."""
+    """A suggested correction for a line of invalid YAML, if its mistake is a common one."""
     for wide, plain in {"，": ",", "：": ":", "“": '"', "”": '"', "【": "[", "】": "]"}.items():
         if wide in line.partition(" #")[0]:
             return f"; the line has {wide} where YAML needs {plain}"

@@ -35,7 +35,7 @@ LAUNCHERS = (*_COMMANDS, Platform.DOCKERFILE, Platform.SYSTEMD)
 
 
 class Kind(IntEnum):
-    """What a file is to a deployment. Each kind may use the later ones."""
+    """The role of a file in a deployment. Each kind may use the later ones."""
 
     DEPLOYMENT = auto()
     #: A Dockerfile, unit, script or role, which any number of machines may run.

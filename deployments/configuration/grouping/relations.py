@@ -28,7 +28,7 @@ _DEPLOYS = re.compile(r"\b(?:install|wget|curl|tar|ssh|scp|sudo|systemctl|nohup|
 
 
 class Effect(Enum):
-    """What becomes of an entry that has a relation."""
+    """The effect of a relation on an entry."""
 
     #: Its servers are dropped before the clusters are checked, which frees its fragments.
     SKIPPED = "it is skipped"

@@ -77,7 +77,7 @@ def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment
 def _required_variables(
     source: Source, context: Path, workspace: Workspace
 ) -> Iterator[tuple[str, Setting]]:
-    """Yield the variables without which a copied script exits. Whoever runs the image sets them."""
+    """Yield the variables without which a copied script exits. The user of the image must set them."""
     for name in re.findall(r"(?mi)^(?:COPY|ADD) +(?:--\S+ +)*([\w./-]+\.sh) ", source.text):
         with suppress(InputError):
             if path := workspace.find(context / name, source.place()):

@@ -1,4 +1,4 @@
-"""What the readers of Ruby and of Terraform's language share: a syntax tree and operators.
+"""The syntax tree and operators that the Ruby and Terraform readers share.
 
 Values are those of JSON. An unknown value is a string with a placeholder, as in the shell.
 """

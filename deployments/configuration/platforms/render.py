@@ -27,7 +27,7 @@ MAX_SECONDS = 60.0
 MAX_OUTPUT = MOST_BYTES
 #: The only variables that the tools inherit. Others could enable plug-ins or leak into the output.
 _INHERITED = ("PATH", "HOME", "SYSTEMROOT", "USERPROFILE")
-#: What to do about a failure, by a part of the tool's message.
+#: The advice for each failure, by a part of the tool's message.
 _FIXES = {
     b"missing in charts/": "A dependency is missing. Run: {fetch}",
     b"unknown flag: --skip-": (

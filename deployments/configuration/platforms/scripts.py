@@ -1,4 +1,4 @@
-"""Shell scripts that run on a host: what they start, and the files that they write."""
+"""Shell scripts that run on a host: the servers that they start and the files that they write."""
 
 import os
 import re

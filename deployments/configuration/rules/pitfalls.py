@@ -28,7 +28,8 @@ class Pitfall:
 
 @frozen
 class Agreement:
-    """A setting that all nodes need alike. default: what a node without it uses, if that is known."""
+    """A setting that all nodes need alike. default: the value on a node that omits it, if
+    that is known."""
 
     name: str
     default: str | None

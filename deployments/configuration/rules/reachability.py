@@ -1,4 +1,4 @@
-"""What a deployment shows about the addresses of its nodes."""
+"""Rules on the reachability of the nodes' addresses in a deployment."""
 
 import re
 from collections.abc import Iterable

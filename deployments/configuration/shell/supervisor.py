@@ -14,7 +14,7 @@ from splitbrain.configuration.shell.call import Call
 from splitbrain.configuration.shell.text import Line, Text, flatten, placeholder
 
 _MAIN = ("supervisord.conf", "/etc/supervisord.conf", "/etc/supervisor/supervisord.conf")
-#: What the main files of Debian's, Red Hat's and Alpine's packages include.
+#: The include patterns in the main files of Debian's, Red Hat's and Alpine's packages.
 _PACKAGED = "/etc/supervisor/conf.d/*.conf /etc/supervisord.d/*.ini /etc/supervisor.d/*.ini"
 #: Supervisors that start the script `run` in each subfolder of their last argument.
 _SCANNERS = ("runsvdir", "s6-svscan", "svscan")

@@ -13,7 +13,7 @@ from splitbrain.configuration.shell.mounts import below
 from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, FLAG, from_variables
 
-#: What the transpiler replaces on each machine.
+#: The placeholders that the transpiler replaces on each machine.
 _DYNAMIC = re.compile(r"\{(HOSTNAME|(?:PRIVATE|PUBLIC)_IPV[46])\}")
 _UNIT = "etcd-member.service"
 _VARIABLE = re.compile(r"""Environment=("?)(?!ETCD_OPTS|ETCD_CONFIG_FILE)(\w+)=([^\s"'%\\]*)\1""")

@@ -11,8 +11,8 @@ from splitbrain.configuration.sources import Source
 
 #: Its sign counts only in a tree that shows no other member.
 KUBEADM = "kubeadm init"
-#: What starts the first member. These are also keywords, so none may match a name such as
-#: `redis-cluster-init`.
+#: Patterns that show the start of the first member. These are also keywords, so none may match a name
+#: such as `redis-cluster-init`.
 SIGNS = {
     "k3s": r"--cluster-init(?![\w-]|=false)|cluster[-_]init\"?(?:: +|=)\W?true",
     "RKE2": r"(?:start|enable|--now|name:) \W?rke2-server\W",

@@ -23,7 +23,7 @@ from splitbrain.models.systems.etcd.members import membership, read_server
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, from_variables
 from splitbrain.models.systems.etcd.unread import ROLE, VARIABLES
 
-#: What a unit can add to an environment file that changes the verdict.
+#: Settings that change the verdict if a unit adds them to an environment file.
 _OVERRIDES = re.compile(
     r"(?i)force.new.cluster|no.fsync|pre.vote|config.file|discovery|proxy|existing|=\w+://[^,]*,[^,]*="
 )

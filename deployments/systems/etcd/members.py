@@ -29,7 +29,7 @@ _ADVERTISE, _LISTEN = "initial-advertise-peer-urls", "listen-peer-urls"
 _STATE = "initial-cluster-state"
 Peers = Mapping[str, frozenset[str]]
 PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
-#: What a person is meant to replace, each time with another value.
+#: A placeholder that the user is meant to replace, each time with another value.
 _BLANK = r"(?i:(?<![\w-])(?:[\dx]{1,3}\.){3}x{1,3}\b)|<[\w .-]+>"
 #: That, or what `sed` replaces with one value throughout.
 _UNFILLED = re.compile(

@@ -24,7 +24,7 @@ _FIX = "Check the output of `kubectl get statefulset -o yaml` or `etcdctl member
 
 @frozen
 class _Pods:
-    """What a resource says about its members. `size` is the field that counts them."""
+    """The members that a resource declares. `size` is the field that counts them."""
 
     size: str
     version: Setting | None

@@ -1,4 +1,4 @@
-"""What a rollout does to an etcd member: its readiness probe and its preStop hook."""
+"""The readiness probe and preStop hook of an etcd member, which decide the effect of a rollout."""
 
 import re
 from collections.abc import Iterator, Sequence

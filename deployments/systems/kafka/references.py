@@ -1,4 +1,4 @@
-"""What other files say about a cluster: Connect's topics, Spring's acks, and the installed release."""
+"""Facts about a cluster in other files: Connect's topics, Spring's acks and the installed release."""
 
 import re
 from collections.abc import Iterator, Sequence

@@ -54,7 +54,7 @@ class Topology:
 
     @property
     def mode(self) -> str:
-        """What elects the controller; empty if the files do not say."""
+        """The mechanism that elects the controller; empty if the files do not say."""
         connected = any(SCHEMA.find(node, ZOOKEEPER) for node in self.servers)
         return "KRaft" if self.kraft else "ZooKeeper" if connected else ""
 

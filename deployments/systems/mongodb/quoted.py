@@ -22,7 +22,7 @@ _CALL = (
     r"(?<![\w.])rs\.(?:initiate|add|addArb|remove|reconfig\w*) ?\("
     r"|\.(?:adminC|runC|c)ommand\((?=[\s{\\\"']*(?:replSetInitiate|replSetReconfig|setDefaultRW))"
 )
-#: What follows a variable's name in an assignment or a method call.
+#: The text after a variable's name in an assignment or a method call.
 _CHANGE = re.compile(r"[][\w.\"'$+-]* ?[-+]?[=(]|\S*(?:\+\+|--)")
 _COMMENT = re.compile(r"(?mi)^[ \t]*(?:#|//|::|rem\b).*|(?<= )#(?: [^\n(){}]*)?$")
 _PLACEHOLDER = re.compile(r"\{\{[^{}\n]*\}\}|[$#]+\{[^{}\n]*\}|\$+\(\w+\)|\$+\w+|%\w+%|<[\w .-]+>")

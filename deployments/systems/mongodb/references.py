@@ -1,4 +1,4 @@
-"""What any text may say about a replica set: its commands, its clients and its installed version."""
+"""Facts about a replica set in any text: its commands, its clients and its installed version."""
 
 import re
 from collections.abc import Iterator

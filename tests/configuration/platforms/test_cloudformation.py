@@ -91,7 +91,7 @@ def test_a_stack_gives_one_cluster(tmp_path, files, nodes, expect):
 
 
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
-def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
+def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     clusters = audited(write(tmp_path, files))
     assert all(cluster.problems for cluster in clusters)
     assert clusters or inventory(tmp_path).found.problems

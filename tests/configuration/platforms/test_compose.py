@@ -98,7 +98,7 @@ def test_only_the_words_and_lines_with_an_unset_variable_are_unresolved(tmp_path
         ("\ninclude: [other.yaml]", "does not exist"),
     ],
 )
-def test_what_cannot_be_applied_makes_the_service_unknown(tmp_path, line, message):
+def test_an_unapplied_construct_makes_the_service_unknown(tmp_path, line, message):
     folder = tmp_path / "inner"
     doubling = "A=x\n" + "A=$A$A\n" * 60
     write(folder, {"doubling.env": doubling, "broken.env": "A=1\nB='x\n", "../above.env": "A=1"})

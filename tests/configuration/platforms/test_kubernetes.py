@@ -197,7 +197,7 @@ def test_placeholders_affect_only_their_values(tmp_path):
         (mounting({}, name="other"), "no volume other"),
     ],
 )
-def test_what_cannot_be_applied_affects_one_workload(tmp_path, item, message):
+def test_an_unapplied_construct_affects_one_workload(tmp_path, item, message):
     db, other = load_manifests(tmp_path, {"a.yaml": (item, workload("other"))}).containers
     assert message in str(db.unknown[0])
     assert not other.unknown

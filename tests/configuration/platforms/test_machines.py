@@ -458,7 +458,7 @@ def test_machines_give_one_cluster(tmp_path, files, nodes, expect):
 
 @pytest.mark.sampled(9)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
-def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
+def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     write(tmp_path, files)
     clusters = audited(tmp_path)
     assert all(cluster.problems for cluster in clusters)

@@ -1,4 +1,4 @@
-"""Start commands of containers: what is applied, and what becomes unknown."""
+"""Start commands of containers: their effects are either applied or reported as unknown."""
 
 import random
 

@@ -42,7 +42,7 @@ def same(outcome: Any, state: Process, *sends: Send) -> None:
 # -- beginning -----------------------------------------------------------------------------
 
 
-def test_who_begins_challenges_only_higher_processes_in_a_new_generation() -> None:
+def test_an_initiator_challenges_only_higher_processes_in_a_new_generation() -> None:
     s = process(N2, 1, voted=N3)
     after = process(N2, 2, ELECTING, begun=1)
     same(Bully().election_timeout(s), after, Send(N3, Election(2)))
@@ -57,14 +57,14 @@ def test_a_clock_that_counts_successes_leaves_the_generation_at_the_start() -> N
 
 
 @pytest.mark.parametrize("role", [WAITING, CANVASSING])
-def test_who_waits_in_vain_begins_again(role: Role) -> None:
+def test_a_process_that_waits_in_vain_starts_a_new_election(role: Role) -> None:
     s = process(N1, 2, role, votes=frozenset({N2}))
     assert s.waits
     outcome = Bully().election_timeout(s)
     assert (outcome.state.role, outcome.state.votes) == (ELECTING, frozenset())
 
 
-def test_who_waits() -> None:
+def test_which_processes_wait() -> None:
     assert process(N1, 1).waits
     assert process(N1, 1, leader=N3, silent=True).waits
     assert not process(N1, 1, leader=N3).waits
@@ -130,13 +130,13 @@ def test_a_leader_answers_that_it_leads_unless_it_is_behind() -> None:
     same(bugs.IgnoresGenerations().election(s, Election(3), N1), s, Send(N1, Victory(2)))
 
 
-def test_who_is_dead_answers_nobody() -> None:
+def test_a_dead_process_ignores_elections() -> None:
     s = process(N2, 1, DEAD)
     same(Bully().election(s, Election(2), N1), s)
 
 
 @pytest.mark.parametrize("role", [ELECTING, CANVASSING])
-def test_who_was_answered_waits(role: Role) -> None:
+def test_an_answered_challenger_waits(role: Role) -> None:
     s = process(N1, 2, role)
     same(Bully().alive(s, Alive(2), N2), process(N1, 2, WAITING))
     same(Bully().alive(s, Alive(3), N2), process(N1, 3, WAITING))
@@ -341,7 +341,7 @@ def test_views() -> None:
     assert (store.wrote, store.member, store.term) == (4, False, None)
 
 
-def test_promises_speak_of_what_there_is() -> None:
+def test_default_properties_depend_on_the_parameters() -> None:
     assert fencing not in Bully().promises()
     assert fencing in Bully(store="fenced").promises()
     assert promised.one_vote_per_term in Bully().promises()

@@ -1,4 +1,4 @@
-"""Leases: who sees the end first, and what a drift changes."""
+"""Leases: which process sees the expiry first, with and without clock drift."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""ZooKeeper's store: what each operation answers, and an election that rests on it, as Kafka's does."""
+"""ZooKeeper's store: the result of each operation, and an election that uses it as Kafka's does."""
 
 from typing import Any
 
@@ -58,7 +58,7 @@ def test_a_session_takes_its_nodes_along() -> None:
             zk.create(refused, "/controller")
 
 
-def test_who_connects_again_has_another_session() -> None:
+def test_a_reconnecting_client_gets_a_new_session() -> None:
     one, _, zk = connected()
     zk = zk.create(one, "/controller", ephemeral=True)
     again, zk = zk.connect(N1)
@@ -101,7 +101,7 @@ class Broker:
 
 @invariant()
 def epochs_never_go_back(views: Any) -> bool | str:
-    """What a controller has written is not overwritten by an earlier one."""
+    """An earlier controller never overwrites the state that a later one wrote."""
     states = [node.data for node in views[-1].nodes if node.path == "/state"]
     newest, last = states[0]
     return newest == last or f"the controller of epoch {last} writes after that of {newest}"

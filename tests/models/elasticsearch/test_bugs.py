@@ -112,7 +112,7 @@ def test_with_terms_one_vote_per_term() -> None:
     assert model.start_join(voter(N2), bugs.StartJoin(2), N1) == Outcome(voter(N2))
 
 
-def test_with_terms_who_has_kept_less_is_not_elected() -> None:
+def test_with_terms_a_node_with_an_older_state_is_not_elected() -> None:
     model, s = terms(), voter(N1, target=N1)
     won = model.vote(s, bugs.Vote(2, (1, 3)), N2).state
     new = Cluster(4, N1, 2, ALL)
@@ -146,6 +146,6 @@ def test_with_terms_a_commit_is_of_the_own_term() -> None:
     assert model.rejoin(busy).publishing is None
 
 
-def test_what_survives_a_crash() -> None:
+def test_the_state_that_survives_a_crash() -> None:
     s = evolve(voter(N2, 3, master=N1, pending=frozenset({NEW})), cluster=state(3))
     assert wiped(s) == voter(N2, 3)

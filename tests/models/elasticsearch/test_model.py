@@ -122,14 +122,14 @@ def test_joins_that_came_before_count() -> None:
         ("1.3", 3, {N1: 0, N3: 4}, N1),
     ],
 )
-def test_who_is_the_best_candidate(
+def test_the_best_candidate_wins(
     version: str, mine: int, others: dict[Id, int], winner: Id
 ) -> None:
     answers = {N2: ping(version=mine)} | {id: ping(version=v) for id, v in others.items()}
     assert zen(version).elect(answers) == winner
 
 
-def test_an_active_master_is_joined_whoever_is_lower_and_however_few_answer() -> None:
+def test_an_active_master_is_joined_regardless_of_ids_and_quorum() -> None:
     s = Node(N1)
     outcome = zen(minimum_master_nodes=3).find_master(s, {N3: ping(master=N3)})
     assert sent(outcome) == [(N3, Join())]
@@ -139,7 +139,7 @@ def test_an_active_master_is_joined_whoever_is_lower_and_however_few_answer() ->
     assert outcome.state.target == N2
 
 
-def test_who_others_take_for_master_does_not_elect_itself_for_that_since_1_4() -> None:
+def test_since_1_4_a_node_ignores_reports_that_it_is_the_master() -> None:
     replies = {N1: ping(), N3: ping(master=N2)}
     assert zen("1.3").find_master(Node(N2), replies).state.leads
     assert zen("1.7").find_master(Node(N2), replies).state.target == N1
@@ -158,7 +158,7 @@ def test_before_2_nobody_waits_for_joins() -> None:
         assert sent(outcome) == [(id, Publish(new)) for id in (N2, N3) if id in nodes]
 
 
-def test_who_searches() -> None:
+def test_which_nodes_search_for_a_master() -> None:
     assert node(N1).searching
     assert not node(N1, master=N2).searching
     assert not node(N1, target=N2).searching
@@ -183,7 +183,7 @@ def test_a_join_times_out() -> None:
 # -- joining -------------------------------------------------------------------------------
 
 
-def test_a_master_publishes_who_has_joined_also_who_was_there_before() -> None:
+def test_a_master_publishes_new_and_previous_members() -> None:
     s = evolve(node(N1, master=N1), cluster=state(3, N1, N1, N2))
     for joiner, nodes in ((N3, (N1, N2, N3)), (N2, (N1, N2))):
         outcome = zen("2.x").join(s, Join(), joiner)
@@ -209,7 +209,7 @@ def test_a_candidate_collects_joins_also_while_it_pings() -> None:
 
 
 @pytest.mark.parametrize("s", [node(N1, master=N3), node(N1, target=N3)])
-def test_who_follows_or_joins_another_takes_no_joins(s: Node) -> None:
+def test_a_node_that_follows_or_joins_another_accepts_no_joins(s: Node) -> None:
     assert zen().join(s, Join(), N2) == Outcome(s)
     assert zen("1.7").join(Node(N1), Join(), N2) == Outcome(Node(N1))
 
@@ -217,7 +217,7 @@ def test_who_follows_or_joins_another_takes_no_joins(s: Node) -> None:
 # -- losing the master ---------------------------------------------------------------------
 
 
-def test_since_1_4_whoever_loses_the_master_looks_for_one() -> None:
+def test_since_1_4_a_node_that_loses_its_master_searches_for_one() -> None:
     s = node(N3, master=N1, pending=frozenset({NEW}))
     assert zen().node_or_master_gone(s, N1) == Outcome(node(N3))
     dropped = evolve(node(N3), cluster=state(3, N1, N2, N3))
@@ -281,7 +281,7 @@ def test_a_ping_of_another_master(version: str, theirs: int, gives_up: bool) -> 
 # -- the model as a whole ------------------------------------------------------------------
 
 
-def test_what_properties_see() -> None:
+def test_the_view_of_a_node() -> None:
     view = zen().view(evolve(node(N3, N1), cluster=evolve(NEW, updates=frozenset({UPDATE}))))
     assert (view.leads, view.follows, view.version, view.term) == (False, N1, 4, None)
     assert (view.committed, view.updates) == ({(4, (N1, 1))}, {UPDATE})
@@ -325,7 +325,7 @@ def test_a_cluster_in_operation_that_is_cut_once(search: Search) -> None:
     assert (exploration.counts.distinct, exploration.counts.transitions) == (2228, 4178)
 
 
-def test_what_the_documentation_promises_is_what_is_checked() -> None:
+def test_the_default_properties_are_the_documented_guarantees() -> None:
     assert [p.name for p in zen().promises()] == ["no_lasting_split_brain", "a_leader_is_elected"]
     assert set(zen().promises()) < set(Elasticsearch.properties)
     assert Elasticsearch.environment.budget == Budget(partitions=1)

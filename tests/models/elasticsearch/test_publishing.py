@@ -62,7 +62,7 @@ def test_in_two_phases_it_waits_for_minimum_master_nodes_minus_one_acks() -> Non
     assert sent(both) == [(N2, Commit(1, 4)), (N3, Commit(1, 4))]
 
 
-def test_a_master_that_commits_forgets_what_it_has_kept_of_others() -> None:
+def test_a_master_that_commits_discards_pending_states_of_others() -> None:
     s = node(N1, publishing=Publication(state(4)), pending=frozenset({OTHER}))
     assert zen().ack(s, Ack(1, 4), N2).state == evolve(node(N1, master=N1), cluster=state(4))
 
@@ -93,7 +93,7 @@ def test_commit_timeout_ends_the_publication_and_the_mastership() -> None:
     assert zen().commit_timeout(s) == Outcome(node(N1))
 
 
-def test_what_was_abandoned_is_committed_by_others_only() -> None:
+def test_an_abandoned_publication_is_committed_by_others_only() -> None:
     s = zen().rejoin(node(N1, master=N1, publishing=Publication(state(4))))
     assert s == node(N1, publishing=Publication(state(4), abandoned=True))
     outcome = zen().ack(s, Ack(1, 4), N2)
@@ -132,14 +132,14 @@ def test_which_states_are_taken(
         assert outcome == Outcome(evolve(s, cluster=new, master=new.master))
 
 
-def test_a_commit_applies_what_was_kept_and_drops_what_it_supersedes() -> None:
+def test_a_commit_applies_the_pending_state_and_drops_superseded_ones() -> None:
     later = state(5)
     s = node(N3, target=N1, joins=ALL, pending=frozenset({NEW, OLD, state(6, N2), later}))
     outcome = zen().commit(s, Commit(1, 4), N1)
     assert outcome == Outcome(evolve(node(N3, N1), cluster=NEW, pending=frozenset({later})))
 
 
-def test_a_commit_of_what_was_not_kept_or_no_longer_fits_changes_nothing_else() -> None:
+def test_a_commit_of_an_unknown_or_outdated_state_changes_nothing_else() -> None:
     s = node(N3, master=N1, pending=frozenset({OTHER}))
     assert zen().commit(s, Commit(1, 4), N1) == Outcome(s)
     assert zen().commit(s, Commit(1, 2), N1) == Outcome(s)
@@ -171,7 +171,7 @@ def test_in_one_phase_a_state_of_another_master_decides_by_version() -> None:
     assert zen().receive_state(s, Publish(NEW), N1) == Outcome(s)
 
 
-def test_a_request_to_rejoin_is_obeyed_by_whoever_has_a_master() -> None:
+def test_any_node_with_a_master_obeys_a_request_to_rejoin() -> None:
     for master in (N1, N3):
         assert zen().rejoin_request(node(N3, master), RejoinRequest(), N2).state.master is None
     s = node(N3, target=N2, joins=ALL)

@@ -1,4 +1,4 @@
-"""Eureka: what each call does to a registry, and a second model with the same counts."""
+"""Eureka: the effect of each call on a registry, and a second model with the same counts."""
 
 from collections.abc import Iterator
 from typing import Any
@@ -41,7 +41,7 @@ def test_a_registration_is_told_to_the_others():
     assert model.registered(server(A, OLD), evolve(OLD, data=3)).entry == Entry(1, 3)
 
 
-def test_a_renewal_of_what_the_server_does_not_know_is_answered_404():
+def test_a_renewal_of_an_unknown_instance_is_answered_404():
     model = Eureka()
     assert model.renew(ONE, server(A)) == ()
     assert model.renew(evolve(ONE, timestamp=2), server(A, OLD)) == ()
@@ -49,7 +49,7 @@ def test_a_renewal_of_what_the_server_does_not_know_is_answered_404():
     assert model.renew(ONE, server(A, OLD)) == Outcome(ONE, server=renewed)
 
 
-def test_a_cancellation_is_told_only_by_who_lists_the_instance():
+def test_only_a_server_that_lists_the_instance_replicates_a_cancellation():
     model = Eureka()
     assert model.cancelled(server(A), 1) == server(A)
     assert model.cancelled(server(A, OLD), 1) == server(A, None, Task(CANCEL))
@@ -163,7 +163,7 @@ def test_a_second_model_has_as_many_states(timestamps: int, threads: int) -> Non
     assert (report.verdict, report.distinct) == ("holds", len(met))
 
 
-def test_what_remembers_cancellations_registers_no_copy_of_them():
+def test_a_server_that_remembers_cancellations_rejects_cancelled_entries():
     model = RemembersCancels()
     s = model.remove(model.initial(A), Task(CANCEL, OLD))  # type: ignore[arg-type]
     assert model.enter(s, OLD).entry is None

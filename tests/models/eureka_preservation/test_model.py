@@ -35,7 +35,7 @@ def test_how_many_renewals_are_enough(instances, percent, interval, enough, bear
     assert (model.enough(instances + 1), model.bears(instances)) == (enough, bears)
 
 
-def test_who_does_not_renew_is_removed_and_not_expected():
+def test_an_instance_that_does_not_renew_is_removed_and_not_expected():
     (gone,) = EUREKA.evict(FULL, {N1: True, N2: True})
     assert gone.state == Server(SERVER, frozenset({N1, N2}), 3)
     (kept,) = ExpectsTheRemoved(nodes=3, renewal_percent_threshold=49).evict(

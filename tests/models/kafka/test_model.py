@@ -48,7 +48,7 @@ def test_the_last_one_in_sync_stays_so_or_another_leads_uncleanly() -> None:
     assert after_loss(unclean, controller(N1), N1) == {waits, *others}
 
 
-def test_who_left_a_small_isr_is_eligible() -> None:
+def test_a_replica_that_left_a_small_isr_is_eligible() -> None:
     """KIP-966. 2 have to be in sync."""
     (two,) = [one for one in states(ELIGIBLE.shrink_isr(controller(*ALL))) if N3 not in one.isr]
     assert two.elr == frozenset()
@@ -59,7 +59,7 @@ def test_who_left_a_small_isr_is_eligible() -> None:
     assert LeaderAndIsr(None, frozenset(), frozenset({N1, N2})) in gone
 
 
-def test_who_comes_back_without_its_tail_is_not_eligible() -> None:
+def test_a_replica_that_restarts_without_its_log_tail_is_not_eligible() -> None:
     back = Broker(N1)
     (outcome,) = [ELIGIBLE.register(back, controller(N2, leader=N2, elr=(N1,)))]
     assert dict(outcome.others)["controller"].state == LeaderAndIsr(N2, frozenset({N2}))
@@ -75,7 +75,7 @@ def test_the_lead_moves_within_the_isr() -> None:
     }
 
 
-def test_who_has_caught_up_is_in_sync_again() -> None:
+def test_a_replica_that_has_caught_up_rejoins_the_isr() -> None:
     s, leader = controller(N1, N2), broker(N1, 0, hw=1)
     assert KAFKA.expand_isr(s, {N1: leader, N3: broker(N3)}) == ()
     assert states(KAFKA.expand_isr(s, {N1: leader, N3: broker(N3, 0)})) == {LeaderAndIsr(N1, ALL)}

@@ -14,7 +14,7 @@ KAFKA = KafkaController()
 
 
 def done(outcome: object) -> tuple[Broker, ZooKeeper]:
-    """What one outcome leaves: of the broker, and of the store."""
+    """The states of the broker and the store after a single outcome."""
     assert isinstance(outcome, Outcome)
     return outcome.state, dict(outcome.others).get("zk")
 
@@ -25,7 +25,7 @@ def test_one_broker_wins() -> None:
     assert KAFKA.elect(Broker(N2), zk) == ()
 
 
-def test_who_has_been_replaced_does_not_write() -> None:
+def test_a_replaced_controller_does_not_write() -> None:
     """Although its client has connected again."""
     first, zk = done(KAFKA.elect(Broker(N1), KAFKA.zk(ZK)))
     _, zk = done(KAFKA.elect(Broker(N2), zk.expire(first.session)))
@@ -42,7 +42,7 @@ def test_a_state_that_has_changed_is_read_again() -> None:
     assert s.version == zk.get(s.session, STATE).version == 2
 
 
-def test_who_hears_of_another_controller_resigns() -> None:
+def test_a_controller_resigns_when_its_session_expires() -> None:
     s, zk = done(KAFKA.elect(Broker(N1), KAFKA.zk(ZK)))
     assert KAFKA.session_expired(s, zk) == ()
     assert KAFKA.session_expired(s, zk.expire(s.session)) == Outcome(evolve(s, epoch=None))

@@ -1,4 +1,4 @@
-"""Who is in sync in Kafka, each rule by one handler."""
+"""Kafka's ISR changes: each rule is tested on one handler."""
 
 from attrs import evolve
 
@@ -15,7 +15,7 @@ LEADER = Broker(N1, 0, N1, ready=True, caught_up=frozenset({N2, N3}))
 
 
 def other(outcome: object, name: str = "controller") -> object:
-    """What one outcome leaves of the other process."""
+    """The state of the other process after a single outcome."""
     assert isinstance(outcome, Outcome)
     return dict(outcome.others)[name]
 
@@ -59,7 +59,7 @@ def test_a_write_without_an_answer_is_recognised() -> None:
     assert KAFKA.alter_partition(lost.state, evolve(after, isr=ALL)) == ()
 
 
-def test_only_who_is_heard_from_joins() -> None:
+def test_only_a_broker_with_heartbeats_joins_the_isr() -> None:
     heard = frozenset({N1, N2})
     unheard = evolve(BEGIN, isr=heard, registered=heard)
     assert KAFKA.alter_partition(LEADER, unheard) == ()

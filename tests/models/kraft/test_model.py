@@ -19,7 +19,7 @@ def voter(epoch: int = 1, **fields: Any) -> Voter:
 
 
 def state(outcome: Any) -> Voter:
-    """What one outcome leaves."""
+    """The voter's state after a single outcome."""
     assert isinstance(outcome.state, Voter)
     return outcome.state
 
@@ -76,7 +76,7 @@ def test_a_leader_without_a_majority_resigns() -> None:
     assert Kraft(version="2.8").check_quorum(s, {}) == ()
 
 
-def test_a_follower_cuts_what_its_leader_lacks_then_fetches() -> None:
+def test_a_follower_truncates_divergent_entries_then_fetches() -> None:
     s = voter(2, log=(1, 1))
     (cut,) = map(state, KRAFT.fetch(s, {N2: (3, (1, 3), 2)}))
     assert (cut.log, cut.epoch, cut.leader, cut.role) == ((1,), 3, N2, Role.FOLLOWER)

@@ -60,7 +60,7 @@ def test_a_candidate_asks_for_promises_from_its_first_open_slot_on() -> None:
     same(MODEL.begin_ballot(s), after, *others(Prepare(4, 2)))
 
 
-def test_who_campaigns() -> None:
+def test_which_replicas_campaign() -> None:
     (begin,) = (h for h in handlers(MultiPaxos) if h.name == "begin_ballot")
     assert begin.when is not None and begin.limit is not None
     assert begin.when(replica()) and begin.when(replica(leader=N2, silent=True))
@@ -68,7 +68,7 @@ def test_who_campaigns() -> None:
     assert begin.limit(MODEL, replica()) and not begin.limit(MODEL, replica(1))
 
 
-def test_a_promise_reports_what_was_accepted_from_that_slot_on() -> None:
+def test_a_promise_reports_the_accepted_values_from_that_slot_on() -> None:
     s = leader(1, (1, 1, "a"), (2, 1, "b"), accepts=frozenset({(1, N2)}))
     after = replica(2, (1, 1, "a"), (2, 1, "b"), leader=N2)
     answer = Send(N2, Promise(2, frozenset({(2, 1, "b")})))
@@ -106,7 +106,7 @@ def test_a_hole_below_a_slot_that_is_known_to_be_chosen_is_filled_too() -> None:
     same(MODEL.promise(s, Promise(1, frozenset()), N2), after, *others(Accept(1, 1, NOOP)))
 
 
-def test_a_leader_that_leaves_holes_or_ignores_what_was_reported() -> None:
+def test_a_leader_that_leaves_holes_or_ignores_reported_values() -> None:
     told = Promise(4, frozenset({(2, 1, "b")}))
     after = leader(4, (2, 4, "b"))
     same(
@@ -157,7 +157,7 @@ def test_a_promise_that_holds_only_where_something_was_accepted() -> None:
     same(slot_by_slot.accept(s, Accept(1, 1, "a"), N3), s)
 
 
-def test_what_a_majority_has_accepted_is_chosen() -> None:
+def test_a_value_accepted_by_a_majority_is_chosen() -> None:
     s = leader(1, (1, 1, "a"), (2, 1, "b"))
     done = attrs.evolve(s, chosen=frozenset({(2, "b")}))
     same(MODEL.accepted(s, Accepted(1, 2), N3), done, *others(Chosen(2, "b")))
@@ -203,7 +203,7 @@ def test_slots_are_executed_in_order() -> None:
 # -- crashes and the failure detector ------------------------------------------------------
 
 
-def test_what_is_on_the_disk() -> None:
+def test_the_state_that_survives_a_crash() -> None:
     busy = leader(1, (1, 1, "a"), chosen=frozenset({(1, "a")}), accepts=frozenset({(2, N2)}))
     kept = replica(1, (1, 1, "a"), chosen=frozenset({(1, "a")}))
     assert wiped(busy) == kept

@@ -82,7 +82,7 @@ def test_a_lease_is_taken_from_the_present_leader_for_the_present_version() -> N
         same(MODEL.lease(s, msg, src), s)
 
 
-def test_who_accepts_gives_up_its_lease() -> None:
+def test_a_replica_that_accepts_gives_up_its_lease() -> None:
     """handle_begin."""
     s = follower(lease=1)
     same(MODEL.accept(s, Accept(1, 1, "c1.1"), N1), follower(VOTE), Send(N1, Accepted(1, 1)))
@@ -90,7 +90,7 @@ def test_who_accepts_gives_up_its_lease() -> None:
     same(MODEL.accept(newer, Accept(1, 1, "c1.1"), N1), newer)
 
 
-def test_who_promises_another_ballot_gives_up_its_lease() -> None:
+def test_a_replica_that_promises_another_ballot_gives_up_its_lease() -> None:
     promised = MODEL.prepare(follower(lease=1, reads=(0,)), Prepare(2, 1), N2)
     same(promised, follower(promised=2, leader=N2, reads=(0,)), Send(N2, Promise(2, frozenset())))
 
@@ -172,7 +172,7 @@ def test_a_leader_whose_command_is_not_accepted_calls_an_election() -> None:
 # -- reads ---------------------------------------------------------------------------------
 
 
-def test_whoever_holds_a_lease_answers_with_its_own_version() -> None:
+def test_a_lease_holder_answers_with_its_own_version() -> None:
     """is_readable."""
     s = follower(lease=1)
     same(MODEL.read(s), follower(lease=1, reads=(0,)))
@@ -186,7 +186,7 @@ def test_a_crash_ends_a_lease() -> None:
     assert wiped(follower(VOTE, lease=1, reads=(0,))) == follower(VOTE, leader=None)
 
 
-def test_views_and_what_is_promised() -> None:
+def test_views_and_default_properties() -> None:
     view = MODEL.view(follower(VOTE, chosen=frozenset({(1, "c1.1")}), reads=(0, 1)))
     assert (view.version, view.reads, view.follows) == (1, (0, 1), N1)
     promised = {consensus.agreement, election_safety, linearizable_reads}

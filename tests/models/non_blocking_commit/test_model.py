@@ -100,7 +100,7 @@ def test_the_coordinator_aborts_where_one_that_is_asked_has_died() -> None:
 # -- participants --------------------------------------------------------------------------
 
 
-def test_a_participant_votes_once_and_who_votes_no_aborts() -> None:
+def test_a_participant_votes_once_and_aborts_if_it_votes_no() -> None:
     """sendVote, abortOnVote."""
     yes = Outcome(p(voted=True), [Send(C, Yes())])
     no = Outcome(p(decision=ABORT), [Send(C, No())])
@@ -144,7 +144,7 @@ def test_a_decision_is_heard_once_and_an_abort_of_ones_own_stays() -> None:
             same(model.decision_arrives(aborted, Decision(outcome), C), after)
 
 
-def test_to_abort_needs_a_dead_coordinator_and_nobody_alive_who_has_heard() -> None:
+def test_an_abort_needs_a_dead_coordinator_and_no_informed_survivor() -> None:
     """abortOnTimeout."""
     for s in (p(), p(voted=True)):
         same(MODEL.decision_is_overdue(s, {P2: ""}), evolve(s, decision=ABORT))
@@ -157,7 +157,7 @@ def test_to_abort_needs_a_dead_coordinator_and_nobody_alive_who_has_heard() -> N
     assert not enabled("decision_is_overdue", c())
 
 
-def test_what_others_find() -> None:
+def test_the_decision_that_a_process_reports_to_others() -> None:
     assert MODEL.known(p(heard=COMMIT)) == COMMIT
     assert MODEL.known(p(decision=ABORT)) == "", "nobody waits for an abort of its own"
     assert MODEL.known(c(decision=COMMIT)) == COMMIT

@@ -60,7 +60,7 @@ def test_a_cancelled_commit_is_acknowledged_without_the_standby():
         ("maximum_lag_on_failover=33554432", "write_size"),
     ],
 )
-def test_a_verdict_states_what_it_does_not_cover(setting, caveat, command):
+def test_a_verdict_states_its_caveats(setting, caveat, command):
     assert command("check", "patroni", "--nodes", "2", "--partitions", "0", "--set", setting) == 0
     assert caveat in command.out
 

@@ -42,7 +42,7 @@ def same(outcome: Any, state: Any, *sends: Send) -> None:
 
 
 def choices(outcomes: Outcomes) -> tuple[Outcome, ...]:
-    """What may happen, each possibility once."""
+    """The possible outcomes, as a tuple."""
     return outcomes if isinstance(outcomes, tuple) else (outcomes,)
 
 
@@ -67,7 +67,7 @@ def test_numbers_of_two_proposers_differ() -> None:
     assert [shared.next_ballot(Proposer(id, 1)) for id in (P1, P2)] == [2, 2]
 
 
-def test_a_proposer_begins_with_a_new_number_and_drops_what_it_was_about() -> None:
+def test_a_proposer_begins_with_a_new_number_and_abandons_its_old_ballot() -> None:
     """2.2, phase 1a."""
     same(MODEL.begin_ballot(Proposer(P1)), preparing(1), *to_all(Prepare(1)))
     busy = Proposer(P1, 1, value="v2", accepts=frozenset({A1}))
@@ -149,7 +149,7 @@ def test_an_acceptor_that_breaks_its_promise_or_does_not_raise_it() -> None:
     same(low, Acceptor(A1, 1, (2, "v2")), Send(P2, Accepted(2)))
 
 
-def test_an_acceptor_that_refuses_what_it_has_not_promised() -> None:
+def test_an_acceptor_that_refuses_ballots_without_its_promise() -> None:
     """2.2, phase 2b: only a higher promise is a reason to refuse. MyPaxos asks for the same."""
     strict = bugs.RefusesNewerBallots()
     s = Acceptor(A1, 1)
@@ -159,7 +159,7 @@ def test_an_acceptor_that_refuses_what_it_has_not_promised() -> None:
     assert set(MODEL.properties) - set(MODEL.promises()) == {no_needless_ballot, *REFINEMENTS}
 
 
-def test_what_a_quorum_has_accepted_is_chosen_and_told() -> None:
+def test_a_value_accepted_by_a_quorum_is_chosen_and_announced() -> None:
     """2.3: the distinguished learner tells the other learners."""
     asking = Proposer(P1, 1, value="v1")
     one = MODEL.accepted(asking, Accepted(1), A2)
@@ -172,7 +172,7 @@ def test_what_a_quorum_has_accepted_is_chosen_and_told() -> None:
     same(MODEL.accepted(two.state, Accepted(1), A1), two.state)
 
 
-def test_who_is_told_learns_and_begins_no_more() -> None:
+def test_a_proposer_that_learns_the_value_begins_no_more_ballots() -> None:
     told = MODEL.chosen(preparing(1, A1), Chosen("v2"), P2)
     same(told, preparing(1, A1, learned=frozenset({"v2"})))
     (begin,) = (h for h in handlers(Paxos) if h.name == "begin_ballot")
@@ -189,7 +189,7 @@ def test_who_is_told_learns_and_begins_no_more() -> None:
 # -- crashes -------------------------------------------------------------------------------
 
 
-def test_what_is_on_the_disk() -> None:
+def test_the_state_that_survives_a_crash() -> None:
     """2.5: an acceptor's promise and vote, and the highest number that a proposer has used."""
     assert wiped(Acceptor(A1, 3, (2, "v1"))) == Acceptor(A1, 3, (2, "v1"))
     busy = Proposer(P1, 3, True, frozenset({A1}), frozenset({(1, "v1")}), "v1", frozenset({A1}))
@@ -204,7 +204,9 @@ def test_what_is_on_the_disk() -> None:
         (bugs.LosesDisk(), Acceptor(A1), Acceptor(A1)),
     ],
 )
-def test_what_an_acceptor_forgets(model: Paxos, after: Acceptor, promised: Acceptor) -> None:
+def test_the_state_that_an_acceptor_loses_in_a_restart(
+    model: Paxos, after: Acceptor, promised: Acceptor
+) -> None:
     same(model.restart(Acceptor(A1, 3, (2, "v1"))), after)
     same(model.restart(Acceptor(A1, 3)), promised)
 

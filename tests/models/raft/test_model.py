@@ -32,7 +32,7 @@ E1, E2 = Entry(1), Entry(2)
 
 
 def server(id: Id, term: int, *log: int, role: Role = FOLLOWER, **fields: Any) -> Server:
-    """A server whose log has entries of these terms; who leads or stands has voted for itself."""
+    """A server whose log has entries of these terms. A leader or candidate has voted for itself."""
     if role in (CANDIDATE, LEADER):
         fields = {"voted": id, **fields}
     return Server(id, term=term, log=tuple(map(Entry, log)), role=role, **fields)
@@ -52,7 +52,7 @@ def both(a: Id, b: Id, message: Any) -> tuple[Send, Send]:
 
 
 @pytest.mark.parametrize("role", list(Role))
-def test_whoever_hears_of_a_higher_term_follows_in_it(role: Role) -> None:
+def test_a_server_that_sees_a_higher_term_becomes_a_follower_in_it(role: Role) -> None:
     """5.1: if a server's term is smaller it is updated; a candidate or leader reverts to follower."""
     s = server(N1, 1, 1, role=role, votes=frozenset({N2}), match=frozenset({(N2, 1)}), commit=1)
     expected = server(N1, 2, 1, commit=1)
@@ -88,7 +88,7 @@ def test_a_leader_has_no_election_timer_and_terms_end_with_the_scope() -> None:
     assert [timer.limit(Raft(terms=3), server(N1, term)) for term in (2, 3)] == [True, False]
 
 
-def test_a_vote_goes_to_the_first_who_asks() -> None:
+def test_a_vote_goes_to_the_first_candidate_that_asks() -> None:
     """5.2: each server votes for at most one candidate in a given term, first come, first served."""
     s, ask = server(N3, 1), RequestVote(1, 0, 0)
     model = Raft()
@@ -286,7 +286,7 @@ def test_a_refusal_that_is_counted() -> None:
         ((1, 2, 2), (1, 2, 2), 2),  # what follows stays
     ],
 )
-def test_what_conflicts_is_cut_off_and_what_is_missing_appended(
+def test_conflicting_entries_are_truncated_and_missing_ones_appended(
     log: tuple[int, ...], after: tuple[int, ...], match: int
 ) -> None:
     """Figure 2, AppendEntries 3 and 4; the reply tells what is the same as the leader's."""
@@ -300,13 +300,13 @@ def test_a_late_message_that_cuts_the_log() -> None:
     assert Raft().append_entries(s, late, N1).state.log == (E2, E2)
 
 
-def test_a_heartbeat_acknowledges_only_what_it_has_verified() -> None:
+def test_a_heartbeat_acknowledges_only_the_verified_prefix() -> None:
     s, beat = server(N3, 2, 1), AppendEntries(2, 0, 0)
     same(Raft().append_entries(s, beat, N1), s)
     same(bugs.AcknowledgesWholeLog().append_entries(s, beat, N1), s, Send(N1, AppendReply(2, 1)))
 
 
-def test_only_what_may_count_is_acknowledged() -> None:
+def test_only_entries_that_can_count_for_a_commit_are_acknowledged() -> None:
     """An entry of an earlier term cannot be committed by counting; a heartbeat brings nothing new."""
     s = server(N3, 2, 1, 2)
     same(Raft().append_entries(s, AppendEntries(2, 2, 2), N1), s)
@@ -321,7 +321,7 @@ def test_only_what_may_count_is_acknowledged() -> None:
 @pytest.mark.parametrize(
     ("prev", "commit", "expected"), [(0, 2, 0), (1, 2, 1), (2, 1, 1), (2, 2, 2)]
 )
-def test_a_follower_commits_what_is_committed_and_verified(
+def test_a_follower_commits_only_committed_and_verified_entries(
     prev: int, commit: int, expected: int
 ) -> None:
     """Figure 2, AppendEntries 5: min(leaderCommit, index of last new entry)."""
@@ -392,12 +392,12 @@ def test_a_commit_index_that_falls(told: int, falls_to: int) -> None:
     assert Raft().append_entries(s, late, N1).state.commit == max(1, told)
 
 
-def test_what_a_reply_tells_beyond_the_log_is_kept() -> None:
+def test_a_match_index_beyond_the_log_is_kept() -> None:
     s = server(N1, 2, role=LEADER)
     same(Raft().append_reply(s, AppendReply(2, 1), N2), evolve(s, match=frozenset({(N2, 1)})))
 
 
-def test_replies_of_another_term_or_to_who_leads_no_more_mean_nothing() -> None:
+def test_replies_of_another_term_or_to_a_former_leader_are_ignored() -> None:
     for s in (server(N1, 2, 2, role=LEADER), server(N1, 1, 1), server(N1, 1, 1, role=CANDIDATE)):
         same(Raft().append_reply(s, AppendReply(1, 1), N2), s)
 
@@ -422,7 +422,7 @@ def test_pre_vote_asks_before_it_goes_on_to_a_term() -> None:
     same(five, evolve(standing, votes=frozenset({N2})))
 
 
-def test_who_would_vote() -> None:
+def test_which_servers_grant_a_pre_vote() -> None:
     """9.6: only if the log is up to date and no leader has been heard for an election timeout."""
     model = Raft(pre_vote=True, timers="detector")
     s, yes = server(N3, 1, 1), Send(N1, PreVoteReply(2))
@@ -439,7 +439,7 @@ def test_who_would_vote() -> None:
     same(Raft(pre_vote=True).pre_vote_asked(voted, PreVote(2, 1, 1), N1), voted, yes)
 
 
-def test_who_hears_a_leader_ignores_candidates() -> None:
+def test_a_server_that_hears_a_leader_ignores_candidates() -> None:
     """4.2.3: it does not update its term or grant its vote."""
     ask, model = RequestVote(2, 0, 0), Raft(check_quorum=True, timers="detector")
     hears = server(N3, 1, leader=N1)
@@ -546,7 +546,7 @@ def test_bounds_of_the_scope() -> None:
     assert Raft(entries=2).client_request(server(N1, 1, 1, role=LEADER)) != ()
 
 
-def test_who_is_alike() -> None:
+def test_which_servers_are_symmetric() -> None:
     assert Raft().symmetric() == ((N1, N2, N3),)
     assert Raft(start="settled").symmetric() == ((N2, N3),)
     assert Raft(start="figure-8").symmetric() == ()
@@ -561,7 +561,7 @@ def test_who_is_alike() -> None:
         (bugs.LeadsBeforeDisk(), "the leader's own"),
     ],
 )
-def test_what_is_on_disk_before_a_message_leaves(model: Raft, late: str) -> None:
+def test_state_is_synced_before_a_message_is_sent(model: Raft, late: str) -> None:
     """Figure 2: persistent state is updated on stable storage before responding to RPCs."""
     votes = [
         model.request_vote(server(N3, 1), RequestVote(1, 0, 0), N1),

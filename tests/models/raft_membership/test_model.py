@@ -51,7 +51,7 @@ def test_the_last_configuration_in_the_log_is_in_force_committed_or_not() -> Non
 
 
 def test_votes_and_entries_need_a_majority_of_the_configuration_in_force() -> None:
-    """4.1, 4.2.2: whoever is no member counts for nothing, the leader included."""
+    """4.1, 4.2.2: a non-member does not count, even if it is the leader."""
     model = RaftMembership(nodes=4)
     s = server(N1, config(N2, N3, N4), role=CANDIDATE)
     assert not model.enough(s, frozenset({N1, N2}))
@@ -195,8 +195,8 @@ def test_in_etcd_a_change_waits_until_the_one_before_is_applied() -> None:
     assert bugs.ChangesWhilePending(in_force="applied").change_servers(s) != ()
 
 
-def test_in_etcd_nobody_stands_before_what_is_committed_is_applied() -> None:
-    """etcd's raft, hup: hasUnappliedConfChanges. What is not known to be committed does not count."""
+def test_in_etcd_no_server_campaigns_before_committed_changes_are_applied() -> None:
+    """etcd's raft, hup: hasUnappliedConfChanges. Only entries known to be committed count."""
     model = RaftMembership(in_force="applied")
     s = server(N2, OWN, config(N1, N2), OWN, role=Role.FOLLOWER, commit=2, applied=1)
     assert model.campaign(s) == Outcome(s)
@@ -207,7 +207,7 @@ def test_in_etcd_nobody_stands_before_what_is_committed_is_applied() -> None:
     assert RaftMembership().campaign(s).state.role is CANDIDATE
 
 
-def test_who_is_being_removed_stands_until_that_is_committed() -> None:
+def test_a_server_campaigns_until_its_removal_is_committed() -> None:
     """4.2.2: it may still be needed."""
     s = server(N1, OWN, config(N2), role=Role.FOLLOWER, commit=1)
     assert RaftMembership().campaign(s) == Outcome(s)
@@ -222,7 +222,7 @@ def test_who_is_being_removed_stands_until_that_is_committed() -> None:
     assert model.campaign(known) == Outcome(known)
 
 
-def test_who_was_removed_may_come_back_with_an_empty_disk() -> None:
+def test_a_removed_server_may_return_with_an_empty_disk() -> None:
     removed = server(N3, OWN, config(N1, N2), role=Role.FOLLOWER)
     assert "restart" not in {handler.kind for handler in handlers(RaftMembership)}
     model = bugs.RemovedLosesDisk()
@@ -231,7 +231,7 @@ def test_who_was_removed_may_come_back_with_an_empty_disk() -> None:
     assert model.restart(stays) == Outcome(stays)
 
 
-def test_whom_a_candidate_needs_is_seen() -> None:
+def test_the_view_shows_the_electors_of_a_candidate() -> None:
     model = RaftMembership(nodes=4)
     joint = server(N1, config(N1, N4, old={N1, N2, N3}))
     assert model.view(joint).electors == (frozenset({N1, N2, N3}), frozenset({N1, N4}))
@@ -257,7 +257,7 @@ def test_where_a_run_begins() -> None:
     assert RaftMembership(start="fresh").initial(N1) == Member(N1)
 
 
-def test_who_is_alike() -> None:
+def test_which_servers_are_symmetric() -> None:
     assert RaftMembership(start="fresh").symmetric() == ((N1, N2, N3),)
     assert RaftMembership().symmetric() == ((N2, N3),)
     assert RaftMembership(nodes=4, target="1 4").symmetric() == ((N2, N3),)

@@ -50,7 +50,7 @@ def test_a_read_waits_for_a_majority_that_answers_a_new_round() -> None:
     assert five.state == evolve(asked.state, answered=frozenset({N2}))
 
 
-def test_the_answer_is_what_is_committed_now() -> None:
+def test_a_read_returns_the_currently_committed_version() -> None:
     """6.4, step 5: and reads are answered in turn."""
     s = reader(N1, commit=2, round=1, reading=True, reads=(0,))
     answered: Any = RaftReads().heartbeat_reply(s, HeartbeatReply(1, 1), N3)
@@ -74,7 +74,7 @@ def test_local_reads_are_answered_at_once() -> None:
     )
 
 
-def test_who_answers_a_heartbeat_follows() -> None:
+def test_a_server_that_answers_a_heartbeat_becomes_a_follower() -> None:
     s = reader(N3, role=Role.CANDIDATE, votes=frozenset({N2}))
     reply = [Send(N1, HeartbeatReply(1, 4))]
     follows = reader(N3, role=FOLLOWER)
@@ -88,7 +88,7 @@ def test_who_answers_a_heartbeat_follows() -> None:
     assert promised.state == evolve(follows, promise=Promise(N1, 1, 4))
 
 
-def test_who_no_longer_leads_answers_no_reads() -> None:
+def test_a_former_leader_answers_no_reads() -> None:
     s = reader(N1, round=2, answered=frozenset({N2}), reading=True, reads=(0,))
     deposed: Any = RaftReads().append_entries(s, AppendEntries(2, 0, 0), N2)
     state = deposed.state
@@ -130,7 +130,7 @@ def test_a_lease_is_renewed_and_ends() -> None:
     assert renew(s) and not renew(evolve(s, role=FOLLOWER))
 
 
-def test_who_has_promised_elects_nobody_else() -> None:
+def test_a_server_that_has_granted_a_lease_elects_no_other() -> None:
     """6.4.1: for an election timeout."""
     model = RaftReads(reads="lease")
     s = reader(N3, role=FOLLOWER, promise=Promise(N1, 1, 1))
@@ -177,7 +177,7 @@ def test_a_leader_has_another_server_stand_for_election() -> None:
     assert not deposed.state.transferring
 
 
-def test_who_is_told_to_stands_and_is_elected_in_spite_of_promises() -> None:
+def test_a_transfer_target_campaigns_and_is_elected_despite_leases() -> None:
     """3.10: TimeoutNow is as if the election timer had run out."""
     model, promise = RaftReads(reads="lease"), Promise(N1, 1, 1)
     s = reader(N2, role=FOLLOWER, promise=promise)
@@ -192,7 +192,7 @@ def test_who_is_told_to_stands_and_is_elected_in_spite_of_promises() -> None:
     assert model.transfer_vote(voter, ask, N2) == voted
 
 
-def test_who_hands_over_answers_no_more_by_its_lease() -> None:
+def test_a_leader_that_transfers_leadership_stops_lease_reads() -> None:
     s = reader(N1, commit=2, round=1, answered=frozenset({N2}), transferring=True)
     assert RaftReads(reads="lease").read(s) == ()
     held: Any = bugs.KeepsLeaseInTransfer(reads="lease").read(s)
@@ -200,7 +200,7 @@ def test_who_hands_over_answers_no_more_by_its_lease() -> None:
     assert RaftReads(reads="local").read(s) != ()
 
 
-def test_where_a_run_begins_and_what_is_seen() -> None:
+def test_the_initial_state_and_the_view() -> None:
     model = RaftReads()
     first = (Entry(1, NOOP),)
     assert model.initial(N1) == Reader(N1, 1, N1, first, LEADER, 1)

@@ -26,7 +26,7 @@ def both(message: Any) -> list[Send]:
     return [Send(N2, message), Send(N3, message)]
 
 
-def test_a_server_compacts_what_it_knows_to_be_committed() -> None:
+def test_a_server_compacts_up_to_its_commit_index() -> None:
     """7: each server takes snapshots independently, covering just the committed entries."""
     s = server(N3, 1, 1, 1, 1, commit=2)
     assert MODEL.compact(s) == Outcome(evolve(s, base=2))
@@ -35,7 +35,7 @@ def test_a_server_compacts_what_it_knows_to_be_committed() -> None:
     assert not compact.when(evolve(s, base=2)) and not compact.when(server(N3, 1, 1))
 
 
-def test_a_leader_sends_its_snapshot_to_who_needs_what_it_has_discarded() -> None:
+def test_a_leader_sends_its_snapshot_in_place_of_compacted_entries() -> None:
     """7: the leader uses InstallSnapshot for followers that are too far behind."""
     s = server(N1, 2, 1, 2, commit=1, role=LEADER)
     assert MODEL.compact(s) == Outcome(evolve(s, base=1), both(InstallSnapshot(2, (E1,))))
@@ -55,7 +55,7 @@ def test_a_new_leader_sends_its_snapshot_and_the_rest_of_its_log() -> None:
     assert InstallSnapshot not in {type(send.message) for send in none.sends}
 
 
-def test_what_is_committed_is_told_after_each_prefix_that_is_left() -> None:
+def test_the_commit_index_is_sent_after_each_remaining_prefix() -> None:
     s = server(N1, 2, 1, 2, base=1, role=LEADER)
     told: Any = MODEL.append_reply(s, AppendReply(2, 2), N2)
     assert list(told.sends) == [
@@ -71,7 +71,7 @@ def test_a_snapshot_of_an_older_term_is_refused() -> None:
 
 
 def test_a_snapshot_that_is_not_newer_changes_nothing_but_the_leader() -> None:
-    """Figure 13, 5: what is discarded are snapshots with a smaller index."""
+    """Figure 13, 5: only snapshots with a smaller index are discarded."""
     s = server(N3, 1, 1, 1, base=1, role=CANDIDATE, voted=N3)
     got: Any = MODEL.install_snapshot(s, InstallSnapshot(2, (E1,)), N1)
     assert got.state == server(N3, 2, 1, 1, base=1)
@@ -93,7 +93,9 @@ def test_a_snapshot_that_is_not_newer_changes_nothing_but_the_leader() -> None:
         ((1, 2, 2), (1, 2, 2)),  # 6: and what follows is retained
     ],
 )
-def test_what_follows_a_snapshot_is_retained(log: tuple[int, ...], after: tuple[int, ...]) -> None:
+def test_entries_after_a_snapshot_are_retained(
+    log: tuple[int, ...], after: tuple[int, ...]
+) -> None:
     """Figure 13, 6 to 8: only if the log has the last entry covered; else it is discarded."""
     snapshot = InstallSnapshot(2, (E1, E2))
     got: Any = MODEL.install_snapshot(server(N3, 1, *log, role=CANDIDATE), snapshot, N1)
@@ -108,7 +110,7 @@ def test_a_snapshot_takes_no_commit_index_back() -> None:
     assert got.state == evolve(s, base=1)
 
 
-def test_who_comes_back_has_its_snapshot_and_knows_it_to_be_committed() -> None:
+def test_a_restarted_server_has_its_snapshot_and_knows_it_to_be_committed() -> None:
     """7: a snapshot is on stable storage."""
     s = wiped(server(N3, 2, 1, 2, base=1, commit=2))
     assert s == server(N3, 2, 1, 2, base=1, commit=0)
@@ -133,7 +135,7 @@ def test_a_previous_entry_that_is_compacted_is_the_same(prev: tuple[int, int]) -
 def test_a_previous_entry_that_is_taken_for_a_conflict(
     prev: tuple[int, int], left: tuple[int, ...]
 ) -> None:
-    """openraft issue 511: what is not known to be committed is looked up, and not found."""
+    """openraft issue 511: an entry not known to be committed is looked up, and not found."""
     s = server(N3, 2, 1, 1, 2, base=2, commit=0)
     got: Any = MODEL.append_entries(s, AppendEntries(2, *prev), N1)
     assert got.state == server(N3, 2, *left, base=2, commit=0)
@@ -142,7 +144,7 @@ def test_a_previous_entry_that_is_taken_for_a_conflict(
 @pytest.mark.parametrize(
     ("prev", "left"), [((2, 2), (1,)), ((3, 2), (1, 1)), ((4, 2), (1, 1, 1)), ((5, 2), (1, 1, 1))]
 )
-def test_what_conflicts_is_deleted_before_it_is_refused(
+def test_conflicting_entries_are_deleted_before_the_refusal(
     prev: tuple[int, int], left: tuple[int, ...]
 ) -> None:
     """Figure 2, AppendEntries 2, and openraft: from the entry that conflicts on."""
@@ -157,8 +159,8 @@ def test_entries_of_an_older_term_are_refused() -> None:
     assert MODEL.append_entries(s, AppendEntries(1, 2, 1), N1).state == s
 
 
-def test_where_a_run_begins_and_what_is_seen() -> None:
-    """What a snapshot covers is applied, whatever is known of what is committed."""
+def test_the_initial_state_and_the_view() -> None:
+    """Entries in a snapshot are applied, regardless of the commit index."""
     first = (Entry(1, NOOP),)
     assert RaftSnapshots().initial(N2) == Compacted(N2, 1, N1, first, FOLLOWER, 1)
     view = MODEL.view(server(N3, 2, 1, 1, 2, base=2, commit=0))

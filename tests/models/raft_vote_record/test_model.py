@@ -54,7 +54,7 @@ def test_a_crash_between_the_two_writes_leaves_a_vote_never_given(term: int) -> 
     assert (torn.state, torn.sends) == (voter(3, N1, N1), ())
 
 
-def test_what_is_forgotten_in_that_crash() -> None:
+def test_the_state_that_a_torn_write_loses() -> None:
     s = voter(2, N1, N1, role=Role.CANDIDATE, votes=frozenset({N2}), commit=1)
     _, torn = RaftVoteRecord(**TORN).request_vote(s, RequestVote(3, 1, 2), N2)
     assert torn.state == wiped(voter(3, N1, N1))

@@ -55,7 +55,7 @@ def test_a_master_that_is_told_of_its_successor_copies_it():
     # Also where not the successor says it, but who has heard of it (UPDATE).
     informed = node(M2, owner=R1, owner_epoch=4)
     assert after(MODEL.ping(node(M1), headers(informed))).master == R1
-    # Who has no part in it waits for the successor's own word.
+    # An uninvolved node waits for the successor's own announcement.
     assert MODEL.ping(node(M3), headers(informed)) == ()
 
 
@@ -161,7 +161,7 @@ def test_a_majority_of_votes_makes_a_master():
         ({"save": False}, set()),
     ],
 )
-def test_what_a_restart_keeps(settings: dict[str, bool], kept: set[Any]):
+def test_the_data_that_survive_a_restart(settings: dict[str, bool], kept: set[Any]):
     s = after(MODEL.write(node(M1)))
     assert s.updates == {DATA_SET, (M1, 1)}
     restarted = after(RedisCluster(**settings).restart(s))

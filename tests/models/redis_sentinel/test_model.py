@@ -33,7 +33,7 @@ def sentinel(id: Id = S1, master: Id = R1, **fields: Any) -> Sentinel:
 
 
 def states(outcomes: Any) -> list[Any]:
-    """What may become of a process."""
+    """The possible next states of a process."""
     return [one.state for one in (outcomes if isinstance(outcomes, tuple) else (outcomes,))]
 
 
@@ -51,7 +51,7 @@ def test_a_failover_needs_the_quorum_and_begins_with_an_own_vote() -> None:
     assert MODEL.start_failover(s, {S2: not_yet, S3: not_yet}) == ()
     (begun,) = states(MODEL.start_failover(s, {S2: agrees, S3: not_yet}))
     assert (begun.failover, begun.failover_epoch, begun.leader) == (WAIT_START, 1, S1)
-    # Who means another address says nothing of this master.
+    # A reply about another address says nothing about this master.
     assert MODEL.start_failover(s, {S2: evolve(agrees, address=R2), S3: not_yet}) == ()
     # Another one may have heard of a vote in this epoch before it votes itself.
     voted = Opinion(R1, True, S2, 1)
@@ -109,14 +109,14 @@ def test_only_a_newer_configuration_is_taken_over() -> None:
     assert states(MODEL.hello(s, {S2: Hello(0, R2, 2)})) == [sentinel(master=R2, config_epoch=2)]
 
 
-def test_an_instance_obeys_and_discards_what_its_master_does_not_have() -> None:
+def test_an_instance_obeys_and_discards_writes_that_its_master_lacks() -> None:
     idle = Command(NONE, R2, None, False, 1)
     old = Instance(R1, writes=((R1, 1),))
     replies = {S1: idle, R2: Info(None, 0, True)}
     (demoted,) = states(MODEL.replicaof(old, replies))
     assert demoted.replica_of == R2
     assert states(MODEL.replicate(demoted, {R2: ()})) == [Instance(R1, R2)]
-    # Who is promoted by another sentinel is left alone until that has told so.
+    # An instance that another sentinel promotes is left alone until that sentinel announces it.
     promoting = Command(WAIT_PROMOTION, R2, R1, False, 0)
     assert MODEL.replicaof(old, {**replies, S2: promoting}) == ()
     assert states(MODEL.replicaof(Instance(R1, R2), {S2: promoting})) == [Instance(R1)]
@@ -136,7 +136,7 @@ def test_a_master_without_replicas_refuses_writes_if_it_is_told_to() -> None:
     ("knobs", "kept"),
     [({"appendonly": True}, [2]), ({}, [0, 1, 2]), ({"save": False}, [0])],
 )
-def test_a_restart_keeps_what_is_in_the_files(knobs: dict[str, bool], kept: list[int]) -> None:
+def test_a_restart_keeps_the_persisted_writes(knobs: dict[str, bool], kept: list[int]) -> None:
     master = Instance(R1, writes=((R1, 1), (R1, 2)))
     after = states(RedisSentinel(**knobs).load(master))
     assert [len(one.writes) for one in after] == kept
@@ -147,7 +147,7 @@ def test_a_priority_is_a_number() -> None:
         RedisSentinel(replica_priority="high")
 
 
-def test_what_changes_nothing_is_no_step() -> None:
+def test_an_event_without_an_effect_is_not_a_step() -> None:
     assert MODEL.hello(sentinel(), {S2: Hello(0, R1, 0)}) == ()
     assert MODEL.count_replicas(Instance(R1), {R2: Info(R1, 0, True)}) == ()
 

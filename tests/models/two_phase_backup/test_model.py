@@ -56,14 +56,14 @@ def test_a_resource_manager_prepares_or_aborts() -> None:
     assert enabled("prepare") == enabled("abort_before_vote") == {("rm", WORKING)}
 
 
-def test_a_resource_manager_does_what_was_decided() -> None:
+def test_a_resource_manager_follows_the_decision() -> None:
     assert MODEL.obey(rm(PREPARED), {TM: COMMITTED}) == (Outcome(rm(COMMITTED)),)
     assert MODEL.obey(rm(), {BTM: ABORTED}) == (Outcome(rm(ABORTED)),)
     assert MODEL.obey(rm(PREPARED), {}) == ()
     assert enabled("obey") == {("rm", WORKING), ("rm", PREPARED)}
 
 
-def test_only_what_was_told_is_seen() -> None:
+def test_only_an_announced_decision_is_visible() -> None:
     said = {phase: MODEL.told(Manager(TM, phase)) for phase in Phase}
     assert {phase for phase in Phase if said[phase]} == {COMMITTED, ABORTED}
     assert said[COMMITTED] is COMMITTED and said[ABORTED] is ABORTED
@@ -93,7 +93,7 @@ def test_one_resource_manager_may_fail_before_its_end() -> None:
         ((COMMITTED, FAILED, PREPARED), [COMMITTING], [COMMITTING, ABORTING]),
     ],
 )
-def test_a_decision_is_made_by_what_is_seen(
+def test_a_decision_follows_from_the_visible_phases(
     seen: tuple[Phase, ...], decisions: list[Phase], without: list[Phase]
 ) -> None:
     replies = dict(zip((R1, R2, R3), seen, strict=True))
@@ -110,7 +110,7 @@ def test_silence_is_taken_for_a_failure() -> None:
     assert (outcome.state.phase, outcome.note) == (ABORTING, "rm3 failed")
 
 
-def test_what_who_decides_looks_at() -> None:
+def test_the_phases_that_a_deciding_manager_sees() -> None:
     assert enabled("decide") == {("tm", WORKING), ("btm", WORKING)}
     assert MODEL.seen(rm(WORKING)) is WORKING
     assert MODEL.seen(Manager(TM, FAILED)) is FAILED

@@ -84,13 +84,13 @@ def test_a_participant_forces_its_record_and_votes_yes_or_aborts_and_votes_no() 
     assert unforced == Outcome(rm(PREPARED), [Send(TM, Yes())])
 
 
-def test_who_has_voted_does_not_vote_again_and_who_has_aborted_says_no() -> None:
+def test_a_participant_votes_once_and_votes_no_after_an_abort() -> None:
     same(BASIC.prepare(rm(ABORTED), Prepare(), TM), rm(ABORTED), Send(TM, No()))
     for phase in (PREPARED, COMMITTED):
         same(BASIC.prepare(rm(phase, phase), Prepare(), TM), rm(phase, phase))
 
 
-def test_who_has_not_voted_may_abort_by_itself() -> None:
+def test_a_participant_may_abort_by_itself_before_it_votes() -> None:
     same(BASIC.abort_before_vote(rm()), rm(ABORTED))
 
 
@@ -149,7 +149,7 @@ def test_a_decision_that_is_not_forced_or_not_kept_until_all_have_acknowledged()
     ("model", "commit_acked", "abort_acked"),
     [(BASIC, True, True), (ABORT, True, False), (COMMIT, False, True)],
 )
-def test_a_participant_forces_and_acknowledges_what_is_not_presumed(
+def test_a_participant_forces_and_acknowledges_a_decision_that_is_not_presumed(
     model: TwoPhaseCommit, commit_acked: bool, abort_acked: bool
 ) -> None:
     prepared = rm(PREPARED, PREPARED)
@@ -201,7 +201,7 @@ def test_the_coordinator_goes_on_from_its_last_record() -> None:
     same(cut_short, tm(ABORTED, ABORTED), *both(Abort()))
 
 
-def test_who_is_prepared_asks_the_coordinator_and_on_request_the_others() -> None:
+def test_a_prepared_participant_asks_the_coordinator_and_optionally_its_peers() -> None:
     prepared = rm(PREPARED, PREPARED)
     same(BASIC.inquire(prepared), prepared, Send(TM, Inquire()))
     asking = TwoPhaseCommit(nodes=2, ask_peers=True)
@@ -222,7 +222,7 @@ def test_who_is_prepared_asks_the_coordinator_and_on_request_the_others() -> Non
         (BASIC, rm(PREPARED, PREPARED), None),
     ],
 )
-def test_who_is_asked_says_what_it_knows_or_presumes(
+def test_an_inquiry_is_answered_with_the_known_or_presumed_decision(
     model: TwoPhaseCommit, s: Any, answer: Any
 ) -> None:
     told = model.answer_peer if isinstance(s, Participant) else model.answer

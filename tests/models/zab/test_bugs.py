@@ -1,4 +1,4 @@
-"""Rules of ZooKeeper that were wrong, each by one handler: what differs from the right one.
+"""ZooKeeper's historical bugs: each faulty handler is compared with the correct one.
 
 Names with a dot are methods of ZooKeeper, numbers are tickets of its.
 """
@@ -87,13 +87,13 @@ def test_up_to_3_4_5_the_whole_vote_has_to_be_the_same() -> None:
 # -- what is kept, cut and dropped: 1154, 1551, 2845 ---------------------------------------
 
 
-def test_without_truncation_a_follower_keeps_what_it_has() -> None:
+def test_without_truncation_a_follower_keeps_its_log() -> None:
     assert bugs.NeverTruncates().plan((A,), (1, 2)) == Sync("DIFF", (1, 2), ())
     third = (1, (3, N3))
     assert bugs.NeverTruncates().plan((A, third), (1, 2)) == Sync("DIFF", (1, 2), (third,))
 
 
-def test_a_database_that_is_kept_lacks_what_the_log_has() -> None:
+def test_a_retained_database_lacks_logged_transactions() -> None:
     """ZooKeeperServer.shutdown without fastForwardDataBase."""
     s = follower(N1, (A,), data=())
     assert bugs.KeepsDatabase().look(s) == server(N1, (A,), data=())
@@ -176,7 +176,7 @@ def waiting_leader(**more: Any) -> bugs.TakesFirstAck:
     return second(leader(log=(A, B), epoch=2, phase=SYNC), **more)
 
 
-def test_what_comes_before_the_acknowledgement_of_newleader_is_taken_for_it() -> None:
+def test_an_earlier_acknowledgement_is_mistaken_for_that_of_newleader() -> None:
     """LearnerHandler.run, Leader.waitForNewLeaderAck."""
     s, ack = waiting_leader(), Ack(2, 0, (1, 2))
     mistaken = evolve(s, mistaken=frozenset({(N1, 0)}))
@@ -226,7 +226,7 @@ def synchronizing(synced: Zxid | None = (1, 2), **fields: Any) -> bugs.ForgetsQu
     return with_more(bugs.ForgetsQueue, s, synced=synced)
 
 
-def test_a_commit_of_what_was_logged_for_newleader_finds_nothing() -> None:
+def test_a_commit_of_a_proposal_logged_for_newleader_finds_nothing() -> None:
     """Learner.syncWithLeader: packetsNotCommitted.clear(), and peekFirst() after it."""
     model, s = bugs.ForgetsProposals(), synchronizing()
     early = evolve(s, acked=False, synced=None)
@@ -254,7 +254,7 @@ def test_a_commit_that_has_a_proposal_to_look_at_is_kept(s: bugs.ForgetsQueue) -
 # -- a thread that outlives its server: 4712 -----------------------------------------------
 
 
-def test_a_thread_that_is_forgotten_logs_behind_what_the_log_has_become() -> None:
+def test_a_leaked_thread_appends_to_a_log_that_has_since_changed() -> None:
     """LearnerZooKeeperServer.shutdown, which the end of a learner did not call."""
     model = bugs.LeaksLoggingThread(logging="thread")
 
@@ -275,7 +275,7 @@ def test_a_thread_that_is_forgotten_logs_behind_what_the_log_has_become() -> Non
 # -- epochs that do not fit: 1653, 2307 ----------------------------------------------------
 
 
-def test_who_has_logged_a_later_epoch_than_its_own_does_not_start() -> None:
+def test_a_server_that_logged_a_later_epoch_than_its_own_does_not_start() -> None:
     """QuorumPeer.loadDataBase."""
     model, s = bugs.RefusesToStart(), Server(N1, 2, 1, (A, C))
     why = "log of epoch 2 > currentEpoch 1"

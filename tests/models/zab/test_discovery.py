@@ -128,7 +128,7 @@ def test_a_leader_gives_up_before_a_follower_that_is_more_recent(ahead: Server) 
     same(Zab().epoch_acknowledged(s, summaries(ahead)), server(N3, (A,)))
 
 
-def test_a_new_connection_replaces_the_old_one_and_what_was_heard_over_it() -> None:
+def test_a_new_connection_replaces_the_old_one_and_its_acknowledgements() -> None:
     s = leader(acks=frozenset({(N1, (1, 1)), (N2, (1, 1))}))
     again = waiting(N1, link=3)
     renewed = Zab().epoch_acknowledged(s, summaries(evolve(again, epoch=1)))

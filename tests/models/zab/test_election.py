@@ -78,7 +78,7 @@ def test_a_vote_that_is_no_better_is_counted() -> None:
 
 
 def test_a_newer_round_begins_with_the_better_of_the_vote_heard_and_the_own() -> None:
-    """What was heard in the older round counts no more; nor does a vote taken over in it."""
+    """Votes received or adopted in the older round no longer count."""
     s = looking(N2, vote(N3), heard(N3, vote(N3)))
     own = looking(N2, vote(N2), heard(N1, vote(N1), 2), round=2)
     same(FAST.notification(s, Notification(vote(N1), 2, LOOKING), N1), own, *tells(s, vote(N2), 2))
@@ -93,7 +93,7 @@ def test_an_older_round_is_answered_and_not_counted() -> None:
     same(FAST.notification(s, Notification(vote(N2), 1, LOOKING), N2), s, answer)
 
 
-def test_who_has_elected_answers_those_that_have_not() -> None:
+def test_a_server_with_a_leader_answers_those_that_are_looking() -> None:
     """WorkerReceiver."""
     s = Server(N1, role=FOLLOWING, phase=Phase.DISCOVERY, leader=N3, round=2, vote=vote(N3))
     answer = Send(N2, Notification(vote(N3), 2, FOLLOWING))
@@ -128,7 +128,7 @@ def joined(s: Server, round: int) -> Server:
     )
 
 
-def test_who_comes_late_joins_the_leader_of_a_quorum_that_says_itself_that_it_leads() -> None:
+def test_a_late_server_joins_the_leader_of_a_quorum_if_that_leader_confirms_it() -> None:
     """receivedFollowingNotification, receivedLeadingNotification, checkLeader."""
     s = looking(N1, vote(N1))
     leads = Notification(vote(N3), 4, LEADING)
@@ -142,7 +142,7 @@ def test_who_comes_late_joins_the_leader_of_a_quorum_that_says_itself_that_it_le
     assert nobody.state.role is LOOKING  # type: ignore[union-attr]
 
 
-def test_whom_a_quorum_has_elected_in_its_own_round_leads() -> None:
+def test_a_server_elected_by_a_quorum_in_its_own_round_leads() -> None:
     """checkLeader, where the leader is the asker."""
     s = looking(N3, vote(N3))
     told = FAST.notification(s, Notification(vote(N3), 1, FOLLOWING), N1)
@@ -162,7 +162,7 @@ def test_in_the_same_round_votes_of_both_kinds_count_together() -> None:
     same(told, evolve(looking(N1, vote(N1), word), outside=frozenset({word})))
 
 
-def test_who_hears_nothing_asks_again() -> None:
+def test_a_server_without_replies_resends_its_notification() -> None:
     s = looking(N1, vote(N1))
     words = {N2: Notification(vote(N3), 4, FOLLOWING), N3: Notification(vote(N3), 4, LEADING)}
     same(FAST.hear_again(s, words), joined(s, 4))
@@ -198,7 +198,7 @@ def test_a_leader_that_alone_has_elected_waits_for_those_that_vote_for_it() -> N
         assert (outcome.state.role is LEADING) == stays  # type: ignore[union-attr]
 
 
-def test_only_who_looks_for_a_leader_has_a_ballot() -> None:
+def test_only_a_looking_server_has_a_ballot() -> None:
     assert FAST.view(looking(N1, vote(N2), round=3)).vote == (3, N2)
     assert FAST.view(joined(Server(N1), 1)).vote is None
     alone = Server(N3, role=LEADING, phase=Phase.DISCOVERY, leader=N3, vote=vote(N3))

@@ -48,13 +48,13 @@ def test_a_crash_leaves_the_two_epochs_and_the_log() -> None:
     same(Zab().restart(wiped(s)), server(N1, (A,)))
 
 
-def test_who_stops_following_reads_its_log_again() -> None:
+def test_a_server_that_stops_following_reloads_its_log() -> None:
     """Ticket 2845: ZooKeeperServer.shutdown fast-forwards the database."""
     s = follower(N1, (A,), data=(), link=2, round=3)
     assert Zab().look(s) == server(N1, (A,), link=2, round=3)
 
 
-def test_who_has_not_accepted_its_epoch_does_not_start() -> None:
+def test_a_server_that_has_not_accepted_its_epoch_does_not_start() -> None:
     s = Server(N1, 1, 2)
     why = "acceptedEpoch 1 < currentEpoch 2"
     same(Zab().restart(s), evolve(s, role=Role.STOPPED, failure=why))
@@ -94,7 +94,7 @@ def test_a_leader_is_established_by_a_quorum_of_acknowledgements() -> None:
     same(Zab().ack_new_leader(evolve(s, phase=DISCOVERY), msg, N1), evolve(s, phase=DISCOVERY))
 
 
-def test_what_was_proposed_since_is_acknowledged_with_new_leader_and_committed() -> None:
+def test_later_proposals_are_acknowledged_with_new_leader_and_committed() -> None:
     """Leader.startForwarding sends a late follower what is outstanding, and processAck counts it."""
     txn = (2, (1, N3))
     s = leader(log=(A, txn), data=(A,), epoch=2, phase=BROADCAST)
@@ -120,7 +120,7 @@ def test_a_leader_numbers_logs_and_proposes() -> None:
 
 
 def test_a_follower_logs_and_acknowledges() -> None:
-    """Section V, step f.3.1: what is accepted is on disk before it is acknowledged."""
+    """Section V, step f.3.1: an accepted proposal is on disk before it is acknowledged."""
     s = follower(N1)
     same(Zab().propose(s, Propose(A), N3), evolve(s, log=(A,)), Send(N3, Ack(1, 0, (1, 1))))
     has = follower(N1, (A,))
@@ -151,7 +151,7 @@ def test_only_the_own_leader_in_the_own_epoch_is_heard(s: Server) -> None:
         same(handler(s, message, N3), s)  # type: ignore[operator]
 
 
-def test_what_a_quorum_has_logged_is_committed_in_order() -> None:
+def test_proposals_logged_by_a_quorum_are_committed_in_order() -> None:
     """Section V, step l.3.2; Leader.tryToCommit."""
     s = evolve(leader(acks=frozenset({(N1, (0, 0))})), log=(A, B))
     first = evolve(s, data=(A,), acks=frozenset({(N1, (1, 1))}))
@@ -170,7 +170,7 @@ def test_what_a_quorum_has_logged_is_committed_in_order() -> None:
     assert told.sends == (Send(N1, Commit((1, 1))), Send(O1, Inform(A)))  # type: ignore[union-attr]
 
 
-def test_a_follower_delivers_what_is_committed() -> None:
+def test_a_follower_delivers_committed_transactions() -> None:
     """Section V, step f.3.2."""
     s = follower(N1, (A, B), data=())
     same(Zab().commit(s, Commit((1, 1)), N3), evolve(s, data=(A,)))

@@ -72,7 +72,7 @@ def test_a_follower_cuts_at_once_and_keeps_the_rest_in_memory() -> None:
     assert synchronized(s, of) == evolve(s, data=(A, B), pending=(A, B), snapshot=True)
 
 
-def test_what_the_leader_has_proposed_since_comes_with_it() -> None:
+def test_synchronization_includes_outstanding_proposals() -> None:
     """Leader.startForwarding; an observer is sent only what is committed."""
     of = evolve(leader(log=(A,), epoch=2, phase=BROADCAST), log=(A, C))
     s = waiting(N1, (A,))
@@ -125,14 +125,14 @@ def test_a_proposal_waits_for_the_thread_and_is_acknowledged_by_it() -> None:
     same(THREAD.write_log(queued), evolve(s, log=(A,)), Send(N3, Ack(1, 0, (1, 1))))
 
 
-def test_what_is_written_before_newleader_is_acknowledged_is_not_acknowledged_by_itself() -> None:
+def test_proposals_logged_before_the_newleader_ack_get_no_ack_of_their_own() -> None:
     s = sent()
     same(THREAD.write_log(s), evolve(s, log=(A, B), pending=()))
     watches = evolve(sent(acked=True), id=O1)
     same(THREAD.write_log(watches), evolve(watches, log=(A, B), pending=()))
 
 
-def test_an_orderly_end_logs_what_is_queued() -> None:
+def test_an_orderly_shutdown_logs_queued_proposals() -> None:
     """SyncRequestProcessor.shutdown, before fastForwardDataBase."""
     s = follower(N1, pending=(A,))
     assert THREAD.look(s) == server(N1, (A,))

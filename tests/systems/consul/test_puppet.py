@@ -93,7 +93,7 @@ def test_the_class_gives_the_servers(tmp_path, files, expect):
 
 @pytest.mark.sampled(2)
 @pytest.mark.parametrize("files", REFUSED.values(), ids=REFUSED)
-def test_what_is_not_evaluated_gives_no_verdict(tmp_path, files):
+def test_an_unevaluated_construct_gives_no_verdict(tmp_path, files):
     clusters = audited(write(tmp_path, files))
     assert all(cluster.problems for cluster in clusters)
     assert clusters or inventory(tmp_path).found.problems

@@ -24,7 +24,7 @@ def check_of(tmp_path, files):
         (three(image="consul:1.5.2"), ("rejoined", False, False)),
     ],
 )
-def test_what_a_rollout_does(tmp_path, files, expected):
+def test_the_parameters_of_a_rollout(tmp_path, files, expected):
     values = next(check_of(tmp_path, files).cases())
     assert (values["gate"], values["new_address"], values["leave_on_terminate"]) == expected
 

@@ -1,8 +1,8 @@
 """Files of Elasticsearch, real ones and one of each kind, each with the outcome that is right.
 
 `exit`: of `splitbrain check`; `nodes` and `versions`: the numbers of master-eligible nodes and the
-versions that are checked; `phrase`: what the message or the answer has to say; `why`: the reason that
-somebody who runs Elasticsearch would accept.
+versions that are checked; `phrase`: text that the message or the answer must contain; `why`: a reason
+that an Elasticsearch operator would accept.
 """
 
 from typing import NamedTuple

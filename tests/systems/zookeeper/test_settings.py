@@ -1,4 +1,4 @@
-"""ZooKeeper's files: what they mean, and what the server refuses."""
+"""ZooKeeper's files: their meaning, and the settings that the server refuses."""
 
 import re
 

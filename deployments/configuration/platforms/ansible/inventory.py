@@ -40,7 +40,7 @@ _EXCLUDED = re.compile(
     r"|(?:ec2|gce|azure_rm|digital_ocean)\.ini"  # These configure inventory scripts.
 )
 _START = re.compile(r"(?:(?:#.*|---)?\n)*(?:\[[\w:-]+\] *\n|all:\n +(?:hosts|children|vars):)")
-#: What a person is meant to replace with a host's name or address.
+#: A placeholder that the user is meant to replace with a host's name or address.
 _UNFILLED = re.compile(r"[A-Z_-]+|(?i:[\dx.]*\bx+\b[\dx.]*|[a-z_-]*[_-]ip)|<.*>|[\d.]*\*[\d.*]*")
 _BRACKETED = re.compile(r"(?:^|(?<==))<[\w .-]+>")
 _MAX_ELSEWHERE = 20

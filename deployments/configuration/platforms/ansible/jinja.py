@@ -107,7 +107,7 @@ class Template:
         if isinstance(node, nodes.Call) and label in ("lookup", "query", "q"):
             terms = (n.name if isinstance(n, nodes.Name) else n.value for n in _terms(node))
             label = re.sub(r"\W", "_", "_".join(map(str, terms)))
-        # What is computed for different items of a loop must stay distinct.
+        # Values computed for different items of a loop must stay distinct.
         loop = self.local.get("loop")
         varies = isinstance(loop, dict) and any(
             n.name in self.local for n in node.find_all(nodes.Name)
@@ -218,7 +218,7 @@ class Template:
         except FAILURES:
             if any(call.attr in _MUTATORS for call in node.find_all(nodes.Getattr)):
                 raise self._unsupported(node) from None
-            # What is computed from the facts of different hosts must stay distinct.
+            # Values computed from the facts of different hosts must stay distinct.
             value = next(iter(self.operands[start:]), None) or self._unknown(node)
         self.operands[start:] = UNKNOWN.findall(value)[:1] if isinstance(value, str) else []
         return value

@@ -66,7 +66,7 @@ Scopes = Sequence[Scope]
 
 @define
 class Run:
-    """problems: what was not applied, each with the text that shows which systems it concerns, or
+    """problems: the unapplied constructs, each with the text that shows which systems it concerns, or
     None if it may concern any."""
 
     project: Project

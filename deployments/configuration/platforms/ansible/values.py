@@ -48,7 +48,7 @@ class Lookup:
 
 
 class Result(str):
-    """What a task registers: an unknown value, of which these fields are known."""
+    """The registered result of a task: an unknown value, of which these fields are known."""
 
     fields: dict[str, Any]
 

@@ -1,4 +1,4 @@
-"""Evaluates a module on demand. What only a provider or the caller knows is unknown."""
+"""Evaluates a module on demand. Values that come from a provider or the caller are unknown."""
 
 import re
 from collections.abc import Callable, Iterator, Mapping

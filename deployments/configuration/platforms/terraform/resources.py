@@ -213,7 +213,8 @@ def _decoded(text: str, place: Place) -> Argument:
 class _Site:
     """machines: by the instance that creates them, or by their address.
 
-    unapplied: what may change any machine. strays: the provisioners whose machine is not identified.
+    unapplied: constructs that may change any machine. strays: the provisioners whose machine
+    is not identified.
     """
 
     resources: Sequence[Instance]

@@ -109,7 +109,8 @@ class Folder:
 class Definition(Object):
     """`config`, or the parameter of a `define` block.
 
-    folders: by their path on the guest. unapplied: what may affect a server in an unknown way.
+    folders: by their path on the guest. unapplied: constructs that may affect a server in an
+    unknown way.
     manual: the machines that `vagrant up` may not start.
     """
 

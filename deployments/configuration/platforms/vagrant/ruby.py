@@ -1,4 +1,5 @@
-"""Evaluates Ruby. What it cannot compute is unknown, and an effect that it cannot apply is an error."""
+"""Evaluates Ruby. A value that it cannot compute is unknown, and an effect that it cannot
+apply is an error."""
 
 import re
 from collections import ChainMap
