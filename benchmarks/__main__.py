@@ -139,7 +139,7 @@ def _sizes(quick: bool, only: tuple[str, ...]) -> list[Size]:
 
 
 def _probe() -> list[Reading]:
-    """In a process of its own: the compiler would stay in ours, and in what we say of others."""
+    """Run the probe in its own process, so that the compiler does not inflate other tools' memory."""
     ran = run([sys.executable, "-m", "benchmarks.memory_probe"], ROOT)
     return [Reading(**reading) for reading in json.loads(ran.out)]
 

@@ -94,7 +94,7 @@ def _measured(tool: Tool, row: Row, command: Sequence[str], place: Path) -> Row:
 
 
 def _kept(before: Row, row: Row) -> Row:
-    """The faster of two runs; but what went wrong once is not forgotten."""
+    """The faster of two runs, unless one of them failed or was wrong."""
     if before.counts is None or row.failed:
         return row
     best = min(before, row, key=lambda r: (not r.wrong, r.seconds))

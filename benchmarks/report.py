@@ -1,4 +1,4 @@
-"""Tables of what was measured: on the terminal, and in docs/development/benchmarks.md."""
+"""Tables of the measurements, for the terminal and docs/development/benchmarks.md."""
 
 from collections.abc import Sequence
 

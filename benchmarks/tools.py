@@ -58,7 +58,7 @@ class Tool(Protocol):
         """The number of distinct states that it must find, where that is known."""
 
     def prepare(self, size: Size, place: Path) -> list[str]:
-        """Do what is not measured, in a directory of its own; the command to measure, run there."""
+        """Do the unmeasured set-up in a directory, and return the command to measure there."""
 
     def read(self, ran: Ran) -> Counts:
         """Parse the counts from the tool's output. Raises ToolError where it did not come to

@@ -2,8 +2,8 @@
 
 A transaction is a pair of the epoch in which its primary broadcast it and its content, which begins
 with its number within the epoch. A view's `committed` holds the transactions that the process has
-delivered, as (index, transaction). A primary is a leader, and what it has delivered when it begins to
-lead is the history with which its epoch is established.
+delivered, as (index, transaction). A primary is a leader, and its epoch is established with the
+history that it has delivered when it begins to lead.
 """
 
 from collections.abc import Sequence
@@ -18,11 +18,11 @@ from splitbrain.spec.values import Id
 Views = Sequence[BroadcastView]
 #: (epoch, content)
 Transaction = tuple[int, Any]
-#: (index, transaction, epoch of who delivered it first)
+#: (index, transaction, epoch of the process that delivered it first)
 Delivery = tuple[int, Transaction, int]
-#: (epoch, primary, what it had delivered)
+#: (epoch, primary, its delivered transactions)
 Established = tuple[int, Id, frozenset[Any]]
-#: (voter, round, for whom)
+#: (voter, round, candidate)
 Ballot = tuple[Id, int, Id]
 
 
@@ -44,7 +44,7 @@ def deliveries(
 def epochs_established(
     seen: frozenset[Established], before: BroadcastView | None, after: BroadcastView
 ) -> frozenset[Established]:
-    """Every epoch that was ever established, by whom and with what history."""
+    """Every epoch that was ever established, with its primary and history."""
     if not after.leads or (before is not None and before.leads):
         return seen
     return seen | {(after.term or 0, after.id, after.committed)}

@@ -3,11 +3,11 @@
 An object is linearizable if every operation seems to take effect at one moment between its call and its
 answer. [Herlihy and Wing, "Linearizability: A Correctness Condition for Concurrent Objects", 1990]
 
-The tester is a fold: it keeps every way in which what was seen so far may have happened, each as the
-state of the object and the operations that are yet to be answered, with the answers that they will
-have. To search for an order behind a whole history, as Wing and Gong do, would need the whole history
-in every state that a search meets. The summary kept here is equal for all histories with the same
-future, so their states merge and each step is evaluated once.
+The tester is a fold: it keeps every possible linearization of the history so far, each as the state
+of the object and the pending operations with their future responses. To search for an order behind a
+whole history, as Wing and Gong do, would need the whole history in every state that a search meets.
+The summary kept here is equal for all histories with the same future, so their states merge and each
+step is evaluated once.
 """
 
 from collections.abc import Callable, Sequence
@@ -28,7 +28,7 @@ Effect = Callable[[Any, Any], tuple[Any, Any]]
 
 @frozen(cache_hash=True)
 class Read:
-    """Answers with what is there: the value of a register, the entries of a log."""
+    """Returns the value of a register, or the entries of a log."""
 
 
 @frozen(cache_hash=True)
@@ -135,7 +135,7 @@ def begin(state: Any) -> Seen:
 
 
 def call(seen: Seen, process: Id | None, operation: Any, effect: Effect) -> Seen:
-    """A process asks for something, and gives up what it still waits for."""
+    """A process invokes an operation, and abandons its pending one."""
     possible = give_up(seen, process).possible
     called = {_called(one, process, operation) for one in possible}
     return evolve(seen, possible=_with_effects(called, effect))
@@ -163,7 +163,7 @@ def _called(possible: Possible, process: Id | None, operation: Any) -> Possible:
 
 
 def answer(seen: Seen, process: Id | None, result: Any) -> Seen:
-    """A process is told the answer to what it waits for."""
+    """A process receives the response to its pending operation."""
     after, right, operation = set(), set(), None
     for possible in seen.possible:
         own = possible.call_of(process)
@@ -191,7 +191,7 @@ def _with_effects(possible: set[Possible], effect: Effect) -> frozenset[Possible
 def _take_effect(possible: Possible, taken: Call, effect: Effect) -> Possible:
     state, result = effect(possible.state, taken.operation)
     calls = possible.calls - {taken}
-    # Nobody asks what came of an operation that was given up.
+    # The result of an abandoned operation is never observed.
     return Possible(state, calls | {evolve(taken, result=(result,))} if taken.waits else calls)
 
 

@@ -222,7 +222,7 @@ def lookups_can_succeed(views: Views, world: Situation) -> bool | str:
 
 
 def _lost(views: Sequence[RegistrarView]) -> dict[RegistrarView, list[Id]]:
-    """For each server, who is listed there and does not renew."""
+    """For each server, the listed instances that do not renew."""
     well = {view.id for view in views if view.renews and view.up}
     return {view: sorted(view.lists - well) for view in views if view.lists is not None}
 

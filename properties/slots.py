@@ -138,7 +138,7 @@ def writes_are_copied(views: Views) -> bool | str:
 
 
 def _possible(views: Views) -> bool:
-    """Whether enough masters are up to decide, and somebody who has the data."""
+    """Whether a majority of the masters is up, and a node that has the data."""
     voters = [view for view in views if view.votes]
     enough = 2 * sum(view.up for view in voters) > len(voters)
     return enough and any(view.up and view.member for view in views)

@@ -63,7 +63,7 @@ def the_data_set_survives(views: Views) -> bool | str:
 
 
 def _named(write: Any) -> str:
-    """A write by who took it and its number, where it is such a pair."""
+    """Name a write by its master and number, if it is such a pair."""
     return f"write {write[1]} of {write[0]}" if isinstance(write, tuple) else str(write)
 
 

@@ -53,7 +53,7 @@ TIME_LIMITS = (
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Where several processes run the tests, none of them is to compile what another compiles."""
+    """Compile the kernels once, so that parallel test workers do not each compile them."""
     if getattr(config.option, "numprocesses", None) and not hasattr(config, "workerinput"):
         from splitbrain.table.native.cache import compile_all
 
@@ -123,7 +123,7 @@ def shared_results(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(autouse=True)
 def no_cache(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let no search know what another has asked of its model: a test may have changed that."""
+    """Disable cached tables, because a test may have patched the model."""
     monkeypatch.setenv("XDG_CACHE_HOME", os.devnull)
 
 

@@ -227,7 +227,7 @@ def test_the_probe_reports_the_speedup_of_a_second_thread() -> None:
 def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     ran = run([sys.executable, "-c", "print(len(bytearray(300_000_000)))"], tmp_path)
     assert (ran.code, ran.out) == (0, "300000000\n")
-    # Linux counts what the process was when it was this one: other tests may have made it large.
+    # On Linux, a child's peak includes this process's size at the fork, which other tests may raise.
     own = getrusage(RUSAGE_SELF).ru_maxrss * 1024
     assert 300_000_000 < ran.peak < max(400_000_000, own + 1)
     assert ran.cpu > 0 and ran.seconds > 0
@@ -248,7 +248,7 @@ def test_a_real_run_of_the_reference_explorer_and_of_spin() -> None:
 def test_the_promela_models_have_our_state_spaces(
     size: Size, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # To compile well takes a hundred times as long as to run what is this small.
+    # An optimised build would take a hundred times as long as this small search.
     monkeypatch.setattr("benchmarks.tools.OPTIMISED", "-O0")
     rows = measure(size, [SPIN_DEPTH, SPIN_BREADTH], 1, lambda text: None)
     assert {r.counts for r in rows} == {Counts(size.distinct, size.transitions)}

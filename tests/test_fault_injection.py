@@ -55,7 +55,7 @@ SOURCES = ModelCode(Drawn)
 
 @pytest.fixture
 def random() -> Random:
-    """Random numbers that can be had again: pytest shows what a test that fails has printed."""
+    """Reproducible random numbers: pytest shows the printed seed if a test fails."""
     seed = int(os.environ.get("SPLITBRAIN_SEED") or SystemRandom().randrange(2**32))
     print(f"SPLITBRAIN_SEED={seed}", file=sys.stderr)
     return Random(seed)
@@ -193,7 +193,8 @@ def failing(place: Any, name: str, at: int) -> Iterator[None]:
 def test_a_disk_that_fails_takes_nothing_from_a_search(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], place: Any, name: str
 ) -> None:
-    """It is told, the search ends as ever, and what was kept before and after is good."""
+    """The failure is reported, the search ends normally, and earlier and later checkpoints
+    are valid."""
     whole = answer(FALLING, tmp_path / "whole")
     part = attrs.evolve(FALLING, limits=Limits(states=whole["distinct"] // 2))
     for at in (1, 5):

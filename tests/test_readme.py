@@ -1,4 +1,4 @@
-"""The README and the pages beside it say what is true."""
+"""The README and the other pages match the product."""
 
 import re
 import runpy

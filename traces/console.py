@@ -10,7 +10,7 @@ from rich.segment import Segment
 
 from splitbrain.traces.characters import printable
 
-#: The width of what is printed where no terminal has one: the same in every pipe and file.
+#: The width of output without a terminal, which is the same in every pipe and file.
 WIDTH = 80
 
 

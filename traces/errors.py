@@ -2,4 +2,4 @@
 
 
 class TraceError(Exception):
-    """A message for the user: the file, what is wrong with it, and what would be right."""
+    """A message for the user: the file, the problem and the fix."""

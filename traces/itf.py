@@ -158,7 +158,7 @@ def _state(index: int, step: Step) -> dict[str, Any]:
 
 
 def _action(action: Action) -> dict[str, Any]:
-    """Only what is set: most actions have neither pairs nor reads."""
+    """Encode only the fields that are set: most actions have neither pairs nor reads."""
     fields: dict[str, Any] = {"kind": action.kind, "name": action.name}
     if action.process is not None:
         fields["process"] = action.process

@@ -141,7 +141,7 @@ class Node:
         return dict(self.value)
 
     def check(self) -> None:
-        """Refuse what is not plain data in the encoding of the format."""
+        """Refuse values that are not plain data in the encoding of the format."""
         value = self.value
         if isinstance(value, str):
             try:

@@ -1,6 +1,6 @@
 """Which send belongs to which receipt.
 
-A trace stores what is in flight after every step, not the way of each message. Here a send is
+A trace stores the messages in flight after every step, not the path of each message. Here a send is
 matched with the delivery, loss or discarding of its message, whatever the network: in a bag or a
 queue a delivery takes the message away, in a set that keeps messages it may be delivered again.
 Equal messages between the same two processes are matched oldest first.
@@ -79,7 +79,7 @@ class _Network:
         self.done.append(_Waiting(way.number, ended))
 
     def act(self, row: int, step: Step) -> None:
-        """Apply what the action says that it did to the network."""
+        """Apply the action's effects on the network."""
         action = step.action
         if action is None:
             return
@@ -100,7 +100,7 @@ class _Network:
             self._add(Flight(named, row), envelope.key)
 
     def reconcile(self, row: int, state: State) -> None:
-        """Hold exactly what the state says is in flight."""
+        """Adjust the messages in flight to those of the state."""
         held = state.copies
         if held == self.copies:
             return

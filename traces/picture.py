@@ -90,7 +90,7 @@ class Hover:
 
 @frozen
 class Picture:
-    """A page of `width` x `height` points and what is on it.
+    """A page of `width` x `height` points, with its shapes.
 
     hovers: only SVG can show them. rows: the top and bottom of each step. columns: the name and x of
     each lane.

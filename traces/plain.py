@@ -19,9 +19,9 @@ LARGEST_NUMBER = 2**53 - 1
 NOTHING: Mapping[str, Any] = {"tag": "None", "value": {"#tup": []}}
 
 #: The property name of a trace in which the model itself fails. No function can have this name. The
-#: last step of such a trace is the event that fails, with what went wrong as its note, and it leads
-#: nowhere: its state is the one before. Where not an event fails but what was asked of that state, the
-#: kind of the last action is "property" or "view"; where a history fails that is told of it, "history".
+#: last step of such a trace is the failing event, with the error as its note and an unchanged state.
+#: If the evaluation of a state fails instead, the kind of the last action is "property",
+#: "view" or "history".
 MODEL_ERROR = "model-error"
 
 

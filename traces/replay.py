@@ -76,7 +76,7 @@ def replay(trace: Trace, system: Replayable[S], objection: Objection[S]) -> Repl
             found = min((differences(step.state, written) for _, _, written in same), key=len)
             return Replay(index, f"the action leads to another state: {'; '.join(found)}")
         return Replay(index, _not_enabled(step.action, [action for _, action, _ in moves]))
-    # States that are written alike may differ in what a trace does not tell: one of them is enough.
+    # States that are stored alike may differ in unrecorded fields, so one match is enough.
     objections = [objection(trace.claim, run) for run in runs]
     return Replay() if "" in objections else Replay(trace.length, objections[0])
 

@@ -1,6 +1,6 @@
 """Runs as text (`NAME.trace`): one step on each line, for people, diffs and `replay`.
 
-A schedule holds no states, for the model says what they are. Its head is TOML in the words of a
+A schedule holds no states, because the model determines them. Its head is TOML in the words of a
 catalogue, and ends with an empty line. Then come the steps, as they are told in the terminal:
 
     version = 1

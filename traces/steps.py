@@ -24,7 +24,7 @@ class _Line:
 def steps_list(told: Story, trace: Trace, width: int) -> Text:
     """One numbered item per step: the event, then the fields that changed.
 
-    `>` marks what decides, and `↻` what repeats for ever.
+    `>` marks the decisive steps, and `↻` those that repeat forever.
     """
     digits, deciding, repeated = len(str(told.rows - 1)), told.deciding(), told.repeated()
     result = Text()

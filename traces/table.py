@@ -1,4 +1,4 @@
-"""A trace as a table for the terminal: a row per step, a column per process, what changed only."""
+"""A trace as a table for the terminal: a row per step, and a column for each process's changes."""
 
 from rich import box
 from rich.table import Table

@@ -28,7 +28,7 @@ MIME_WRITERS: dict[str, Callable[["Trace"], str]] = {}
 class Envelope:
     """A message between two lanes; `message` is its plain record, `"type"` its class name.
 
-    src: "" where it makes no difference who has sent it.
+    src: "" if the sender is irrelevant.
     """
 
     src: str
@@ -53,8 +53,7 @@ class Action:
     kind: deliver, timeout, poll, meet, suspect, trust, request, restart, crash, drop, duplicate, cut,
         heal, pause or resume (`splitbrain.semantics.system` says what each does).
     name: the label beside the dot: the handler, or the fault.
-    process: the lane it happens on; None for what happens to the network (cut, heal, drop,
-        duplicate).
+    process: the lane it happens on; None for events of the network (cut, heal, drop, duplicate).
     peer: the process that a detector report speaks of, or that was met.
     envelope: the message consumed, lost or duplicated.
     sends: the messages sent in this step, in order.
@@ -86,7 +85,7 @@ class State:
     network: envelopes in flight, in a fixed order.
     down, paused: lanes that have crashed, or stand still.
     blocked: ordered pairs (source, destination) that a partition blocks.
-    leads: lane -> what is written on its band while it believes it leads, such as "term 2".
+    leads: lane -> the label of its band while it believes that it leads, such as "term 2".
     extra: remaining budgets, histories: plain values by name.
     """
 
@@ -133,7 +132,7 @@ class Step:
 
 @frozen
 class Trap:
-    """Since when a run cannot come any more to what its property asks for.
+    """The step from which a run can no longer reach the goal of its property.
 
     first: the step after which it is out of reach; 0 where it is so from the start.
     loop: the step after which all is as it is again after the last one, so that the steps between them

@@ -1,4 +1,4 @@
-"""The lines that mark a trap in a picture: where it begins, and what repeats in it for ever."""
+"""The lines that mark a trap in a diagram: its start, and the steps that repeat forever."""
 
 from splitbrain.traces.layout import GUTTER, MARGIN, Layout, tag_height
 from splitbrain.traces.picture import INK, RED, Line

@@ -15,8 +15,8 @@ Kind = Literal["read", "option", "default", "derived", "assumed"]
 class Origin:
     """Where a value comes from.
 
-    kind: read in a file, given as an option, the system's default, derived by a rule from what was
-        read, or assumed.
+    kind: read in a file, given as an option, the system's default, derived by a rule from other
+    settings, or assumed.
     text: the place, the option, or the rule and the lines that it rests on.
     """
 
@@ -86,8 +86,8 @@ class Configuration:
     knobs: the model's fields by name (`nodes` among them) that the files or the system's defaults
         decide; each has its origin.
     open: the choices that they leave open.
-    explain: why a cluster with these knobs is safe (or not), in the operator's words: the setting and
-        its line, what is lost, and what would be right.
+    explain: why a cluster with these parameters is safe (or not), in the operator's words: the
+    setting and its line, the consequence and the fix.
     place: the line to look at first: the setting that decides, or where it is missing.
     stand_in: the smaller cluster to look at in place of, or after, one with these knobs.
     hosts: the names of the nodes in the files, if all are named there.
@@ -108,7 +108,7 @@ class Configuration:
 
 @frozen
 class Membership:
-    """With whom a node forms a cluster, as far as its own settings tell.
+    """The peers of a node, as far as its own settings show them.
 
     name: the node's name; "" if the files do not give it.
     names: all that others may call it: its name and its addresses.
@@ -177,7 +177,7 @@ class Chart:
 
 @frozen
 class Resource:
-    """Where a Kubernetes object that an operator makes a cluster of says what its nodes have.
+    """The fields of an operator's Kubernetes resource that describe its nodes.
 
     A nested name has strokes: "spec/kafka/config".
     """
@@ -218,10 +218,10 @@ class Reader:
     system: its name, as in "Elasticsearch".
     file: the name of its settings file, which is tried first in a directory.
     knows: whether a name is one of its settings.
-    configure: documents, and the knobs given as options -> what follows.
+    configure: documents, and the parameters given as options -> the configuration.
     cluster: the setting that names the cluster of a node.
     marks: how settings begin that only this system has: one of them tells whose a text is.
-    image: repository and tag of a container image -> what is known of it; None if it is another's.
+    image: repository and tag of a container image -> its description; None for another system's.
     owns: whether settings are of this system, where its image runs others, too.
     refuses: why a node with these settings, which need not be all, gets no verdict whatever the others
         are, as one of a release without a model; "" where it may get one.
@@ -231,7 +231,7 @@ class Reader:
     charts: the Helm charts whose values are known.
     resource: how its cluster is described to an operator, where that has the settings.
     answer: the answer of a running cluster -> its nodes; () where the text is something else.
-    membership: the settings of a node -> with whom it forms a cluster.
+    membership: the settings of a node -> its peers.
     nodes: a text that may hold the settings of several nodes, and variables -> those of each; () for
         the usual format, in which it has those of one.
     format: the syntax of its settings file: "yaml", "properties" (as Java reads them), or

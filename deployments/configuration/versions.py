@@ -1,4 +1,4 @@
-"""Which releases of a system can have been meant by what stands in its files."""
+"""The releases of a system that are consistent with its files."""
 
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -87,8 +87,8 @@ class Finding:
     def _searched(self) -> Verdict:
         """The verdict of the search.
 
-        A property may speak of what never happens in so small a scope. As long as the cluster does
-        something of what it is for, that is nothing to be told of its settings.
+        A property may be vacuous in so small a scope. If the cluster reaches at least one of its
+        goals, that is no finding about its settings.
         """
         verdict = self.report.verdict
         works = any(
@@ -134,7 +134,7 @@ class Sweep:
 
     @property
     def verdict(self) -> Verdict:
-        """The verdict of all cases where they agree; else it depends on what is open."""
+        """The verdict of all cases if they agree; otherwise it depends on the open choices."""
         return self._verdicts.verdict
 
     @property

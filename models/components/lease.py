@@ -27,8 +27,9 @@ from splitbrain import Drift, Id, Outcome, Outcomes, Protocol, shared, timeout, 
 class Lease:
     """A lease.
 
-    granted: whose it is, as the clocks of all others say; None once it is over for them. running: for
-    whom it goes on, each by its own clock. These are several only where a clock has drifted.
+    granted: whose it is, as the clocks of all others say; None once it is over for them.
+    running: the processes that still hold it by their own clocks. These are several only
+    where a clock has drifted.
     """
 
     id: Id
@@ -37,7 +38,7 @@ class Lease:
 
     @property
     def is_free(self) -> bool:
-        """Whether it is over, or was never granted, as the clocks of those say who do not hold it."""
+        """Whether it has expired by the clocks of the non-holders, or was never granted."""
         return self.granted is None
 
     def is_held_by(self, process: Id) -> bool:
@@ -45,7 +46,7 @@ class Lease:
         return process in self.running
 
     def grant(self, process: Id) -> "Lease":
-        """The lease granted, or renewed by who holds it still."""
+        """Grant the lease, or renew it for its current holder."""
         assert self.granted in (None, process), f"it is granted to {self.granted}"
         return evolve(self, granted=process, running=self.running | {process})
 

@@ -11,8 +11,8 @@ Writes are linearizable, so a handler takes one in a single step. A model that r
             return ()
         return Outcome(evolve(s, controls=True), zk=zk)
 
-An operation returns the store after it, or raises what ZooKeeper answers. The store is a value, so a
-transaction (`multi`) is several operations in a row: where one is refused, none has happened.
+An operation returns the next state of the store, or raises ZooKeeper's error. The store is a value,
+so a transaction (`multi`) is several operations in a row: where one is refused, none has happened.
 
 A path is a text, or, where it names a process, a tuple whose last part does: ("/brokers/ids", s.id).
 
@@ -34,7 +34,7 @@ Path = str | tuple[Any, ...]
 
 
 class RefusedError(Exception):
-    """Base of what the store answers where it does not do what was asked."""
+    """The base class of the errors with which the store refuses an operation."""
 
 
 class NodeExistsError(RefusedError):
@@ -83,7 +83,7 @@ class Event:
 
 @frozen
 class Watch:
-    """A client that is to be told once what next becomes of a node, or of those below it."""
+    """A client's one-time watch on a node or on its children."""
 
     session: Session
     path: Path
@@ -213,7 +213,7 @@ class ZooKeeper:
     # -- watches ---------------------------------------------------------------------------
 
     def watch(self, session: Session | None, path: Path, *, children: bool = False) -> "ZooKeeper":
-        """Let the client be told once what next becomes of a node, or of the nodes below it."""
+        """Notify the client once of the next change of a node or of its children."""
         self._check(session)
         assert session is not None
         return evolve(self, watches=self.watches | {Watch(session, path, children)})
@@ -229,7 +229,7 @@ class ZooKeeper:
         return told[0], evolve(self, events=self.events - {(session, told)} | rest)
 
     def _tell(self, kind: Literal["created", "changed", "deleted"], path: Path) -> "ZooKeeper":
-        """The store once those have been told who watch this node, or its parent."""
+        """Trigger the watches on this node and on its parent."""
         found = {w: Event(kind, path) for w in self.watches if not w.children and w.path == path}
         if kind != "changed":
             above = _parent(path)

@@ -1,6 +1,6 @@
-"""Rules of Zen discovery that were wrong, and the repair of what is wrong in all of its versions.
+"""Historical bugs of Zen discovery, and a repair of the flaw that all its versions have.
 
-`bugs.toml` tells what comes of each, and where it is documented. Most of its rows take no rule of their
+`bugs.toml` gives the consequence and source of each. Most of its rows take no rule of their
 own: they are a version of Elasticsearch, or a value of minimum_master_nodes.
 """
 

@@ -84,7 +84,7 @@ class PingResponse:
 
 @frozen
 class Leadership:
-    """Whether a node is master, of whom, and the version of its cluster state."""
+    """Whether a node is master, and the nodes and version of its cluster state."""
 
     leads: bool
     nodes: frozenset[Id]
@@ -316,7 +316,7 @@ class Elasticsearch(Publisher[N]):
         """_cluster/health responds once the node has a master."""
         return Outcome(s) if s.master else ()
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: N) -> UpdateView:
         applied = (s.cluster.version, (s.cluster.master, s.cluster.term))

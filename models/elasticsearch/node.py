@@ -27,7 +27,7 @@ class Cluster:
 
 @frozen
 class Publication:
-    """A state that a master has sent and not committed yet, and who has kept it.
+    """A state that a master has sent and not committed yet, and the nodes that acknowledged it.
 
     abandoned: the sender has lost its mastership since, so it will not apply the state itself.
     """

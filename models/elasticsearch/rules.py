@@ -2,10 +2,10 @@
 
 Four versions can be chosen. Version 1.3 (and all before 1.4) elects from its own list of nodes when
 the master is gone, asking nobody. Since 2.0 a node leads only once enough others have joined. Since
-5.0 a state is sent first, and committed once enough nodes have it, and who has the highest state
-version is elected. Since 5.6.10 and 6.3.0 a master's ping tells its version. So 1.7, which stands for
-1.5 to 1.7, has none of these rules, and 6.x stands for the last of 5 and 6. Version 1.4 is between
-1.3 and 1.7: it pings before it elects, but still takes a state from any master.
+5.0 a state is sent first, and committed once enough nodes have it, and the node with the highest
+state version is elected. Since 5.6.10 and 6.3.0 a master's ping tells its version. So 1.7, which
+stands for 1.5 to 1.7, has none of these rules, and 6.x stands for the last of 5 and 6. Version 1.4 is
+between 1.3 and 1.7: it pings before it elects, but still takes a state from any master.
 
 Rules were read in the sources of 1.0, 1.3.2, 1.6.3, 2.4.1 and 6.3.2: ZenDiscovery, NodeJoinController,
 ElectMasterService, PublishClusterStateAction, PendingClusterStatesQueue and the two fault detections.

@@ -1,6 +1,6 @@
 """Rules of Eureka that were wrong, and one that it never had, each in place of that of the model.
 
-Numbers are issues of Netflix/eureka. `bugs.toml` tells what comes of each.
+Numbers are issues of Netflix/eureka. `bugs.toml` gives the consequence of each.
 """
 
 from typing import cast
@@ -110,6 +110,6 @@ class RemembersCancels(KeepsNewerRegistration):
         return evolve(remembering, entry=server.entry if newer else None, gone=last)
 
     def register_copy(self, s: Server, peer: Id, copy: Entry) -> Server:
-        """A copy of what has cancelled since is not registered."""
+        """A copy of an instance that has since been cancelled is not registered."""
         known = copy.timestamp <= cast("Remembering", s).gone
         return s if known else super().register_copy(s, peer, copy)

@@ -241,8 +241,8 @@ class Eureka(Protocol[Instance | Server]):
         return self.sync_when_timestamp_differs and timestamp < other
 
     def registered(self, server: Server, new: Entry) -> Server:
-        """The server after a client has registered. The others are told what was submitted, also where
-        it is older than what the server has."""
+        """The server after a client has registered. The submitted entry is replicated even if it is
+        older than the server's."""
         server = self.enter(server, new)
         if server.entry and server.entry.timestamp == new.timestamp:
             new = server.entry
@@ -258,7 +258,7 @@ class Eureka(Protocol[Instance | Server]):
         return server if new == old else evolve(server, entry=new)
 
     def cancelled(self, server: Server, timestamp: int) -> Server:
-        """The server after a client has cancelled. Of who is not listed, nobody is told."""
+        """The server after a client has cancelled. Nothing is replicated for an unlisted instance."""
         if server.entry is None:
             return server
         return self.tell(self.remove(server, Task(CANCEL)), Task(CANCEL))

@@ -60,11 +60,11 @@ class Instance:
 class Server:
     id: Id
     entry: Entry | None = None
-    #: For each other server, what it is still to be told, the oldest first.
+    #: The pending replication tasks for each other server, oldest first.
     queues: tuple[tuple[Id, Queue], ...] = ()
     #: How many tasks were given up.
     dropped: int = 0
-    #: Whether it has restarted, and is yet to copy what the others list.
+    #: Whether it has restarted, and has yet to copy its peers' registries.
     starting: bool = False
 
 

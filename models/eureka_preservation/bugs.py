@@ -1,4 +1,4 @@
-"""A rule of Eureka's self-preservation that was missing. `bugs.toml` tells what comes of it."""
+"""A rule of Eureka's self-preservation that was missing. `bugs.toml` gives the consequence."""
 
 from attrs import frozen
 

@@ -144,7 +144,7 @@ class EurekaPreservation(Protocol[Server | Instance]):
         """The registry is in memory, so the process runs on."""
         return Outcome(s)
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: Server | Instance) -> RegistrarView:
         if isinstance(s, Instance):

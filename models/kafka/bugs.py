@@ -1,4 +1,4 @@
-"""Rules of Kafka that were wrong. `bugs.toml` tells what comes of each, and where it is documented."""
+"""Rules of Kafka that were wrong. `bugs.toml` gives the consequence and source of each."""
 
 from collections.abc import Iterator
 
@@ -136,7 +136,7 @@ class TakesRestartedIn(Kafka):
         return Outcome(self.rewrite(s, self.sync(s.state, s.proposal)))
 
     def position(self, s: State) -> Epochs | Broker | None:
-        """The leader waits for whom it has proposed, too, but they do not make enough."""
+        """The leader also waits for proposed members, but they do not count towards the minimum ISR."""
         if isinstance(s, Proposed) and s.proposal:
             enough = len(s.state.isr) >= self.needed
             return (*s.epochs[:-1], evolve(s.state, isr=s.proposal)) if enough else ()

@@ -134,7 +134,7 @@ class Kafka(Rules[State]):
             yield from self.unclean(s.state)
 
     def sync(self, state: LeaderAndIsr, isr: frozenset[Id]) -> LeaderAndIsr:
-        """Change the ISR. While they are too few, who leaves them may still lead."""
+        """Change the ISR. While it is below the minimum, a replica that leaves it stays eligible."""
         eligible = self.eligible_leader_replicas_version and len(isr) < self.needed
         return evolve(state, isr=isr, elr=(state.isr | state.elr) - isr if eligible else NOBODY)
 
@@ -213,7 +213,7 @@ class Kafka(Rules[State]):
         return Outcome(self.rewrite(s, self.sync(s.state, isr)), note=note)
 
     def rewrite(self, s: Controller, state: LeaderAndIsr) -> Controller:
-        """Write to ZooKeeper what changes within an epoch."""
+        """Write a change within an epoch to ZooKeeper."""
         return evolve(s, epochs=(*s.epochs[:-1], state))
 
     # -- a broker takes its role ------------------------------------------------------------
@@ -333,7 +333,8 @@ class Kafka(Rules[State]):
         return evolve(s, log=its.log[: same + 1])
 
     def fetched_unfenced(self, s: Broker, its: Broker) -> Broker:
-        """Before 2.1, a follower fetches from whoever it was told of, if that one believes to lead."""
+        """Before 2.1, a follower fetches from its assigned leader if that broker believes
+        that it leads."""
         if s.leader != its.id:
             return s
         log = its.log[: len(s.log)] if len(s.log) > len(its.log) else s.log
@@ -343,7 +344,7 @@ class Kafka(Rules[State]):
             log = (*log, *its.log[len(log) : len(log) + 1])
         return evolve(s, log=log, hw=min(max(s.hw, its.hw), len(log)), parted=False)
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: State) -> LogView:
         if isinstance(s, Controller):

@@ -50,7 +50,7 @@ class Rules(Protocol[S], Generic[S]):
         return self.since("2.1")
 
     def cut(self, s: Broker, its: Log) -> Log:
-        """The log of a follower without what its leader does not have."""
+        """A follower's log without the records that its leader lacks."""
         return s.log[: common(s.log, its) if self.since("2.0") else end_of_epoch(s, its)]
 
 

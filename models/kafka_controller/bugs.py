@@ -1,4 +1,4 @@
-"""A rule of Kafka's controller that was missing. `bugs.toml` tells what comes of it."""
+"""A rule of Kafka's controller that was missing. `bugs.toml` gives the consequence."""
 
 from attrs import frozen
 

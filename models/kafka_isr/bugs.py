@@ -1,5 +1,5 @@
-"""Rules of Kafka by which a replica never came to be in sync again, or came to be too soon. `bugs.toml`
-tells what comes of each."""
+"""Rules of Kafka by which a replica never came to be in sync again, or came to be too soon.
+`bugs.toml` gives the consequence of each."""
 
 from collections.abc import Iterator
 

@@ -116,7 +116,8 @@ class KafkaIsr(Protocol[Controller | Broker]):
         return self.elect(evolve(s, registered=s.registered - gone), gone) if gone else ()
 
     def elect(self, s: Controller, gone: frozenset[Id]) -> Outcome:
-        """Take who is gone out of the ISR, but for the last one. Another one leads if need be."""
+        """Remove failed brokers from the ISR, except for its last member. Another one leads
+        if need be."""
         left = s.isr - gone
         if left == s.isr and s.leader not in gone:
             return Outcome(s)
@@ -206,7 +207,7 @@ class KafkaIsr(Protocol[Controller | Broker]):
             return ()
         return Outcome(evolve(s, asked=None), controller=evolve(controller, known=True))
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: Controller | Broker) -> ReplicasView:
         if isinstance(s, Broker):

@@ -1,4 +1,4 @@
-"""A rule of Raft that KRaft keeps, left out. `bugs.toml` tells what comes of it."""
+"""A rule of Raft that KRaft keeps, left out. `bugs.toml` gives the consequence."""
 
 from attrs import frozen
 

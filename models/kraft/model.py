@@ -98,7 +98,7 @@ class Granted:
 @frozen
 class Voter:
     id: Id
-    #: The file quorum-state: the epoch, for whom the vote was given, and who leads.
+    #: The file quorum-state: the epoch, the vote and the leader.
     epoch: int = durable(0)
     voted: Id | None = durable(None)
     leader: Id | None = durable(None)
@@ -261,7 +261,7 @@ class Kraft(Protocol[Voter]):
         return Outcome(evolve(s, voted=src), [Send(src, Granted(s.epoch))], sync=True)
 
     def may_vote(self, s: Voter, msg: VoteRequest, candidate: Id) -> bool:
-        """One vote in an epoch; it is given again to whom it was given."""
+        """One vote in an epoch, which may be granted to the same candidate again."""
         if s.voted is not None:
             return s.voted == candidate
         return s.leader is None and s.role is not RESIGNED and self.up_to_date(s, msg)
@@ -367,7 +367,7 @@ class Kraft(Protocol[Voter]):
             return ()
         return Outcome(evolve(s, role=RESIGNED), note=f"reaches {len(replies) + 1} of {self.nodes}")
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: Voter) -> LogView:
         log: tuple[tuple[int, Any], ...] = tuple((epoch, None) for epoch in s.log)

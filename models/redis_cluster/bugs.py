@@ -1,6 +1,6 @@
 """Rules of Redis Cluster that were wrong, or still are, and repairs of the latter.
 
-`bugs.toml` tells what comes of each, and where it is documented.
+`bugs.toml` gives the consequence and source of each.
 """
 
 from attrs import asdict, evolve, frozen

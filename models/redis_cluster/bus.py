@@ -1,5 +1,5 @@
-"""The cluster bus: how nodes learn who has the slots, and who has failed: a part of
-`splitbrain.models.redis_cluster.model`, which tells the story."""
+"""The cluster bus, by which nodes learn of slot owners and failures.
+`splitbrain.models.redis_cluster.model` describes the protocol."""
 
 from collections.abc import Iterable
 from typing import Annotated
@@ -15,7 +15,7 @@ from splitbrain.spec.protocol import AtLeast
 
 @frozen
 class Bus(DataNodes[Node]):
-    """The shape of the cluster, and what follows from heartbeats."""
+    """The shape of the cluster, and the handling of heartbeats."""
 
     #: Masters with slots; each has a vote. The slots of the first are modelled.
     nodes: Annotated[int, AtLeast(1)] = bound(3)
@@ -59,7 +59,7 @@ class Bus(DataNodes[Node]):
     def majority(self) -> int:
         return self.nodes // 2 + 1
 
-    # -- who has the slots -----------------------------------------------------------------
+    # -- slot ownership --------------------------------------------------------------------
 
     def header(self, s: Node) -> Header:
         electing = s.election is not None
@@ -106,7 +106,7 @@ class Bus(DataNodes[Node]):
         return self.follow(s, owner) if lost else s
 
     def follow(self, s: Node, owner: Id) -> Node:
-        """Become a replica of who has taken the last slots of this node, or of its master."""
+        """Become a replica of the node that took the last slots of this node, or of its master."""
         # A demoted master has never had a link (repl_down_since is 0), so its data counts as too old.
         demoted = s.master is None and self.cluster_replica_validity_factor > 0
         s = evolve(s, master=owner, election=None, outdated=s.outdated or demoted)
@@ -122,7 +122,7 @@ class Bus(DataNodes[Node]):
         s = evolve(s, epoch=s.epoch + 1, config_epoch=s.epoch + 1)
         return evolve(s, owner_epoch=s.config_epoch) if s.owner == s.id else s
 
-    # -- who has failed --------------------------------------------------------------------
+    # -- failure detection -----------------------------------------------------------------
 
     @poll(reply=header, when=lambda s: s.owner == s.id or s.master is not None)
     def node_timeout(self, s: Node, replies: dict[Id, Header]) -> Outcomes:

@@ -35,7 +35,7 @@ from splitbrain.models.redis_common.per_node import nth, per_node
 
 @frozen
 class Failover(Bus):
-    """Elections, and what an operator may ask for."""
+    """Elections and manual failovers."""
 
     #: Whether replicas never replace their master unless an operator asks for it.
     cluster_replica_no_failover: bool = setting("cluster-replica-no-failover", False)
@@ -152,7 +152,7 @@ class Failover(Bus):
         s = evolve(s, config_epoch=epoch, owner=s.id, owner_epoch=epoch, master=None)
         return evolve(s, election=None, outdated=False)
 
-    # -- what an operator does -------------------------------------------------------------
+    # -- manual failover -------------------------------------------------------------------
 
     @request(when=lambda s: s.master is not None)
     def cluster_failover(self, s: Node) -> Outcomes:

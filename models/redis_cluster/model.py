@@ -246,7 +246,7 @@ class RedisCluster(Failover):
         written = sum(update != DATA_SET and update[0] == s.id for update in s.updates)
         return Outcome(evolve(s, updates=s.updates | {(s.id, written + 1)}))
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: Node) -> SlotView:
         return SlotView(

@@ -12,7 +12,7 @@ NOBODY: frozenset[Id] = frozenset()
 
 @frozen
 class Election:
-    """The epoch in which a replica has asked for votes, and who has given it one.
+    """The epoch in which a replica has asked for votes, and the masters that granted one.
 
     manual: an operator wants it, so the master need not have failed.
     """
@@ -34,7 +34,8 @@ class Node:
     epoch: int = durable()
     #: Its own configEpoch, which counts while it is a master.
     config_epoch: int = durable(0)
-    #: lastVoteEpoch, and for whom. Redis does not keep the latter, and no rule reads it.
+    #: lastVoteEpoch, and the candidate of that vote. Redis does not keep the latter, and no rule
+    #: reads it.
     voted_epoch: int = durable(0)
     voted: Id | None = durable(None)
     #: The master that it replicates. None: it is a master.

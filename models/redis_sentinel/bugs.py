@@ -1,6 +1,6 @@
-"""Rules of Redis Sentinel that were wrong, and the repair of what is wrong in all of its versions.
+"""Historical bugs of Redis Sentinel, and a repair of the flaw that all its versions have.
 
-`bugs.toml` tells what comes of each, and where it is documented.
+`bugs.toml` gives the consequence and source of each.
 """
 
 from attrs import evolve, frozen

@@ -214,8 +214,8 @@ class Instances(DataNodes[Process]):
     def repairs(self, one: Command, others: list[Command]) -> bool:
         """Whether a sentinel would by now have put an instance right that does not follow its master.
 
-        It waits for at least 8 seconds, in which every sentinel that it reaches says Hello four times:
-        so it knows what these know, and who was promoted by one of them has been recognised.
+        It waits for at least 8 seconds, in which every reachable sentinel sends Hello four times. It
+        therefore knows their configurations, and any replica that they have promoted.
         """
         return not one.down and all(
             other.config_epoch <= one.config_epoch and other.failover is not WAIT_PROMOTION

@@ -212,8 +212,8 @@ class RedisSentinel(Instances):
         if len(known) + 1 < self.needed(s, len(known) + 1) or self.hopeless(s):
             return ()
         s = self.begin(s)
-        # The answers are up to a second old. So it may know that others have voted in this epoch,
-        # and then votes for who has most of the votes that it knows of; else it votes for itself.
+        # The answers are up to a second old. So it may know that others have voted in this epoch, and
+        # then votes for the candidate with the most known votes; otherwise it votes for itself.
         voted = {one.leader for one in known if one.leader_epoch == s.current_epoch and one.leader}
         note = f"down for {count} >= quorum {self.own_quorum(s)}"
         return tuple(
@@ -383,7 +383,7 @@ class RedisSentinel(Instances):
             self.end(s), master=master, down=False, leader=None, stale=NOBODY, stranded=False
         )
 
-    # -- what sentinels tell each other ----------------------------------------------------
+    # -- hello messages --------------------------------------------------------------------
 
     def publish(self, s: Sentinel) -> Hello:
         """The hello message that a sentinel publishes every two seconds."""
@@ -407,7 +407,7 @@ class RedisSentinel(Instances):
         """Whether the configuration names the address under which the sentinel has its master."""
         return hello.master == s.address
 
-    # -- what operators and other masters do -----------------------------------------------
+    # -- operators and other masters -------------------------------------------------------
 
     @request(when=lambda s: s.failover is NONE)
     def sentinel_failover(self, s: Sentinel) -> Outcomes:
@@ -422,7 +422,7 @@ class RedisSentinel(Instances):
         """Advance the epoch for the failover of another master: all masters share it."""
         return Outcome(self.adopt(s, s.current_epoch + 1)) if self.other_masters else ()
 
-    # -- what properties see ---------------------------------------------------------------
+    # -- views -----------------------------------------------------------------------------
 
     def view(self, s: Process) -> View:
         if isinstance(s, Instance):

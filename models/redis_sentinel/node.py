@@ -37,7 +37,7 @@ class Sentinel:
     #: The epoch of its last vote.
     leader_epoch: int = durable(0)
     config_epoch: int = durable(0)
-    #: For whom that vote was. This is not in the file.
+    #: The candidate of that vote. This is not in the file.
     leader: Id | None = None
     #: Whether it takes the master for down by itself (S_DOWN).
     down: bool = False
@@ -85,7 +85,7 @@ Process = Sentinel | Instance
 
 @frozen
 class Request:
-    """SENTINEL is-master-down-by-addr, with the id of who asks: vote for me in this epoch."""
+    """SENTINEL is-master-down-by-addr with the sender's id: a request for a vote in this epoch."""
 
     address: Id
     epoch: int

@@ -38,7 +38,7 @@ def listing(hosts: str) -> dict[str, str]:
 
 
 BOTH = compose("a", "b", **listing("a,b"))
-#: Files, and for each cluster in them what its nodes are called or where they stand.
+#: Files, and the names or locations of the nodes of each cluster in them.
 FOLDERS = {
     "files of one cluster side by side": ({"a.yml": A, "b.yml": B}, ["a.yml b.yml"]),
     "a folder for each node": (

@@ -1,4 +1,4 @@
-"""`splitbrain check`: verdicts, exit codes, limits, what is printed and what is written."""
+"""`splitbrain check`: verdicts, exit codes, limits, output and written files."""
 
 import json
 from importlib.metadata import version
@@ -154,7 +154,7 @@ def test_symmetry_counts_orbits(command: Command) -> None:
     assert "28 states (with symmetry reduction)" in command.out
 
 
-# -- what is asked for -----------------------------------------------------------------------------
+# -- options ---------------------------------------------------------------------------------------
 
 
 def test_only_default_properties_are_checked_unless_more_are_requested(
@@ -370,7 +370,7 @@ def test_where_the_scope_is_too_large_a_hunt_is_named(command: Command) -> None:
 def test_options_of_random_walks_are_refused_in_other_searches(
     command: Command, ring: str, search: list[str], option: list[str]
 ) -> None:
-    """Also where the value is what would be taken anyway."""
+    """This also applies if the value is the default."""
     assert command("check", ring, *search, *option) == 2
     name = option[0]
     assert f"--search hunt use it: omit {name}" in command.err

@@ -1,4 +1,4 @@
-"""Bad input: a message that names what is wrong and what would be right, and never a traceback."""
+"""Bad input gets a message with the problem and its fix, and never a traceback."""
 
 from pathlib import Path
 
@@ -94,7 +94,7 @@ def test_where_no_file_can_be_written_the_search_does_not_begin(
 def test_a_directory_without_the_right_to_write_is_named_before_the_search(
     command: Command, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    # Tests may run as root, whom no mode of a directory stops.
+    # Tests may run as root, which ignores the permissions of a directory.
     monkeypatch.setattr("os.access", lambda place, mode: False)
     monkeypatch.setattr(splitbrain.cli.check, "check", None)
     assert command("check", "bully", "--out", tmp_path / "x.svg") == 2

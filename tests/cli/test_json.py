@@ -21,7 +21,7 @@ def checked(command: Command, *args: Any) -> dict[str, Any]:
     """The object, which is as the schema says."""
     found = command.json(*args)
     name = found.get("command", "failure")
-    # Asked for its own part alone, it says what is wrong, and not that it is none of them.
+    # Validating against the command's own schema gives a specific error, not "matches none".
     VALIDATOR.evolve(schema={"$defs": VALIDATOR.schema["$defs"], **PARTS[name]}).validate(found)
     return found
 

@@ -1,4 +1,4 @@
-"""Reading settings from YAML: every way of nesting them, and what is said of a bad file."""
+"""Reading settings from YAML: every way of nesting them, and the errors for a bad file."""
 
 import io
 import re
@@ -148,7 +148,7 @@ def test_an_alias_stands_for_its_anchor():
     assert values("a: &x {b: 1}\nc: *x\n") == {"a.b": "1", "c.b": "1"}
 
 
-# --- what is refused
+# --- invalid input
 
 
 @pytest.mark.parametrize(

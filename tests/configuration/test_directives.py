@@ -52,7 +52,7 @@ def test_words_are_those_of_sdssplitargs(line, words):
 @given(st.lists(st.text(max_size=6), max_size=5))
 @example(["\\", '"', "'", "\\'"])
 def test_words_quoted_as_redis_does_are_read_back(words):
-    """`sdscatrepr` puts quotes around a word and a stroke before what would end it."""
+    """`sdscatrepr` quotes a word, and escapes quotes and backslashes in it."""
     quoted = ['"' + word.replace("\\", r"\\").replace('"', r"\"") + '"' for word in words]
     assert split(" ".join(quoted)) == words
 

@@ -1,4 +1,4 @@
-"""Memory as the kernel's files tell it, beside what psutil says."""
+"""Memory figures from the kernel's files, compared with psutil's."""
 
 import subprocess
 import sys

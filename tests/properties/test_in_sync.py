@@ -30,7 +30,7 @@ def seen(
         (seen(N1, N2), True),
         (seen(N1), "n2 is up but not in sync"),
         (seen(N1, down=N2), True),
-        # Nobody is left who is in sync.
+        # No in-sync replica is left.
         (seen(N1, down=N1), True),
     ],
 )

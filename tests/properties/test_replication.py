@@ -36,8 +36,8 @@ def committed(*entries: tuple[int, int, int]) -> frozenset[Any]:
 
 
 def test_a_match_index_never_falls() -> None:
-    """Figure 2, matchIndex; it may be forgotten once it is committed, in another term, or by who no
-    longer leads."""
+    """Figure 2, matchIndex; it may be forgotten once it is committed, in another term, or by
+    a former leader."""
     prop = promised.match_index_never_falls
     knows = evolve(leader(N1, 1, 1, commit=1), match=frozenset({(N2, 2)}))
     less = evolve(knows, match=frozenset({(N2, 1)}))

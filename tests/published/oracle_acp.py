@@ -26,7 +26,7 @@ class Coordinator:
     #: Votes that have arrived, as (participant, whether yes).
     votes: frozenset[tuple[Id, bool]] = frozenset()
     decision: str = UNDECIDED
-    #: To whom the decision was sent.
+    #: The recipients of the decision.
     told: frozenset[Id] = frozenset()
     alive: bool = True
 
@@ -138,7 +138,7 @@ class Committing(Protocol):
 
     @timeout(when=lambda s: s.id != C and s.alive)
     def pass_on(self, s: Participant) -> Outcomes:
-        # In the wrong version, as published, what is passed on may be that nothing is decided.
+        # In the wrong version, as published, a process may forward "undecided".
         what = {"simple": "", "non-blocking": s.heard, "wrong": s.decision}[self.broadcast]
         reached = {to for to, _ in s.passed}
         missing = (p for p in self.others(s) if what and p != C and p not in reached)

@@ -3,7 +3,8 @@
 Rules: Srikanth and Toueg, "Simulating authenticated broadcasts to derive simple fault-tolerant
 algorithms" (1987), figure 7, as the specification bcastByz in tlaplus/Examples has them, by Konnov,
 Tran and Widder. The faulty processes, and those that have heard the sender, are chosen at the start.
-A faulty process may send an echo to anybody at any time: that is a choice of who receives it.
+A faulty process may send an echo to any process at any time, which is modelled as the
+recipient's choice.
 """
 
 from collections.abc import Iterator, Sequence
@@ -30,7 +31,7 @@ Phase = Literal["silent", "heard", "echoed", "accepted"]
 
 @frozen(cache_hash=True)
 class Process:
-    """sent: whether it has sent an echo. echoes: from whom it has had one."""
+    """sent: whether it has sent an echo. echoes: the senders of those that it has received."""
 
     id: Id
     faulty: frozenset[Id]

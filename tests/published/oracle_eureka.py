@@ -20,7 +20,7 @@ Entry = tuple[int, int]
 
 
 class Peers(NamedTuple):
-    """entry, tomb: of each peer, what it has, and the timestamp of the last cancellation. queue: of
+    """entry, tomb: each peer's entry, and the timestamp of its last cancellation. queue: of
     each, tasks (kind, entry) for the other. clock, client: of the client. known: both peers had the
     instance when it was cancelled."""
 

@@ -279,7 +279,7 @@ class AsyncIsr(Coarse):
     replicas: int = 3
     offset: int = 2
     version: int = 3
-    #: The high watermark looks at the ISR alone, not at what was asked for as well.
+    #: The high watermark considers only the ISR, and ignores pending additions.
     ignore_pending: bool = False
 
     def initial_states(self) -> list[State]:

@@ -1,4 +1,4 @@
-"""Mutual exclusion by logical clocks, without anybody who decides.
+"""Mutual exclusion by logical clocks, without a coordinator.
 
 Rules: Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System" (1978), as the
 specification LamportMutex in tlaplus/Examples has them, with its bound on clocks and its invariants.

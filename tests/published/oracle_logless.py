@@ -1,4 +1,4 @@
-"""MongoDB's log-less protocol for changing who has a vote.
+"""MongoDB's logless reconfiguration protocol.
 
 Rules: Schultz, Dardik and Tripakis, "Design and Analysis of a Logless Dynamic Reconfiguration Protocol"
 (2021), as their specification MongoLoglessDynamicRaft in will62794/logless-reconfig has them. There, a

@@ -2,7 +2,7 @@
 
 Rules: the specification MultiPaxos-SMR in tlaplus/Examples, by Guanzhou Hu, with its check that all
 answers together are linearizable. Its network is a set of messages that only grows, and leaders count
-the answers in it. Here an answer stands in the state of who has given it, where the leader reads it.
+the answers in it. Here an answer is stored in its sender's state, where the leader reads it.
 """
 
 from collections.abc import Iterable, Sequence
@@ -44,7 +44,7 @@ class Accept:
 
 @frozen(cache_hash=True)
 class Commit:
-    """Nobody looks at who says so."""
+    """Its sender is irrelevant."""
 
     at: int
 
@@ -228,7 +228,7 @@ class MultiPaxos(Protocol[Replica]):
         after = self.accepted(s, msg.ballot, msg.at, msg.command)
         return Outcome(evolve(after, leader=src, ballot=msg.ballot))
 
-    # -- what is committed ---------------------------------------------------------------------
+    # -- commitment ----------------------------------------------------------------------------
 
     def may_commit(self, s: Replica, at: int) -> bool:
         """Whether this slot is the next one to be committed."""

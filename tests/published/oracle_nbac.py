@@ -40,7 +40,7 @@ class Sent:
 
 @frozen(cache_hash=True)
 class Process:
-    """at: its vote until that is sent, and what came of it. yes, no: votes received."""
+    """at: its vote until that is sent, and then the outcome. yes, no: votes received."""
 
     id: Id
     at: At

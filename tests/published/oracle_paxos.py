@@ -188,7 +188,7 @@ class Paxos(Protocol):
     #: Sizes of the quorums that promise and that accept; 0: a majority.
     promises: int = 0
     accepts: int = 0
-    #: How often an acceptor restarts, and with what: all that it knew, only its vote, or nothing.
+    #: How often an acceptor restarts, and whether it keeps everything, only its vote, or nothing.
     restarts: int = 0
     keeps_promise: bool = True
     keeps_vote: bool = True

@@ -216,9 +216,9 @@ class Readers(NamedTuple):
     """As `Servers`; `committed` is the highest index that was ever committed.
 
     commit: the index that each knows to be committed. asked: of each, the value of `committed` when it
-    was asked to read, or -1. heard: of each, who has confirmed its leadership since. lease: whose
-    promise each leader trusts. grant: to whom each has promised, or -1. stale: an answer was older
-    than what was committed when the question came.
+    was asked to read, or -1. heard: of each, the servers that have confirmed its leadership since.
+    lease: whose promise each leader trusts. grant: the leader that each has granted a lease, or -1.
+    stale: a read returned an older version than was committed at its start.
     """
 
     term: tuple[int, ...]

@@ -40,7 +40,7 @@ class AppendEntries:
     commit: int
 
 
-#: A vote as (term, for whom); an acknowledgement as (term, to whom, up to which index).
+#: A vote as (term, candidate); an acknowledgement as (term, leader, last index).
 Vote = tuple[int, Id]
 Ack = tuple[int, Id, int]
 
@@ -50,7 +50,7 @@ class Server:
     id: Id
     term: int = 0
     role: int = FOLLOWER
-    #: The last vote: for whom, and in which term.
+    #: The candidate and the term of the last vote.
     vote: Id | None = None
     vote_term: int = 0
     log: Log = ()

@@ -20,8 +20,8 @@ Message = tuple[Any, ...]
 
 
 class Servers(NamedTuple):
-    """messages: ((kind, term, source, destination, ...), count), sorted. voted: for whom, or -1.
-    log: entries (term, value). votes: of each candidate, by whom. next, match, pending: of each
+    """messages: ((kind, term, source, destination, ...), count), sorted. voted: the candidate, or -1.
+    log: entries (term, value). votes: the voters of each candidate. next, match, pending: of each
     leader, one for each server. acked: of each value. elections, restarts: how many there were."""
 
     messages: tuple[tuple[Message, int], ...]
@@ -75,7 +75,7 @@ class VanlightlyRaft(Coarse):
         for message, count in s.messages:
             yield from self.receive(s, message, count)
 
-    # -- what servers do by themselves ----------------------------------------------------------
+    # -- local steps ----------------------------------------------------------------------------
 
     def restart(self, s: State, i: int) -> State:
         n = self.servers
@@ -136,7 +136,7 @@ class VanlightlyRaft(Coarse):
             acked = tuple(ACKED if a == SENT and v in new else a for v, a in enumerate(s.acked))
             yield "advance commit", s._replace(commit=put(s.commit, i, agreed[-1]), acked=acked)
 
-    # -- what they do with messages --------------------------------------------------------------
+    # -- message handlers ------------------------------------------------------------------------
 
     def receive(self, s: State, message: Message, count: int) -> Iterator[Move]:
         kind, term, src, i = message[:4]
@@ -176,7 +176,7 @@ class VanlightlyRaft(Coarse):
         if term < s.term[i] or (s.role[i] == FOLLOWER and not matches):
             yield "asked to append", replied(s, message, refused)
         elif s.role[i] != LEADER and matches:
-            # An empty message cuts what is behind it too.
+            # An empty message also truncates later entries.
             log = log[:prev] + entries
             after = s._replace(
                 role=put(s.role, i, FOLLOWER),

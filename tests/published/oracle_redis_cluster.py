@@ -20,9 +20,9 @@ REQUEST, VOTE, CORRECTION = range(3)
 class Node(NamedTuple):
     """slots, version: the owner of the slots, and its epoch. current: the highest epoch heard of.
 
-    own: of a master, its epoch. ballot: (epoch, for whom) of the last vote; recent: that was a
-    moment ago. copies: its master. dead: masters that it takes for failed. asking: (epoch,
-    votes) while it wants to be master. stopped: it serves nobody. old: its data are too old."""
+    own: of a master, its epoch. ballot: (epoch, candidate) of the last vote; recent: that was a
+    moment ago. copies: its master. dead: masters that it takes for failed. asking: (epoch, votes)
+    while it wants to be master. stopped: it serves nobody. old: its data are too old."""
 
     slots: int
     version: int

@@ -14,7 +14,7 @@ IDLE, WAITING, ELECTED = range(3)
 
 
 class Sentinel(NamedTuple):
-    """down: sees that the master does not answer. vote: (for whom, epoch). votes: the sentinels that
+    """down: sees that the master does not answer. vote: (candidate, epoch). votes: the sentinels that
     voted for it."""
 
     epoch: int = 0
@@ -26,8 +26,8 @@ class Sentinel(NamedTuple):
 
 
 class World(NamedTuple):
-    """requests: (from, epoch). answers: (from, for whom, epoch). said: all that anybody ever thought,
-    as (who, down, for whom it voted, epoch of that vote, current epoch)."""
+    """requests: (from, epoch). answers: (from, candidate, epoch). said: every opinion so far, as
+    (sentinel, down, candidate, epoch of that vote, current epoch)."""
 
     sentinels: tuple[Sentinel, ...]
     requests: frozenset[tuple[int, int]] = frozenset()

@@ -20,8 +20,9 @@ Zxid = tuple[int, int]
 
 class Servers(NamedTuple):
     """accepted, current: the epochs on disk. history: zxids. mode, epoch, leader: of this term of
-    office (leader -1: none). synced: of a leader, who has its history. established: whether it may
-    propose. half: of a follower, whether it has its leader's history but not yet the epoch.
+    office (leader -1: none). synced: of a leader, the followers that have its history.
+    established: whether it may propose. half: of a follower, whether it has its leader's
+    history but not yet the epoch.
     committed: (index, zxid), sorted. skipped: zxids left out by an established leader, sorted."""
 
     accepted: tuple[int, ...]

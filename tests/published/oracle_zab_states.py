@@ -14,7 +14,7 @@ STATE, PROPOSAL, COMMITTING, ACKNOWLEDGEMENT, MESSAGE = (1 << bit for bit in ran
 MAX_EPOCH = 10
 
 Zxid = tuple[int, int]
-#: (zxid, value, who has acknowledged it, epoch)
+#: (zxid, value, the servers that acknowledged it, epoch)
 Txn = tuple[Zxid, int, tuple[int, ...], int]
 History = tuple[Txn, ...]
 NONE: Zxid = (0, 0)
@@ -25,8 +25,8 @@ class Server(NamedTuple):
 
     The rest is a leader's: learners, sorted, and what it has heard of them, sorted by server: cepoch
     (server, connected, accepted epoch), ackepoch (server, connected, current epoch, history), ackld
-    (server, connected). sent: how many transactions of its epoch it has proposed. leader: to whom a
-    follower is connected, or -1.
+    (server, connected). sent: how many transactions of its epoch it has proposed. leader: the server
+    to which a follower is connected, or -1.
     """
 
     state: int = LOOKING
@@ -80,7 +80,7 @@ def taken(s: State, i: int, j: int) -> State:
 
 
 def cleared(s: State, channel: Callable[[int, int], bool]) -> State:
-    """Without what is on its way on these channels."""
+    """Remove the messages in flight on these channels."""
     rows = (
         tuple(() if channel(i, j) else queue for j, queue in enumerate(row))
         for i, row in enumerate(s.channels)

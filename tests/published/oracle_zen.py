@@ -137,7 +137,7 @@ def log_matching(messages: Messages) -> bool:
 
 @invariant(folds=[descent])
 def descent_is_strictly_ordered(views: Sequence[Node], descent: frozenset[Descent]) -> bool:
-    """Versions rise from a value to what comes out of it. [DescendantRelationIsStrictlyOrdered]"""
+    """Versions rise from a value to its descendants. [DescendantRelationIsStrictlyOrdered]"""
     return all(old[0] <= new[0] and old[1] < new[1] for old, new in descent)
 
 
@@ -177,7 +177,7 @@ def committed_values_descend_from_each_other(
 def committed_values_descend_from_the_first(
     views: Sequence[Node], descent: frozenset[Descent], messages: Messages
 ) -> bool:
-    """Every committed value comes out of one that is as new as what a majority had at first.
+    """Every committed value descends from one that is as new as a majority's initial values.
     [CommittedValuesDescendantsFromInitialValue]"""
     committed, config = _committed(messages), views[0].first
     return any(
@@ -261,7 +261,7 @@ class Zen(Protocol):
         )
 
     def started(self, s: Node) -> Node:
-        """A node that has forgotten what is not on disk."""
+        """A node that has lost its volatile state."""
         forgotten = {"votes": frozenset(), "answers": frozenset(), "won": False, "joined": False}
         return evolve(s, published=0, published_config=s.config, **forgotten)
 

@@ -122,7 +122,7 @@ def _answer(
     return question.tables() if engine == "table" else question.reference()
 
 
-# -- what coarse models do over and over -------------------------------------------------------
+# -- helpers of the coarse models --------------------------------------------------------------
 
 
 def majorities(members: Sequence[int], holding: int | None = None) -> Iterator[tuple[int, ...]]:

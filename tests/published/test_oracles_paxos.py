@@ -8,7 +8,7 @@ from tests.published.oracle_paxos import Consensus, Paxos, Voting, agreement
 from tests.published.oracles import Coarse, broken_by, counted, counted_by, shown
 
 ENGINES = ["reference", "table"]
-#: For what takes the reference explorer more than a second or two.
+#: For cases that take the reference engine more than a second or two.
 PATIENT = [pytest.param("reference", marks=pytest.mark.slow), "table"]
 
 

@@ -17,7 +17,7 @@ from tests.published.oracle_raft_messages import (
 from tests.published.oracles import broken_by, counted_by, shown
 
 ENGINES = ["reference", "table"]
-#: For what takes the reference explorer more than a second or two.
+#: For cases that take the reference engine more than a second or two.
 PATIENT = [pytest.param("reference", marks=pytest.mark.slow), "table"]
 PROPERTIES = (election_safety, state_machine_safety, committed_durable)
 

@@ -78,14 +78,14 @@ class Impatient(LamportMutex):
 
 
 class Pushy(Bakery):
-    """Nobody waits for who has an earlier ticket."""
+    """No process waits for an earlier ticket."""
 
     def comes_first(self, s: Any, id: Any, ticket: int) -> bool:
         return True
 
 
 class Hopeful(Commitment):
-    """A process commits by what it has heard so far."""
+    """A process commits on the votes that it has received so far."""
 
     def all_agree(self, s: Process) -> bool:
         return not s.no

@@ -62,8 +62,8 @@ COUNTS = [
     pytest.param(Zab(timeouts=1), False, 75_379, 34, marks=SLOW),
     # With TLC and the label hidden by a view these four were counted as 326, 13,399, 15,963 and
     # 12,985. That is not the number of orbits: under two renamings n states, of which only the f that
-    # have no leader yet are their own image, have (n + f) / 2. TLC chooses what stands for an orbit
-    # with the label still in sight. With the label, below, its counts are orbits and agree.
+    # have no leader yet are their own image, have (n + f) / 2. TLC chooses the representative of an
+    # orbit before it hides the label. With the label, below, its counts are orbits and agree.
     (Zab(servers=2, timeouts=1), True, (641 + 1) // 2, 24),
     pytest.param(
         Zab(servers=2, transactions=2, timeouts=2), True, (26_695 + 1) // 2, 38, marks=SLOW

@@ -76,7 +76,7 @@ def fine(views: Any) -> bool:
 def said(
     protocol: Protocol, *properties: Property, engine: Any = "reference", states: int = 100
 ) -> str:
-    """With what a check ends: "" if it has nothing to say against the model."""
+    """The error with which a check ends; "" if it accepts the model."""
     plan = Plan(Model("m", type(protocol)), protocol, world(), properties or (fine,))
     try:
         check(plan.searched(engine=engine, limits=Limits(states=states)))
@@ -269,7 +269,7 @@ def test_properties_and_histories_are_asked_again_too(prop: Property) -> None:
 
 @frozen
 class Told(Steady):
-    """Leaves to chance what a message does, but not at first."""
+    """Handles later messages at random, but not the first ones."""
 
     nodes: int = 5
 

@@ -99,7 +99,7 @@ def speaks(views: Any) -> bool:
 
 @step()
 def compares(before: Any, after: Any) -> bool:
-    """Cannot compare what falls by two."""
+    """Raises if a value falls by two."""
     return all(
         1 // (2 - old.value + new.value) >= 0 for old, new in zip(before, after, strict=True)
     )
@@ -182,7 +182,7 @@ def test_a_history_may_fail_where_something_else_would_fail_too() -> None:
     )
 
 
-# -- what is told -----------------------------------------------------------------------------------
+# -- error reports ----------------------------------------------------------------------------------
 
 
 @frozen

@@ -1,4 +1,4 @@
-"""Livelocks: both engines find the same, and what networkx says of the same graph."""
+"""Livelocks: both engines agree with each other, and with networkx on the same graph."""
 
 import json
 from pathlib import Path
@@ -124,7 +124,7 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
         return
     if not symmetry:
         assert found.states == trapped(system)
-    # The cycle is one, and nothing but what happens of itself.
+    # The cycle is closed, and has only spontaneous steps.
     run, loop = found.lasso.run, found.lasso.loop
     assert loop is not None
     state = run[loop][1]

@@ -1,4 +1,4 @@
-"""Recoverable properties: both engines say the same, and what networkx says of the same graph."""
+"""Recoverable properties: both engines agree with each other, and with networkx on the same graph."""
 
 from typing import Any
 from zlib import crc32
@@ -37,7 +37,7 @@ from tests.support.table_samples import Question, assert_agreement, few_values
 
 
 def goal_of(salt: int, rare: int, healed: bool, restarts: bool) -> Property:
-    """A goal that is met where chance says so, by what is seen."""
+    """A goal that is a pseudo-random function of the views."""
 
     @recoverable(healed=healed, after=("restart",) if restarts else ())
     def lucky(views: Any) -> bool:
@@ -127,7 +127,7 @@ def expected(question: Question, prop: Property) -> Expected:
 
 
 def assert_lasso(system: System, prop: Property, lasso: Lasso) -> None:
-    """From the trap on, only what happens of itself, never the goal, and in the end rest or a cycle."""
+    """After the trap, steps are spontaneous, miss the goal, and end in quiescence or a cycle."""
     restarts = "restart" in prop.after
     for at in range(lasso.trapped, len(lasso.run)):
         assert prop.function(system.views(lasso.run[at][1])) is not True

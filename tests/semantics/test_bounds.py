@@ -224,7 +224,7 @@ def both_at_zero(views: Any) -> bool:
 
 @recoverable()
 def both_at_one(views: Any) -> bool:
-    """They can always come to one, which nobody does who has passed it."""
+    """All counts can always reach one, which is false once a count has passed it."""
     return all(view.count == 1 for view in views)
 
 

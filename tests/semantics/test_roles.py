@@ -109,7 +109,7 @@ def test_roles_are_not_interchangeable() -> None:
         Symmetry(System(Mixed(), Environment()))
 
 
-# -- what an annotation may say ----------------------------------------------------------------
+# -- forms of annotations ----------------------------------------------------------------------
 
 Either = TypeVar("Either", Client, Server)
 Bounded = TypeVar("Bounded", bound=Server)

@@ -126,7 +126,7 @@ def write_catalogue(folder: Path, *changes: tuple[str, str]) -> None:
 
 
 class Command:
-    """The command line, run in this process: the exit code, and what was printed where."""
+    """The command line, run in this process: its exit code, stdout and stderr."""
 
     def __init__(self, capsys: pytest.CaptureFixture[str]) -> None:
         self._capsys = capsys

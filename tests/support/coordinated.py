@@ -21,7 +21,7 @@ class DrawnCoordinated(DrawnRoles, Coordinated, Leased):
 
     @timeout(when=lambda s: s.fuel > 0)
     def visit(self, s: Local | Keeper, zk: ZooKeeper) -> Any:
-        """Connect, then do with the store what the seed says."""
+        """Connect, then apply operations that the seed chooses to the store."""
         session = min(
             (one for one in zk.sessions if one.client == s.id),
             key=lambda one: one.number,

@@ -491,7 +491,7 @@ def few_values(views: Any, shown: Any, lost: int) -> bool:
 
 @at_rest(about=somebody_fell)
 def quiet_at_zero(views: Any) -> bool | str:
-    """At rest, whoever is up has the value 0."""
+    """In a quiescent state, every running node has the value 0."""
     busy = [v.id for v in views if v.up and v.value]
     return f"{busy[0]} rests above zero" if busy else True
 

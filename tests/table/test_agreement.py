@@ -298,8 +298,8 @@ class Climbs(Protocol):
 
 
 def test_a_view_that_outgrows_its_bits_is_not_taken_for_another() -> None:
-    """Each of 21 views has two bits in a key. A history gives two more views their numbers before any
-    property asks for them, and what sticks out of these made the key of the initial state."""
+    """Each of 21 views has two bits in a key. A history numbers two more views before any property
+    reads them, and their overflowing bits must not give the key of the initial state."""
 
     @history(0)
     def nothing(seen: int, before: Any, after: Any) -> int:

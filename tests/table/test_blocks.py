@@ -34,7 +34,7 @@ def test_compiled_code_finds_the_numbers(kind: str, length: int) -> None:
 
 def test_no_two_share_a_line_of_the_cache() -> None:
     lines: set[int] = set()
-    # All are kept, for what is thrown away gives its place to the next.
+    # Keep all blocks, because the next one would reuse the address of a freed one.
     blocks = [Block("int64", size) for size in range(1, 60)]
     for block in blocks:
         begin, size = head(block, 2)
@@ -76,7 +76,7 @@ def test_a_grown_block_keeps_its_contents() -> None:
 
 @pytest.mark.parametrize("length", [PAGED // 8, LARGE])
 def test_releasing_a_range_leaves_other_memory_intact(length: int, monkeypatch: Any) -> None:
-    """Whole pages alone, and none of what lies before or behind."""
+    """Only whole pages inside the range are released."""
     block = Block("int64", length)
     array_of(block)[:] = 1
     begin, end = length // 5, length - length // 7

@@ -1,4 +1,4 @@
-"""A search that is interrupted and resumed gives what an uninterrupted one gives."""
+"""An interrupted and resumed search has the result of an uninterrupted one."""
 
 import json
 import os
@@ -202,7 +202,7 @@ def test_another_search_is_refused(capsys: pytest.CaptureFixture[str], tmp_path:
 
 
 def rewritten(directory: Path, change: Callable[[dict[str, Any], dict[str, Any]], None]) -> None:
-    """Write a checkpoint of one file anew, with right digests, after a change to what stands in it."""
+    """Rewrite a one-file checkpoint with changed content and correct digests."""
     chain = Chain(directory)
     (part,) = chain.read()
     chain.close()
@@ -229,7 +229,7 @@ def test_another_version_is_refused(capsys: pytest.CaptureFixture[str], tmp_path
 def test_an_event_that_nobody_joins_is_told_as_damage(
     capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
-    """The log of what was asked names one: its digest is right, and its numbers are not too large."""
+    """The log of misses names such an event, with a correct digest and numbers in range."""
     checked(capsys, "--max-states", 500, "--checkpoint", tmp_path)
 
     def join(meta: dict[str, Any], arrays: dict[str, Any]) -> None:

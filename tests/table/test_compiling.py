@@ -38,7 +38,7 @@ texts = cache(lambda: {name: str(translate(kernel)) for name, kernel in kernels(
 
 
 def forget() -> None:
-    """Forget what this process remembers of files."""
+    """Clear this process's caches of files."""
     for remembered in REMEMBERED:
         remembered.cache_clear()
     compiling._contents.clear()
@@ -174,7 +174,7 @@ def test_a_compilation_failure_is_reported(monkeypatch: pytest.MonkeyPatch, plac
 
 
 def test_files_that_another_version_uses_stay(place: Path) -> None:
-    """And those of others: only what is ours, and of no use any more, is removed."""
+    """Foreign files stay too: only our own unused files are removed."""
     place.mkdir()
     old = time.time() - 31 * 24 * 3600
     kernel_cache.write(place, "used.kernels", b"shared-1.kernel theirs-1.kernel\n")

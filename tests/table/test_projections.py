@@ -1,4 +1,4 @@
-"""Views that differ only in what no property reads count as one, and no verdict changes by that."""
+"""Views that differ only in fields that no property reads count as one, and no verdict changes."""
 
 from functools import cache
 from typing import Any
@@ -186,7 +186,7 @@ def test_a_hash_that_was_kept_stands_for_all_fields() -> None:
 
     @invariant()
     def not_forbidden(views: Views) -> bool:
-        """The first node never shows what is forbidden."""
+        """The first node never has a forbidden view."""
         return views[0] not in forbidden
 
     answer = assert_agreement(Question(Showing(nodes=2), Environment(), (not_forbidden,)))

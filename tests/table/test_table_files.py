@@ -1,4 +1,4 @@
-"""Tables on disk: a search that begins with them says what it would have said without."""
+"""Tables on disk: a search has the same result with and without them."""
 
 import json
 import os
@@ -52,7 +52,7 @@ def readable_sources(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A folder for tables, in which every search leaves what it has learned, be it little."""
+    """A folder in which every search saves its tables, however small."""
     folder = tmp_path / "cache/tables"
     monkeypatch.setattr(table_files, "folder", lambda: folder)
     monkeypatch.setattr(table_files, "LEAST", 1)
@@ -193,7 +193,7 @@ def test_cached_tables_give_the_same_verdicts(place: Path) -> None:
 
 
 def test_cached_tables_give_the_same_verdicts_on_messages_in_flight(place: Path) -> None:
-    """Rows are packed otherwise after something was decided, and what properties said is forgotten."""
+    """Rows are repacked after a property is decided, which discards the cached property results."""
     names = "two_messages_are_on_their_way", "nobody_is_cut_off_at_two", "few_values"
     properties = tuple(prop for prop in ALL + WIDE if prop.name in names)
     budget = Budget(crashes={"n": 1}, restarts={"n": 1}, lost_disks=1, partitions={("n", "n"): 1})
@@ -205,7 +205,7 @@ def test_cached_tables_give_the_same_verdicts_on_messages_in_flight(place: Path)
 def test_a_model_is_not_asked_again(
     place: Path, runs: Callable[[], int], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """But for what gives something its number."""
+    """Only the calls that assign numbers are repeated."""
     monkeypatch.setattr(table_files, "LEAST", 10)
     first = searched(ASKED)
     asked = runs()

@@ -377,7 +377,7 @@ def claimed(kind: int, *args: Any) -> int:
 
 
 def test_a_hit_that_the_monitor_does_not_confirm_is_an_internal_error(monkeypatch: Any) -> None:
-    """A step or a state said to break what it does not break."""
+    """The kernel reports a step or a state as a violation, although it is not one."""
     for kind in (looking.DECIDES, looking.BREAKS):
         monkeypatch.setattr(walking, "TIMES", 20)
         search = begun(walks(RAFT, 500))

@@ -11,7 +11,7 @@ from tests.support.traces_samples import Run, message, split_brain
 
 
 class Played:
-    """A system that can do what some traces do; its own states are (trace, step)."""
+    """A system with exactly the steps of some traces; its states are (trace, step)."""
 
     def __init__(self, *traces: Trace) -> None:
         self.traces = traces

@@ -140,7 +140,7 @@ def test_every_step_has_a_line() -> None:
     assert steps(trace_text(run.trace()))["3"] == [""]
 
 
-# -- what changed ---------------------------------------------------------------------------------
+# -- changes --------------------------------------------------------------------------------------
 
 
 def entry(term: int) -> dict[str, object]:

@@ -1,4 +1,4 @@
-"""One breadth-first pass with deferred replies, and the runs to what it finds."""
+"""One breadth-first pass with deferred replies, and the runs to its findings."""
 
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -69,7 +69,7 @@ def joined_lines(text: str, comments: str = "#") -> Iterator[tuple[int, str]]:
 
 
 def _assignments(line: str) -> Iterator[tuple[str, str, str]]:
-    """Name, value and form of what a line sets."""
+    """The name, value and form of each setting in a line."""
     single = _ASSIGNMENT.fullmatch(line)
     if single and not _HAS_OPTION.search(single[2]):
         value = single[2].strip()
@@ -91,7 +91,7 @@ def split(command: str) -> list[str]:
 
 
 def options(words: list[str]) -> Iterator[tuple[str, str, str]]:
-    """Name, value and form of what the words of a command set."""
+    """The name, value and form of each setting in the words of a command."""
     for before, word in zip(["", *words], words, strict=False):
         if before in ("-e", "--env", "--override") and (variable := _ASSIGNMENT.fullmatch(word)):
             yield variable[1], variable[2], ""

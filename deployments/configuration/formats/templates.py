@@ -31,7 +31,7 @@ ELEMENT = re.compile(r"(\s*-)\s.*")
 
 
 class Filled(NamedTuple):
-    """A template with a variable in place of each templated value, and what stood there.
+    """A template with a variable in place of each templated value, and the replaced tags.
 
     chosen: the lines of words that are there or not, by number, each with the tag that decides.
     """
@@ -99,7 +99,7 @@ def fill(text: str, directives: bool = False) -> Filled | None:
 
 
 def told(document: Document, filled: Filled) -> Document:
-    """The document with what stands in the template in place of the variables."""
+    """The document with the template's tags restored in place of the variables."""
 
     def with_tag(setting: Setting) -> Setting:
         if document.format == "directives":

@@ -200,7 +200,7 @@ def _advice(line: str) -> str:
 
 
 def _odd_blank(lines: list[str]) -> str:
-    """Where a line before an error has what looks like a blank, as text that comes from web pages."""
+    """Locate a character before an error that only looks like a blank, as in text from web pages."""
     for number, line in enumerate(lines, 1):
         if odd := _BLANK.search(line.partition("#")[0]):
             return f"; line {number} has U+{ord(odd[0]):04X} where YAML needs a space: retype it"

@@ -71,7 +71,7 @@ def load(
 ) -> Deployment:
     """Interpret a script as if it ran in its own folder, with unknown arguments.
 
-    services: returns what the units start that it has written.
+    services: returns the deployment of the units that the script has written.
     """
     state = processes.host_state(workspace, source.place())
     state.files = evolve(state.files, directory=_directory(source, state.files))

@@ -92,7 +92,7 @@ def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment
 
 
 def installed(files: FileSystem, workload: Workload, programs: Programs) -> Deployment:
-    """Return what the units start that a script or a playbook has written to a host."""
+    """Return the deployment of the units that a script or a playbook has written to a host."""
     units: dict[str, dict[str, str]] = {}
     for path in sorted(
         files.changes, key=lambda path: ("/systemd/" in path, path.startswith("/etc/"))

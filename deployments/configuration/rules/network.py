@@ -33,7 +33,7 @@ class Network:
                 self._named.setdefault(name, []).append(server)
 
     def findings(self) -> Iterator[Diagnostic]:
-        """Yield what keeps the servers apart."""
+        """Yield the reasons why servers cannot reach each other."""
         yield from self._listed()
         yield from self._separate_networks()
         yield from self._duplicates()

@@ -72,7 +72,7 @@ def _address(node: Node, name: str, port: str) -> tuple[Address, ...]:
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
-    """Yield what else contradicts the model's assumptions."""
+    """Yield further contradictions of the model's assumptions."""
     servers = servers_of(cluster)
     yield from _join_ports(servers)
     yield from _identities(servers)

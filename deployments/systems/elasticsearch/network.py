@@ -92,7 +92,7 @@ def _addresses(node: Node, use: str, port: str) -> tuple[Address, ...]:
 
 
 def findings(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Yield what else contradicts the model's assumptions. Raises InputError."""
+    """Yield further contradictions of the model's assumptions. Raises InputError."""
     voters = [*filter(eligible, nodes)]
     for node in nodes:
         yield from _default_address(node)

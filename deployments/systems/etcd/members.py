@@ -31,7 +31,7 @@ Peers = Mapping[str, frozenset[str]]
 PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
 #: A placeholder that the user is meant to replace, each time with another value.
 _BLANK = r"(?i:(?<![\w-])(?:[\dx]{1,3}\.){3}x{1,3}\b)|<[\w .-]+>"
-#: That, or what `sed` replaces with one value throughout.
+#: A `_BLANK`, or a placeholder that `sed` replaces with one value throughout.
 _UNFILLED = re.compile(
     _BLANK + r"|(__|##|@|%)\w+\1|\{\w+\}|\b[A-Z]+(?:_[A-Z]+)*_(?:NAME|IP|HOST)\b"
 )

@@ -63,7 +63,7 @@ def _directories(server: Server) -> Iterator[Directory]:
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
-    """Yield what else contradicts the model's assumptions."""
+    """Yield further contradictions of the model's assumptions."""
     servers = [*map(read_server, cluster.servers)]
     yield from pitfalls.findings(servers)
     for server in servers:

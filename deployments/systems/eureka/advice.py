@@ -57,7 +57,7 @@ def missing_peers(servers: Sequence[Server], found: Topology) -> Iterator[Diagno
 
 
 def warnings(servers: Sequence[Server], parameters: Mapping[str, Value]) -> Iterator[Diagnostic]:
-    """Yield what an operator should know whatever the searches find."""
+    """Yield the warnings that do not depend on a search."""
     settings = (s for server in servers for s in server.node.document.settings.values())
     for setting in dict.fromkeys(filter(is_misspelt_zone, settings)):
         message = f"{setting.name} has no effect, because zone names are taken literally"

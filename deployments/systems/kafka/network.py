@@ -71,7 +71,7 @@ def _coordinator(node: Node) -> Iterator[Diagnostic]:
 
 
 def findings(nodes: Cluster) -> Iterator[Diagnostic]:
-    """Yield what else contradicts the models' assumptions."""
+    """Yield further contradictions of the models' assumptions."""
     cluster = topology(nodes)
     yield from _chart_address(cluster.brokers)
     if cluster.kraft:

@@ -77,7 +77,7 @@ def _add_fitting(result: Session, session: Session, scripts: Sequence[Script]) -
 
 
 def _apply(cluster: Cluster, servers: Sequence[Node], scripts: Sequence[Script]) -> Session:
-    """Apply what creates a configuration first, then what changes it."""
+    """Apply the commands that create a configuration, then those that change it."""
     session = Session(
         [Initiation(d, Value.of(d.place, d.content)) for d in described(cluster, RESOURCE)],
         running=sum(node.count or 0 for node in servers),

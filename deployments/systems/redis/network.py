@@ -90,7 +90,7 @@ def _is_remote(cluster: Cluster) -> bool:
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
-    """Yield what else contradicts the models' assumptions."""
+    """Yield further contradictions of the models' assumptions."""
     servers = _members(cluster.servers)
     if are_apart(servers) or _is_remote(cluster):
         for node in servers:

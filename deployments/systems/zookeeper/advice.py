@@ -65,7 +65,7 @@ def causes(ensemble: Ensemble, ephemeral: bool) -> dict[str, Diagnostic]:
 
 
 def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
-    """Yield what an operator should know whatever the searches find."""
+    """Yield the warnings that do not depend on a search."""
     for line in (line for s in ensemble.servers for line in islice(overridden_servers(s.node), 1)):
         message = f"{line.name} is listed again with another address, and only the last line counts"
         yield Diagnostic("zookeeper/myid", "warning", line.place, message, "Number each server.")

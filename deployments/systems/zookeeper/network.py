@@ -74,7 +74,7 @@ def _address(entry: Entry, id: int | None) -> Address:
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
-    """Yield what else contradicts the model's assumptions."""
+    """Yield further contradictions of the model's assumptions."""
     servers = _servers(cluster)
     for server in (server for server in servers if not server.standalone):
         yield from _wildcard(server, are_apart(cluster.servers))

@@ -1,4 +1,4 @@
-"""The rules of Bully, each by one handler: a local state and an event in, what follows out."""
+"""The rules of Bully. Each test calls one handler with a local state and an event."""
 
 from typing import Any
 
@@ -258,7 +258,7 @@ def test_of_two_leaders_that_meet_the_lower_gives_up() -> None:
     same(Bully().victory(s, Victory(3), N2), process(N3, 3))
 
 
-# -- who is alive --------------------------------------------------------------------------
+# -- failure detection ---------------------------------------------------------------------
 
 
 def test_a_follower_watches_its_leader_alone() -> None:
@@ -318,7 +318,7 @@ def test_a_fenced_store_refuses_older_generations() -> None:
     same(Bully(store="fenced").write(empty, Write(1), N1), attrs.evolve(s, wrote=1))
 
 
-# -- what is seen, asked and started -------------------------------------------------------
+# -- views, properties and initial states --------------------------------------------------
 
 
 def test_how_a_run_begins() -> None:

@@ -1,4 +1,4 @@
-"""The rules of Zen discovery, each by one handler: a local state and an event in, what follows out."""
+"""The rules of Zen discovery. Each test calls one handler with a local state and an event."""
 
 from itertools import product
 from typing import Any
@@ -117,7 +117,7 @@ def test_joins_that_came_before_count() -> None:
     [
         ("6.x", 3, {N1: 2, N3: 3}, N2),  # the highest version, then the lowest id
         ("6.x", 3, {N1: 3, N3: 4}, N3),
-        ("2.x", 3, {N1: 2, N3: 4}, N1),  # who has been in a cluster before, then the lowest id
+        ("2.x", 3, {N1: 2, N3: 4}, N1),  # a former member wins, then the lowest id
         ("1.7", 3, {N1: 0, N3: 4}, N2),
         ("1.3", 3, {N1: 0, N3: 4}, N1),
     ],

@@ -1,4 +1,4 @@
-"""How states are published: a local state and an event in, what follows out."""
+"""The publication of states. Each test calls one handler with a local state and an event."""
 
 from typing import Any
 
@@ -106,7 +106,7 @@ OLD, NEW, OTHER = state(2), state(4), state(2, N2)
 @pytest.mark.parametrize(
     ("version", "master", "new", "accepted"),
     [
-        ("6.x", None, OTHER, True),  # whoever has no master takes any state
+        ("6.x", None, OTHER, True),  # a node without a master accepts any state
         ("2.x", None, OTHER, True),
         ("6.x", N1, NEW, True),
         ("6.x", N1, state(3), False),  # not newer

@@ -1,4 +1,4 @@
-"""Eureka's self-preservation: how many renewals are enough, and who is expected."""
+"""Eureka's self-preservation: the renewal threshold, and the expected instances."""
 
 import pytest
 from attrs import evolve

@@ -60,7 +60,7 @@ def test_a_leader_begins_with_a_record_of_its_own() -> None:
 
 
 def test_a_pre_vote_needs_a_majority() -> None:
-    """KIP-996. A leader would not vote for another, nor would who has the newer log."""
+    """KIP-996. A leader refuses a pre-vote, and so does a voter with a newer log."""
     follower = voter(1, leader=N2, role=Role.FOLLOWER, log=(1,))
     leads, behind, ahead = (1, True, (1, 1)), (1, False, (0, 0)), (1, False, (1, 2))
     assert KRAFT.fetch_timeout(follower, {N2: leads, N3: ahead}) == ()

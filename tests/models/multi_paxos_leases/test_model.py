@@ -71,7 +71,7 @@ def test_a_leader_with_nothing_under_way_grants_leases_to_its_quorum() -> None:
 
 
 def test_a_lease_is_taken_from_the_present_leader_for_the_present_version() -> None:
-    """handle_lease: dropped by who is no peon of the sender's, or has another version."""
+    """handle_lease: a node drops it if it is not the sender's peon, or has another version."""
     same(MODEL.lease(follower(), Lease(1, 0), N1), follower(lease=1))
     for s, msg, src in (
         (follower(), Lease(1, 1), N1),

@@ -240,7 +240,7 @@ def test_quorums_of_the_two_phases_are_set_apart() -> None:
     assert model.accepted(done.state, Accepted(1), A3).state.learned == {"v1"}
 
 
-# -- what is seen --------------------------------------------------------------------------
+# -- views ---------------------------------------------------------------------------------
 
 
 def test_views() -> None:

@@ -1,4 +1,4 @@
-"""The rules of Raft, each by one handler: a local state and an event in, what follows out. Sections
+"""The rules of Raft. Each test calls one handler with a local state and an event. Sections
 are those of Ongaro and Ousterhout 2014, if not said otherwise."""
 
 from typing import Any
@@ -283,13 +283,13 @@ def test_a_refusal_that_is_counted() -> None:
         ((1, 2), (1, 2), 2),  # has it already
         ((1, 1), (1, 2), 2),  # 3: conflicts
         ((1, 1, 1), (1, 2), 2),  # 3: and all that follow it
-        ((1, 2, 2), (1, 2, 2), 2),  # what follows stays
+        ((1, 2, 2), (1, 2, 2), 2),  # later entries stay
     ],
 )
 def test_conflicting_entries_are_truncated_and_missing_ones_appended(
     log: tuple[int, ...], after: tuple[int, ...], match: int
 ) -> None:
-    """Figure 2, AppendEntries 3 and 4; the reply tells what is the same as the leader's."""
+    """Figure 2, AppendEntries 3 and 4; the reply has the match index."""
     outcome = Raft().append_entries(server(N3, 2, *log), AppendEntries(2, 1, 1, (E2,)), N1)
     same(outcome, server(N3, 2, *after), Send(N1, AppendReply(2, match)), sync=True)
 
@@ -481,7 +481,7 @@ def test_the_leader_is_known_only_where_it_matters() -> None:
     assert Raft(**TIMED).vote(server(N1, 1, role=CANDIDATE), Vote(1), N2).state.leader == N1
 
 
-# -- where runs begin, what is synced, what is seen -------------------------------------------
+# -- initial states, syncing and views --------------------------------------------------------
 
 
 def test_starts() -> None:

@@ -90,7 +90,7 @@ def test_a_snapshot_that_is_not_newer_changes_nothing_but_the_leader() -> None:
         ((1,), (1, 2)),
         ((1, 1, 1), (1, 2)),
         ((1, 2), (1, 2)),  # 6: covered
-        ((1, 2, 2), (1, 2, 2)),  # 6: and what follows is retained
+        ((1, 2, 2), (1, 2, 2)),  # 6: later entries are retained
     ],
 )
 def test_entries_after_a_snapshot_are_retained(

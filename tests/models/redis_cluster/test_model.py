@@ -1,4 +1,4 @@
-"""The rules of Redis Cluster, each by one handler: a local state and an event in, what follows out."""
+"""The rules of Redis Cluster. Each test calls one handler with a local state and an event."""
 
 from typing import Any
 
@@ -40,7 +40,7 @@ ELECTED = node(R1, master=None, owner=R1, owner_epoch=4, config_epoch=4, epoch=4
 FAILED = node(R1, failed=frozenset({M1}))
 
 
-# -- who has the slots ---------------------------------------------------------------------
+# -- slot ownership ------------------------------------------------------------------------
 
 
 def test_the_highest_epoch_has_the_slots():
@@ -52,7 +52,7 @@ def test_the_highest_epoch_has_the_slots():
 def test_a_master_that_is_told_of_its_successor_copies_it():
     s = after(MODEL.ping(node(M1, down=True), headers(ELECTED)))
     assert (s.master, s.owner, s.down) == (R1, R1, False)
-    # Also where not the successor says it, but who has heard of it (UPDATE).
+    # The news may also come from a third node (UPDATE).
     informed = node(M2, owner=R1, owner_epoch=4)
     assert after(MODEL.ping(node(M1), headers(informed))).master == R1
     # An uninvolved node waits for the successor's own announcement.
@@ -66,7 +66,7 @@ def test_of_two_masters_with_one_epoch_the_smaller_id_moves_on():
     assert bugs.LeavesCollisions().ping(alone, headers(ELECTED)) == ()
 
 
-# -- who has failed ------------------------------------------------------------------------
+# -- failure detection ---------------------------------------------------------------------
 
 
 def test_a_master_stops_without_a_majority_and_waits_for_news_before_it_serves_again():

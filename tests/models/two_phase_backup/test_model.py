@@ -40,7 +40,7 @@ def same(outcome: Any, state: Any) -> None:
 
 
 def enabled(name: str) -> set[tuple[str, Phase]]:
-    """In which states of whom the handler may fire."""
+    """The processes and phases in which the handler may fire."""
     when = HANDLERS[name].when
     assert when is not None
     states = [(id, phase) for id in (TM, BTM, R1) for phase in Phase]
@@ -128,7 +128,7 @@ def test_the_transaction_manager_may_fail_after_it_has_told() -> None:
     assert enabled("manager_fails") == {("tm", COMMITTED), ("tm", ABORTED)}
 
 
-# -- what is seen, and the published states --------------------------------------------------
+# -- views and the published states ----------------------------------------------------------
 
 
 def test_views() -> None:
@@ -145,7 +145,7 @@ def test_views() -> None:
 
 
 def test_its_states_are_the_published_ones() -> None:
-    """1,245, and 365 without the notes of who has come to its end; broken at state 12, step 11."""
+    """1,245, and 365 without the termination flags; violated at state 12, step 11."""
     model = BackupManager()
     seen = set(model.initial_states())
     ahead = list(seen)

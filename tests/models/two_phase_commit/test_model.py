@@ -240,7 +240,7 @@ def test_only_a_heuristic_decision_ends_the_waiting() -> None:
     same(TwoPhaseCommit(heuristic_abort=True).heuristic_decision(prepared), rm(ABORTED, ABORTED))
 
 
-# -- what is seen --------------------------------------------------------------------------
+# -- views ---------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ def test_up_to_3_4_5_the_whole_vote_has_to_be_the_same() -> None:
         assert new.notification(told, leads, N3).state.role is Role.FOLLOWING  # type: ignore[union-attr]
 
 
-# -- what is kept, cut and dropped: 1154, 1551, 2845 ---------------------------------------
+# -- truncation and retained data: 1154, 1551, 2845 ----------------------------------------
 
 
 def test_without_truncation_a_follower_keeps_its_log() -> None:

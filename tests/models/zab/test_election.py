@@ -1,4 +1,4 @@
-"""FastLeaderElection, rule by rule: a local state and an event in, what follows out.
+"""FastLeaderElection. Each test calls one handler with a local state and an event.
 
 Names are methods of ZooKeeper 3.9.
 """

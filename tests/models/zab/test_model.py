@@ -1,4 +1,4 @@
-"""The rules of ZAB, each by one handler: a local state and an event in, what follows out.
+"""The rules of ZAB. Each test calls one handler with a local state and an event.
 
 Sections are those of Junqueira, Reed and Serafini 2011 (DSN) and of Medeiros 2012; names with a dot are
 methods of ZooKeeper 3.9.
@@ -38,7 +38,7 @@ from tests.models.zab.samples import (
 )
 from tests.support.toys import wiped
 
-# -- what survives -------------------------------------------------------------------------
+# -- durable state -------------------------------------------------------------------------
 
 
 def test_a_crash_leaves_the_two_epochs_and_the_log() -> None:
@@ -197,7 +197,7 @@ def test_an_observer_is_informed() -> None:
     same(Zab().inform(up, Inform(A), N3), evolve(up, log=(A,), data=(A,)))
 
 
-# -- what is seen, asked and started -------------------------------------------------------
+# -- views, properties and initial states --------------------------------------------------
 
 
 def test_views() -> None:

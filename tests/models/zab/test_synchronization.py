@@ -1,4 +1,4 @@
-"""Synchronization, and what a follower writes when, each rule by one handler.
+"""Synchronization, and the order of a follower's writes. Each test calls one handler.
 
 Sections are those of Junqueira, Reed and Serafini 2011 (DSN) and of Medeiros 2012; names with a dot are
 methods of ZooKeeper 3.9.

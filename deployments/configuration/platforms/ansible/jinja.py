@@ -44,7 +44,7 @@ _ONE_VALUE = re.compile(r"""([ \t"'-]*\w[\w.-]*(?:=|:? +)["']?)\w+([ \t"'\\]*\n?
 
 
 def _terms(call: nodes.Call) -> Iterator[Any]:
-    """Yield what tells the results of two lookups apart."""
+    """Yield the terms that distinguish the results of two lookups."""
     return call.find_all((nodes.Name, nodes.Const))
 
 
