@@ -4,48 +4,44 @@ Each process takes the walks whose numbers have one remainder. A finding counts 
 are done, and this process then takes its walk again, so no result depends on the number of workers.
 """
 
-import json
 import os
-import pickle
 import sys
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
-from itertools import count
-from subprocess import DEVNULL, PIPE
+from math import inf
 from time import monotonic
-from typing import Any, NamedTuple
+from typing import Any
 
 import attrs
 
 from splitbrain.checks.engines import SearchResult
+from splitbrain.checks.hunt_findings import Findings, describe_unrepeated
+from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, Job, Worker
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
 from splitbrain.errors import ModelError
-from splitbrain.host.pipes import open_pipes
-from splitbrain.host.processes import child
-from splitbrain.loading.transfer import MARK, TransferError, interpreter, pickled, prepare_process
+from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import HUNTING, Counts, Exploration
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
-from splitbrain.search.hunt.hunter import OPERATIONS, PHASES, RECOVERED, UNREPEATED, Finding, Hunter
+from splitbrain.search.hunt.findings import UnrepeatedError
+from splitbrain.search.hunt.hunter import Finding, Hunter
+from splitbrain.search.hunt.statistics import OPERATIONS, PHASES, RECOVERED, UNREPEATED
 from splitbrain.search.portfolio import with_findings
-from splitbrain.search.repeating import TRIES, panic_in, step_text
-from splitbrain.search.sources import model_files
-from splitbrain.semantics.environment import Environment
+from splitbrain.search.repeating import TRIES
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
-from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic
+from splitbrain.semantics.watchdog import run_until_stopped
+from splitbrain.spec.knobs import value_text
+from splitbrain.spec.panics import no_panic
 from splitbrain.spec.properties import Property
-from splitbrain.spec.protocol import Protocol
-from splitbrain.spec.subject import subject_of
+from splitbrain.spec.recovery import RECOVERS, is_stall_group
 from splitbrain.traces.scope import amount
 
-#: The seconds for which this process hunts alone, and those between two reports of a worker.
-ALONE, INTERVAL = 1.0, 0.1
-#: The most groups of panics that are reported.
-MOST_PANICS = 10
+#: This process hunts alone at first, because many hunts end before a worker has started.
+ALONE_SECONDS = 1.0
+#: The share of the time limit that a hunt in real code may spend on shortening.
+SHORTENING_SHARE = 0.2
 #: The note that follows the count of findings that did not repeat.
 CAUSES = (
     "the usual causes are garbage collection, global state, uncontrolled clocks and random numbers,"
@@ -53,314 +49,273 @@ CAUSES = (
 )
 
 
-class Job(NamedTuple):
-    """A worker's input. properties: determine the system. wanted: the names of those to test."""
-
-    protocol: Protocol
-    environment: Environment
-    properties: tuple[Property, ...]
-    wanted: list[str]
-    seed: int
-    depth: int | None
-    merges_states: bool
-    adapts: bool
-
-
 def hunt(
-    plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, adapts: bool = False
+    plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, is_hunt: bool = False
 ) -> SearchResult:
-    """Hunt until a limit or, as the request says, until a finding. adapts: see `Hunter`."""
+    """Walk until a limit or, as the request says, until a finding. is_hunt: see `Hunter`."""
     begun = monotonic()
-    with ExitStack() as stack:
-        team = _Team(plan, task, stack, wanted, depth, adapts)
-        stopped = run_until_stopped(lambda: team.run(task.request.workers if adapts else 1))
-    exploration = Exploration(
-        team.counts(), stopped, monotonic() - begun, {}, notes=tuple(team.notes())
-    )
-    findings, properties = dict(team.findings), dict.fromkeys(task.properties)
-    # The adapter may have a property of such a name itself.
-    taken = {prop.name for prop in plan.protocol.properties}
-    numbered = (NO_PANIC if number == 1 else f"{NO_PANIC}_{number}" for number in count(1))
-    for group in filter(is_panic_group, team.findings):
-        prop = no_panic(next(name for name in numbered if name not in taken))
-        findings[prop.name], properties[prop] = findings.pop(group), None
-    monitor = task._replace(properties=tuple(properties)).monitor()
-    monitor.non_vacuous |= team.evaluated
+    # Every walk looks for panics, and none can decide a property of progress.
+    wanted = [prop for prop in wanted if not (prop.is_progress or prop is no_panic(prop.name))]
+    coordinator = _Coordinator(plan, task, wanted, depth, is_hunt)
+    stopped = run_until_stopped(coordinator.run)
+
+    own_names = {prop.name for prop in plan.protocol.properties}
+    properties, findings = coordinator.findings.for_report(tuple(task.properties), own_names)
+    notes = tuple(coordinator.notes(findings))
+    exploration = Exploration(coordinator.counts(), stopped, monotonic() - begun, {}, notes=notes)
+    monitor = task._replace(properties=properties).monitor()
+    monitor.non_vacuous |= coordinator.statistics.evaluated
     exploration = with_findings(exploration, monitor, findings)
-    return SearchResult(exploration, monitor, "reference", 1 + len(team.workers))
+    return SearchResult(exploration, monitor, "reference", 1 + len(coordinator.workers))
 
 
-class _Team:
+class _Coordinator:
+    """The main process of a hunt, which also takes walks itself."""
+
     def __init__(
-        self,
-        plan: Plan,
-        task: Task,
-        stack: ExitStack,
-        wanted: Sequence[Property],
-        depth: int | None,
-        adapts: bool,
+        self, plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, is_hunt: bool
     ) -> None:
-        self._plan, self._task, self._stack, request = plan, task, stack, task.request
-        wanted = [p for p in wanted if not (p.is_progress or p is no_panic(p.name))]
-        self._witnesses = {prop.name for prop in wanted if prop.kind == "reachable"}
-        self._job = Job(
-            attrs.evolve(plan.protocol), plan.environment, plan.properties,
-            [prop.name for prop in wanted], request.seed, depth, plan.subject.merges_states, adapts,
-        )  # fmt: skip
+        self._plan = plan
+        self._task = task
+        self._request = task.request
+        self._wanted = wanted
+        self._depth = depth
+        self._witness_names = {prop.name for prop in wanted if prop.kind == "reachable"}
+        self._is_live = not plan.subject.merges_states
+        self._is_live_hunt = is_hunt and self._is_live
         self._hunter = Hunter(
-            lambda: plan.for_single_runs().system(), wanted, request.seed, depth, adapts
+            self._new_system, wanted, self._request.seed, depth, is_hunt, plan.options
         )
-        self.workers: list[_Worker] = []
-        #: The next walk of each remainder that this process takes, and the distance between its walks.
-        self._own, self._stride = [0], 1
-        #: The findings that are not accepted yet, as the number of a walk and a name.
-        self._pending: set[tuple[int, str]] = set()
-        self.evaluated, self._unrepeated = self._hunter.evaluated, ""
-        self.findings: dict[str, Finding] = {}
+        #: The sums over all processes.
+        self.statistics = self._hunter.statistics
+        self.findings = Findings(task.watchdog, self._shortening_seconds())
+        self.workers: list[Worker] = []
+        #: The next walk of each remainder that this process takes.
+        self._own_walks = [0]
+        self._stride = 1
+        #: The names of the findings that wait for earlier walks, by the number of their walk.
+        self._pending: dict[int, set[str]] = defaultdict(set)
         #: The message of a failure in a worker, which may not recur in this process.
-        self._failure = ""
-        self._walks, self._local_states = 0, set[int]()
+        self._worker_failure = ""
+        self._unrepeated_example = ""
 
-    def run(self, workers: int) -> StopReason:
+    def _new_system(self, **settings: Any) -> System:
+        plan = self._plan
+        if settings:
+            return attrs.evolve(plan, protocol=plan.subject.with_parameters(settings)).system()
+        return plan.for_single_runs().system()
+
+    def _shortening_seconds(self) -> float:
+        """Shortening a run of a model is quick, and its result should not depend on the machine."""
+        limit = self._request.limits.seconds
+        if limit is None or not self._is_live_hunt:
+            return inf
+        return SHORTENING_SHARE * limit
+
+    def run(self) -> StopReason:
         """Hunt, and return the reason for stopping."""
-        request, begun = self._task.request, monotonic()
-        names = {*self._job.wanted, NO_FAILURE.name}
-        # A search from the end of a run has an initial state that only this process knows.
-        may_share = workers > 1 and type(self._plan) is Plan and MARK not in os.environ
-        while not (stopped := self._task.watchdog.stop_reason()):
-            if may_share and monotonic() - begun >= ALONE:
-                may_share = False
-                self._share(workers)
-            number = min(self._own)
-            ends = [n for n, name in self._pending if self._is_final(name)]
-            is_needed = number < min([request.limits.walks, *ends])
-            if is_needed:
-                self._note(self._hunter.walk(number, names - self.findings.keys()), number)
-                self._own[self._own.index(number)] += self._stride
-                self._walks += 1
-                self._local_states.update(self._hunter.new_local_states())
+        with ExitStack() as stack:
+            stopped = self._walk_until_stopped(stack)
+        if stopped.kind == "time":
+            # These findings count although an earlier walk might still have replaced them.
+            stopped = self._accept_before(self._request.limits.walks) or stopped
+        self.findings.finish_shortening()
+        return stopped
+
+    def _walk_until_stopped(self, stack: ExitStack) -> StopReason:
+        watchdog = self._task.watchdog
+        max_walks = self._request.limits.walks
+        share_at = monotonic() + ALONE_SECONDS if self._can_share() else inf
+        while not (stopped := watchdog.stop_reason()):
+            if monotonic() >= share_at:
+                share_at = inf
+                self._start_workers(stack)
+            has_walked = self._take_own_walk()
             for worker in self.workers:
-                self._receive(worker, 0 if is_needed else INTERVAL / len(self.workers))
-            waiting = [worker.next for worker in self.workers if not worker.has_ended]
-            done = min(*self._own, *waiting, request.limits.walks)
-            if stopped := self._accept_before(done):
+                wait_seconds = 0 if has_walked else REPORT_INTERVAL_SECONDS / len(self.workers)
+                self._receive(worker, wait_seconds)
+
+            in_workers = [worker.next_walk for worker in self.workers if not worker.has_ended]
+            first_unfinished = min(*self._own_walks, *in_workers, max_walks)
+            if stopped := self._accept_before(first_unfinished):
                 return stopped
-            if done == request.limits.walks:
-                return StopReason("walks", done)
+            if first_unfinished == max_walks:
+                return StopReason("walks", max_walks)
+            if 0 < watchdog.seconds_left() <= self.findings.reserved_seconds:
+                self.findings.finish_shortening()
             if self._task.progress:
                 self._task.progress(self.counts())
-        # At a limit, a finding counts although an earlier walk might still have replaced it.
-        return (stopped.kind == "time" and self._accept_before(request.limits.walks)) or stopped
+        return stopped
+
+    def _take_own_walk(self) -> bool:
+        """Returns False if no further walk of this process can change the result."""
+        number = min(self._own_walks)
+        final_walks = [n for n, names in self._pending.items() if any(map(self._is_final, names))]
+        if number >= min([self._request.limits.walks, *final_walks]):
+            return False
+        names = {prop.name for prop in (*self._wanted, NO_FAILURE)}.difference(self.findings)
+        self._note(number, self._hunter.walk(number, names, known=self.findings))
+        self._own_walks[self._own_walks.index(number)] += self._stride
+        return True
+
+    # -- workers ---------------------------------------------------------------------------
+
+    def _can_share(self) -> bool:
+        if self._request.workers == 1 or not self._hunter.is_hunt or MARK in os.environ:
+            return False
+        # A search from the end of a run has an initial state that only this process knows.
+        return type(self._plan) is Plan
+
+    def _start_workers(self, stack: ExitStack) -> None:
+        """This process takes the walks of any worker that cannot be started."""
+        plan = self._plan
+        job = Job(
+            # A copy has no driver and no caches, which cannot be sent.
+            protocol=attrs.evolve(plan.protocol),
+            harness=plan.subject.harness,
+            environment=plan.environment,
+            properties=plan.properties,
+            wanted=[prop.name for prop in self._wanted],
+            options=plan.options,
+            seed=self._request.seed,
+            depth=self._depth,
+            is_live=self._is_live,
+        )
+        (next_walk,) = self._own_walks
+        self._stride = self._request.workers
+        first_walks = range(next_walk + 1, next_walk + self._stride)
+        try:
+            for first_walk in first_walks:
+                self.workers.append(Worker(stack, job, first_walk, self._stride))
+        except (TransferError, OSError) as error:
+            print(f"warning: the hunt has fewer workers than requested: {error}", file=sys.stderr)
+        self._own_walks += first_walks[len(self.workers) :]
+
+    def _receive(self, worker: Worker, wait_seconds: float) -> None:
+        if worker.has_ended:
+            return
+        for report in worker.reports(wait_seconds):
+            self._note(report.last_walk, report.found)
+            self.statistics.add(report.statistics)
+            self._worker_failure = report.failure or self._worker_failure
+            self._unrepeated_example = self._unrepeated_example or report.unrepeated
+        if worker.has_ended:
+            print("warning: a worker has ended; this process takes its walks", file=sys.stderr)
+            self._own_walks.append(worker.next_walk)
+
+    # -- findings --------------------------------------------------------------------------
+
+    def _note(self, number: int, names: Iterable[str]) -> None:
+        for name in names:
+            self._pending[number].add(name)
 
     def _is_final(self, name: str) -> bool:
         """Whether this finding ends the hunt."""
-        stops = self._task.request.until == "violated" and name not in self._witnesses
-        return stops or name == NO_FAILURE.name
-
-    def _note(self, names: Any, number: int) -> None:
-        self._pending.update((number, name) for name in names)
-
-    def _has_enough(self, name: str) -> bool:
-        if name in self.findings:
+        if name == NO_FAILURE.name:
             return True
-        return is_panic_group(name) and sum(map(is_panic_group, self.findings)) >= MOST_PANICS
+        return self._request.until == "violated" and name not in self._witness_names
 
-    def _share(self, workers: int) -> None:
-        """Start the other processes. If that fails, this one takes all walks."""
-        try:
-            message = model_files(type(self._job.protocol)), pickled(self._job)
-            for at in range(1, workers):
-                self.workers.append(_Worker(self._stack, message, self._own[0] + at, workers))
-        except (TransferError, OSError) as error:
-            print(f"warning: the hunt has fewer workers than requested: {error}", file=sys.stderr)
-        first, self._stride = self._own[0], workers
-        self._own += range(first + 1 + len(self.workers), first + workers)
+    def _is_decided(self, prop: Property) -> bool:
+        if prop.kind == RECOVERS.kind:
+            return any(map(is_stall_group, self.findings))
+        return prop.name in self.findings
 
-    def _receive(self, worker: "_Worker", seconds: float) -> None:
-        if worker.has_ended:
-            return
-        for report in worker.reports(seconds):
-            self._note(report["found"], report["last"])
-            self._failure = report["failure"] or self._failure
-            self._unrepeated = self._unrepeated or report["unrepeated"]
-            self.evaluated.update(report["evaluated"])
-            self._local_states.update(report["local_states"])
-        if worker.has_ended:
-            print(
-                "warning: a worker has ended; this process takes its walks",
-                file=sys.stderr,
-            )
-            self._own.append(worker.next)
-
-    def _accept_before(self, done: int) -> StopReason | None:
+    def _accept_before(self, first_unfinished: int) -> StopReason | None:
         """Accept the findings of the walks before this one. Returns why they end the hunt, if so."""
-        request = self._task.request
-        for number in sorted({n for n, _ in self._pending if n < done}):
-            names = {name for n, name in self._pending if n == number}
-            self._pending -= {(number, name) for name in names}
-            for name in (name for name in sorted(names) if not self._has_enough(name)):
-                self._accept(number, name)
+        may_end_early = self._wanted and self._request.until != "explored"
+        for number in sorted(self._pending):
+            if number >= first_unfinished:
+                break
+            for name in sorted(self._pending.pop(number)):
+                if name not in self.findings:
+                    self._accept(number, name)
             if any(map(self._is_final, self.findings)):
                 return StopReason("violated")
-        if request.until != "explored" and self.findings.keys() >= {*self._job.wanted} != set():
-            return StopReason("decided" if self._witnesses else "violated")
+            if may_end_early and all(map(self._is_decided, self._wanted)):
+                return StopReason("decided" if self._witness_names else "violated")
         return None
 
     def _accept(self, number: int, name: str) -> None:
-        """Shorten a finding. A hunt on live nodes continues if it does not repeat."""
+        """A hunt on live nodes continues if the finding does not repeat."""
         finding = None
         try:
             finding = self._found_again(number, name)
-            self.findings[name] = Investigation(self._hunter, name, self._task.watchdog).conclude(
-                finding
-            )
+            self.findings.add(self._hunter, name, finding)
         except UnrepeatedError as error:
-            if self._job.merges_states or not self._job.adapts:
+            if not self._is_live_hunt:
                 raise
-            self._hunter.tallies[UNREPEATED] += 1
-            self._unrepeated = _unrepeated_text(self._hunter.system, name, finding, str(error))
+            self.statistics.tallies[UNREPEATED] += 1
+            self._unrepeated_example = describe_unrepeated(self._hunter, name, finding, str(error))
             # Later walks would otherwise reuse the results that did not repeat.
             self._hunter.renew()
 
     def _found_again(self, number: int, name: str) -> Finding:
-        for _ in range(1 if self._job.merges_states else TRIES):
-            if found := self._hunter.walk(number, [name]).get(name):
-                return found
+        names = [name]
+        if is_stall_group(name):
+            names = [prop.name for prop in self._wanted if prop.kind == RECOVERS.kind]
+        tries = TRIES if self._is_live else 1
+        for _ in range(tries):
+            if finding := self._hunter.walk(number, names, counts=False).get(name):
+                return finding
             self._hunter.renew()
-        if name == NO_FAILURE.name and self._failure:
-            raise ModelError(f"{self._failure}\n  This did not recur when the walk was repeated.")
+        if name == NO_FAILURE.name and self._worker_failure:
+            raise ModelError(
+                f"{self._worker_failure}\n  This did not recur when the walk was repeated."
+            )
         raise UnrepeatedError(
-            f"{type(self._job.protocol).__name__} is not deterministic: walk {number + 1}"
-            f" violated {name} only once. Look for clocks, random numbers and set order"
+            f"{type(self._plan.protocol).__name__} is not deterministic: walk {number + 1}"
+            f" violated {names[0]} only once. Look for clocks, random numbers and set order"
         )
 
-    def notes(self) -> Iterator[str]:
-        """The tallies in words."""
-        tallies = Counter(self.counts().tallies)
-        if any(found.system and not found.failure for found in self.findings.values()):
-            yield "traces were confirmed on long-lived nodes"
-        if tallies[PHASES]:
-            yield f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
-        called, done, refused = (tallies[name] for name in OPERATIONS.values())
-        if self._plan.subject.clients:
-            yield (
-                f"client operations: {done:,} answered, {refused:,} refused,"
-                f" {called - done - refused:,} unknown"
-            )
-        if tallies[UNREPEATED]:
-            yield (
-                f"{amount(tallies[UNREPEATED], 'findings')} did not repeat on fresh nodes"
-                + (self._unrepeated and f", such as {self._unrepeated}")
-            )
-            yield CAUSES
+    # -- the report ------------------------------------------------------------------------
 
     def counts(self) -> Counts:
-        """The sums over all processes."""
-        coverage = Counter(dict.fromkeys(self._task.coverage, 0))
-        for each in (self._hunter.coverage, *(worker.coverage for worker in self.workers)):
-            coverage.update(each)
+        """The statistics in the form that all searches have."""
+        statistics = self.statistics
         return Counts(
-            transitions=coverage.total(),
-            depth=max([self._hunter.deepest, *(worker.deepest for worker in self.workers)]),
-            coverage=dict(coverage),
-            walks=self._walks + sum(worker.walks for worker in self.workers),
-            views=len(self._local_states),
-            tallies=dict(sum((worker.tallies for worker in self.workers), self._hunter.tallies)),
+            transitions=statistics.coverage.total(),
+            depth=statistics.longest_run,
+            coverage=dict.fromkeys(self._task.coverage, 0) | statistics.coverage,
+            walks=statistics.walks,
+            views=len(statistics.local_states),
+            tallies=dict(statistics.tallies),
             phase=HUNTING,
             violated=bool(self.findings),
         )
 
+    def notes(self, findings: Mapping[str, Finding]) -> Iterator[str]:
+        """The statistics in words."""
+        tallies = self.statistics.tallies
+        if any(finding.system and not finding.failure for finding in findings.values()):
+            yield "traces were confirmed on long-lived nodes"
+        if self.findings.lacked_time:
+            yield "shortening ended early: it gets a fifth of --time-limit"
+        if self._is_live_hunt:
+            yield from self._notes_on_settings(findings)
+        if tallies[PHASES]:
+            yield f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
+        if self._plan.subject.clients:
+            answered = tallies[OPERATIONS["done"]]
+            refused = tallies[OPERATIONS["refused"]]
+            unknown = tallies[OPERATIONS["called"]] - answered - refused
+            yield f"client operations: {answered:,} answered, {refused:,} refused, {unknown:,} unknown"
+        if tallies[UNREPEATED]:
+            note = f"{amount(tallies[UNREPEATED], 'findings')} did not repeat on fresh nodes"
+            if self._unrepeated_example:
+                note += f", such as {self._unrepeated_example}"
+            yield note
+            yield CAUSES
 
-class _Worker:
-    """Another process, and the counts of its last report. next: the first walk that it has not done."""
-
-    def __init__(self, stack: ExitStack, message: tuple[Any, ...], first: int, stride: int) -> None:
-        command, environment = interpreter(f"import {__name__} as h; h.serve()")
-        streams: dict[str, Any] = {"stdin": PIPE, "stdout": PIPE, "stderr": DEVNULL}
-        process = stack.enter_context(child(command, env=environment, **streams))
-        assert process.stdin and process.stdout
-        self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
-        stack.callback(self._pipes.close)
-        self._pipes.send(pickle.dumps((*message, first, stride)))
-        self._unread, self._first, self._stride = b"", first, stride
-        self.next, self.deepest, self.has_ended = first, 0, False
-        self.coverage: dict[str, int] = {}
-        self.tallies = Counter[str]()
-
-    @property
-    def walks(self) -> int:
-        return (self.next - self._first) // self._stride
-
-    def reports(self, seconds: float) -> Iterator[dict[str, Any]]:
-        """The reports that have arrived, after waiting up to `seconds`."""
-        while chunk := self._pipes.receive(seconds):
-            self._unread, seconds = self._unread + chunk, 0
-        *lines, self._unread = self._unread.split(b"\n")
-        self.has_ended = chunk == b""
-        for report in map(json.loads, lines):
-            self.next, self.deepest = report["last"] + self._stride, report["deepest"]
-            self.coverage, self.tallies = report["coverage"], Counter(report["tallies"])
-            yield report
-
-
-def _unrepeated_text(system: System, name: str, finding: Finding | None, objection: str) -> str:
-    """A finding of this system that did not repeat: its property, its panic, and the difference."""
-    detail = ""
-    if finding and finding.failure:
-        objection = f"{step_text(finding.run, len(finding.run) - 1)} failed: {finding.failure.what}"
-    elif finding:
-        detail = panic_in(system, (finding.stall or finding).run[-1][1])
-    return name.split()[0] + (detail and f" ({detail})") + ": " + objection.partition("\n")[0]
-
-
-def _repeats(investigation: Investigation, finding: Finding) -> bool:
-    try:
-        return investigation.repeats(finding)
-    except ModelError:
-        # The main process meets the error again, and reports it.
-        return True
-
-
-def serve() -> None:
-    """In a worker: read a job from stdin, and hunt until the process is killed."""
-    files, payload, first, stride = pickle.load(sys.stdin.buffer)
-    output = prepare_process(files)
-    job: Job = pickle.loads(payload)
-    wanted = [prop for prop in job.properties if prop.name in job.wanted]
-
-    def new_system() -> System:
-        model = job.protocol if job.merges_states else subject_of(job.protocol).for_single_runs()
-        return System.checking(model, job.environment, job.properties)
-
-    hunter = Hunter(new_system, wanted, job.seed, job.depth, job.adapts)
-    names, reported = {*job.wanted, NO_FAILURE.name}, monotonic()
-    times, unrepeated = Counter[str](), ""
-    for number in count(first, stride):
-        found = hunter.walk(number, names)
-        system = hunter.system
-        for name in found.keys() & names:
-            investigation = Investigation(hunter, name, Watchdog())
-            if _repeats(investigation, found[name]):
-                times[name] += 1
-            else:
-                unrepeated = _unrepeated_text(
-                    system, name, found.pop(name), investigation.objection
-                )
-                hunter.tallies[UNREPEATED] += 1
-                hunter.renew()
-        # The main process takes the whole walk again, which may diverge.
-        names -= {name for name in found if times[name] >= TRIES}
-        if found or monotonic() - reported >= INTERVAL:
-            report = {
-                "last": number,
-                "found": [*found],
-                "failure": "".join(f.failure.message for f in found.values() if f.failure),
-                "unrepeated": unrepeated,
-                "local_states": hunter.new_local_states(),
-                "coverage": hunter.coverage,
-                "tallies": hunter.tallies,
-                "evaluated": [*hunter.evaluated],
-                "deepest": hunter.deepest,
-            }
-            print(json.dumps(report), file=output, flush=True)
-            reported = monotonic()
+    def _notes_on_settings(self, findings: Mapping[str, Finding]) -> Iterator[str]:
+        for name, finding in findings.items():
+            if finding.settings:
+                # Shortening may have had no time to try the defaults.
+                verb = "uses" if self.findings.lacked_time else "needs"
+                values = [f"{key}={value_text(value)}" for key, value in finding.settings.items()]
+                yield f"the run of {name} {verb} {', '.join(values)}"
+        knobs = self._plan.model.knobs()
+        parameters = [knob.name for knob in knobs if knob.name == "nodes" or not knob.bounds]
+        if varied := [name for name in parameters if name in self.statistics.varied]:
+            yield f"parameters that varied: {', '.join(varied)}"
+        if fixed := [name for name in parameters if name not in self.statistics.varied]:
+            yield f"parameters that never varied: {', '.join(fixed)}"

@@ -12,8 +12,9 @@ from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.portfolio import LARGE_CLUSTER, Scout
-from splitbrain.search.request import SYMMETRY
+from splitbrain.search.request import SYMMETRY, Until
 from splitbrain.semantics.environment import Environment
+from splitbrain.spec.harness import NEWEST_RECOVERY, Harness
 from splitbrain.spec.protocol import handlers
 from splitbrain.spec.recovery import RECOVERS
 from splitbrain.traces.scope import amount
@@ -80,7 +81,8 @@ class BreadthFirst(Exhaustive):
     finds_shortest = True
 
     def run(self, plan: Plan, task: Task) -> SearchResult:
-        request, properties = plan.request, [p for p in plan.properties if not p.is_progress]
+        request = plan.request
+        properties = [p for p in plan.properties if not p.is_progress]
         if properties and request.until != "explored" and not request.checkpoints:
             size = max(Counter(id.kind for id in task.system.ids).values())
             is_hopeless = size >= LARGE_CLUSTER and not task.reductions
@@ -93,7 +95,8 @@ class UniformWalks(SearchKind):
     """`--search random`: each step is one of all successors."""
 
     def coverage(self, figures: Figures, verbose: bool) -> Iterator[str]:
-        counts, (fired, silent) = figures.counts, figures.handlers
+        counts = figures.counts
+        fired, silent = figures.handlers
         never = f" (never: {', '.join(silent)})" if silent else ""
         yield (
             f"seed {figures.seed}, {_counted(counts.walks, 'walks')}; {len(fired)} of"
@@ -135,29 +138,46 @@ class Hunt(GuidedWalks):
 
     def scoped(self, plan: Plan, rules: Mapping[str, Any], given: Collection[str]) -> Plan:
         """If the subject has a scope for hunts, use it, and continue after a finding."""
-        model, is_lossy = plan.protocol, environment_with(plan.protocol, rules).network == "set"
-        if not (scope := plan.subject.hunt_scope({*given, *rules, *["drops"] * is_lossy})):
+        model = plan.protocol
+        fixed = {*given, *rules}
+        if environment_with(model, rules).network == "set":
+            # Such a network loses messages without a budget.
+            fixed.add("drops")
+        scope = plan.subject.hunt_scope(fixed)
+        if scope is None:
             return super().scoped(plan, rules, given)
-        (bounds, wanted), declared = scope, (model.world() or Environment()).budget
-        environment = requested_environment(model, rules, wanted)
-        budgets = {name: count for name, count in wanted.items() if name not in declared.given}
+        bounds, wanted_budgets = scope
+        environment = requested_environment(model, rules, wanted_budgets)
+        declared = (model.world() or Environment()).budget.given
+        budgets = {name: count for name, count in wanted_budgets.items() if name not in declared}
         for name in without_effect(change_environment(environment, budgets), handlers(type(model))):
             budgets.pop(name, None)
-        chosen = ", ".join(f"{name}={value}" for name, value in {**bounds, **budgets}.items())
-        recovers = plan.subject.recovery and "properties" not in given
+        raised = ", ".join(f"{name}={value}" for name, value in {**bounds, **budgets}.items())
+        notes = (f"the hunt raised the scope to {raised}; most walks use less",) if raised else ()
+
+        if plan.subject.recovery and "properties" not in given:
+            plan = attrs.evolve(plan, properties=(*plan.properties, RECOVERS))
         return attrs.evolve(
-            plan.searched(until="decided") if plan.request.until == "violated" else plan,
+            plan.searched(until=self._until(plan, "properties" in given)),
             protocol=attrs.evolve(model, **bounds),
             environment=change_environment(environment, budgets),
-            properties=(*plan.properties, RECOVERS) if recovers else plan.properties,
-            notes=(f"the hunt raised the scope to {chosen}; most walks use less",)
-            if chosen
-            else (),
+            notes=notes,
+            options={} if _compares_states(plan) else plan.subject.hunt_options(fixed),
         )
+
+    def _until(self, plan: Plan, has_named_properties: bool) -> Until:
+        """One stuck cluster does not settle `recovers`, because others may have other symptoms."""
+        wants_one_finding_each = has_named_properties and plan.request.until == "violated"
+        if _has_recovery(plan) and not wants_one_finding_each:
+            return "explored"
+        return "decided" if plan.request.until == "violated" else plan.request.until
 
     def prepare(self, plan: Plan) -> Plan:
         if plan.request.limits.seconds is None:
             plan = plan.searched(limits=attrs.evolve(plan.request.limits, seconds=HUNT_SECONDS))
+        # A node whose random numbers vary never returns to a state, and so is never quiescent.
+        if _has_recovery(plan) or not _compares_states(plan):
+            plan = plan.with_harness(Harness(random="varied", recovery=NEWEST_RECOVERY))
         return super().prepare(plan)
 
     def _options(self, plan: Plan) -> dict[str, Any]:
@@ -165,8 +185,17 @@ class Hunt(GuidedWalks):
         return {
             "wanted": wanted,
             "depth": plan.request.limits.depth,
-            "adapts": True,
+            "is_hunt": True,
         }
+
+
+def _has_recovery(plan: Plan) -> bool:
+    return any(prop.kind == RECOVERS.kind for prop in plan.properties)
+
+
+def _compares_states(plan: Plan) -> bool:
+    """Whether a property must recognise a repeated state, which live nodes cannot."""
+    return any(prop.kind == "at_rest" for prop in plan.properties)
 
 
 def _counted(number: int, plural: str) -> str:

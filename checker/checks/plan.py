@@ -34,6 +34,8 @@ class Plan:
     request: SearchRequest = attrs.field(factory=SearchRequest)
     #: For the report: how the search has chosen the scope.
     notes: tuple[str, ...] = ()
+    #: The values that a hunt may choose for each parameter; see `Subject.hunt_options`.
+    options: Mapping[str, tuple[Any, ...]] = attrs.field(factory=dict, hash=False)
 
     def searched(self, **changes: Any) -> "Plan":
         """Return the plan with other options of the search, by their names in `SearchRequest`."""

@@ -3,6 +3,8 @@
 import re
 from collections.abc import Iterator, Sequence
 
+import attrs
+
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.loading.scope import has_fixed_processes
@@ -24,7 +26,8 @@ def size_text(plan: Plan) -> str:
     """The number of nodes, or the processes if that number has no effect."""
     if has_fixed_processes(plan.protocol):
         return " ".join(map(str, plan.protocol.processes()))
-    return amount(plan.protocol.nodes, "nodes")
+    sizes = sorted(set(plan.options.get("nodes", [plan.protocol.nodes])))
+    return amount(listed([str(size) for size in sizes], "or"), "nodes")
 
 
 def bounding_knobs(plan: Plan) -> list[Knob]:
@@ -55,7 +58,12 @@ def _bound(plan: Plan, knob: Knob, keeps_spread: bool) -> str:
 
 def searched_scope(report: Report) -> str:
     """The scope in which the results lie. Walks ignore the bound on the spread of epochs."""
-    return scope_line(report.plan, report.kind.is_exhaustive and not report.exploration.walked)
+    plan = report.plan
+    # A violation shows nothing about the other sizes that a hunt has tried.
+    sizes = tuple(result.system.protocol.nodes for result in report.decisive if result.system)
+    if sizes and plan.options:
+        plan = attrs.evolve(plan, options={"nodes": sizes})
+    return scope_line(plan, report.kind.is_exhaustive and not report.exploration.walked)
 
 
 def conclusion(report: Report) -> str:

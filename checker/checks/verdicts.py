@@ -133,7 +133,7 @@ def _reason(monitor: Monitor, prop: Property, run: Run | None) -> str:
     assert run is not None
     if prop.kind == "recovery":
         # Imported late, because only a hunt needs it.
-        from splitbrain.search.hunt.recovery_phase import first_stall
+        from splitbrain.search.hunt.recovery.stalls import first_stall
 
         stall = first_stall(cast(System, monitor.system), run[-1][1])
         assert stall

@@ -141,11 +141,13 @@ def _print_runs(
 ) -> None:
     """Print the first trace in full, and how to get the others."""
     runs = report.shown
-    # --property cannot select a failure, so its trace is always shown.
+    # --property cannot select a failure or a group of findings, so their traces are always shown.
     whole = [
         run
         for run in runs
-        if run is runs[0] or run.property.kind == "error" or is_panic_name(run.property.name)
+        if run is runs[0]
+        or run.property.kind in ("error", "recovery")
+        or is_panic_name(run.property.name)
     ]
     for result in whole:
         # Imported lazily, because many checks have no trace.

@@ -8,7 +8,7 @@ from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.implementation.clients import arguments_of
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.protocol import Handler
-from splitbrain.spec.recovery import Recovery
+from splitbrain.spec.recovery import WAIVABLE_STAGES, Recovery
 from splitbrain.spec.signatures import check_signature, takes_model
 
 
@@ -109,12 +109,15 @@ def _check_operations(adapter: Any, events: Sequence[Handler], where: str) -> No
 
 
 def _check_recovery(recovery: Recovery, events: Sequence[Handler], where: str) -> None:
-    writes = [recovery.write] if recovery.write else []
-    for kind, names in ("timeout", [*recovery.periodic, *recovery.election]), ("request", writes):
+    requests = [name for name in (recovery.write, recovery.read) if name]
+    for kind, names in ("timeout", [*recovery.periodic, *recovery.election]), ("request", requests):
         known = [event.name for event in events if event.kind == kind]
         for name in (name for name in names if name not in known):
             raise ModelError(
                 f"{where}: {name!r} is not the name of a @{kind} method{did_you_mean(str(name), known)}"
             )
+    for stage in recovery.waive:
+        if stage not in WAIVABLE_STAGES:
+            raise ModelError(f"{where}: cannot waive {stage!r}: use {', '.join(WAIVABLE_STAGES)}")
     if type(recovery.rounds) is not int or recovery.rounds < 1:
         raise ModelError(f"{where}: rounds={recovery.rounds!r} is not a positive integer")

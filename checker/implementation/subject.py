@@ -17,12 +17,13 @@ from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import BOUND, Handler, Protocol
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.recovery import is_recovers_name, recovers
 from splitbrain.spec.subject import HEADROOM, Subject
 
 UNEXPLORED = "threads, crashes within an event, and other iteration orders of sets and maps"
 #: The budgets of a hunt: the faults that every consensus library must tolerate, and client requests.
-BUDGETS = {"crashes": 3, "restarts": 3, "drops": 4, "requests": 4}
+#: A partition, or the start of a recovery phase, can lose many messages at once.
+BUDGETS = {"crashes": 3, "restarts": 3, "drops": 100, "requests": 4}
 #: The requests of a hunt with clients. A stale read alone needs two writes and several reads.
 CLIENT_REQUESTS = 16
 
@@ -110,8 +111,8 @@ class RealCode(Subject):
         return {name: values for name, values in options.items() if name not in fixed}
 
     def built_in(self, name: str) -> Property | None:
-        if self.recovery and name == RECOVERS.name:
-            return RECOVERS
+        if self.recovery and is_recovers_name(name):
+            return recovers(name)
         return no_panic(name) if is_panic_name(name) else None
 
     def hunt_scope(self, given: Collection[str]) -> tuple[dict[str, int], dict[str, int]]:

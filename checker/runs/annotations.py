@@ -2,14 +2,14 @@
 
 import re
 from bisect import bisect_right
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Callable
 from itertools import pairwise
 
 import attrs
 
 from splitbrain.runs.explanation import explain
-from splitbrain.search.hunt.recovery_phase import first_stall
+from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
@@ -20,8 +20,12 @@ from splitbrain.spec.refinement import Refinement
 from splitbrain.traces.plain import NOTHING, short
 from splitbrain.traces.trace import ClientOperation, RecoveryPhase, State, Trace
 
-#: The most repeating steps that are listed, and the most characters of a field of a view.
-MOST_REPEATING, LONGEST = 8, 60
+#: The most repeating steps that are listed.
+MOST_REPEATING = 8
+#: The most characters that are shown of a field of a view.
+LONGEST = 60
+#: A number that is not part of a name such as n1.
+_NUMBER = re.compile(r"(?<![a-z0-9])[0-9]+")
 
 
 def annotated(trace: Trace, system: System, prop: Property | None, run: Run) -> Trace:
@@ -45,7 +49,9 @@ def annotated(trace: Trace, system: System, prop: Property | None, run: Run) -> 
 def _with_operations(trace: Trace, system: System, prop: Linearizability, run: Run) -> Trace:
     """The trace with the fewest operations that are not linearizable."""
     histories = [state.history[system.folds.index(prop.folds[0])] for _, state in run]
-    history, lengths, operations = histories[-1], [*map(len, histories)], []
+    history = histories[-1]
+    lengths = [*map(len, histories)]
+    operations = []
     for op in conflicting(prop.service, history):
         returned = bisect_right(lengths, op.end) if op.end < len(history) else None
         event = history[op.begin if returned is None else int(op.end)]
@@ -69,25 +75,43 @@ def with_recovery(
     """The trace with the phase that fails after it. line, recorded: those of a `Recorder`."""
     if not (stall := first_stall(system, run[-1][1])):
         return trace
-    core, fields = (
-        [str(system.ids[at]) for at in stall.ending.core],
-        recorded(stall.run[-1][1]).processes,
-    )
+    core = [str(system.ids[node]) for node in stall.ending.core]
+    fields = recorded(stall.run[-1][1]).processes
     used = [name for name in fields[core[0]] if any(fields[n].get(name) != NOTHING for n in core)]
     views = tuple(
         (n, tuple((k, _cut(short(fields[n].get(k, NOTHING)))) for k in used)) for n in core
     )
-    # Terms and indexes may rise while the same steps repeat. The last of each kind is shown.
-    lines = [line(action) for action, _ in stall.run[len(stall.run) // 2 + 1 :]]
-    kinds = [re.sub(r"(?<![a-z0-9])[0-9]+", "#", text) for text in lines]
-    examples, counts = dict(zip(kinds, lines, strict=True)), Counter(kinds)
-    common = dict(counts.most_common(MOST_REPEATING))
-    repeating = tuple((examples[kind], n) for kind, n in counts.items() if kind in common and n > 1)
+    second_half = stall.run[len(stall.run) // 2 + 1 :]
+    repeating = repeating_steps([line(action) for action, _ in second_half])
     inputs = [*system.subject.exported_inputs((*run, *stall.run[1:]))]
-    for each in (each for each in inputs if each["step"] >= len(run)):
-        each["round"] = bisect_right(stall.begins, each["step"] - len(run) + 1)
-    phase = RecoveryPhase(tuple(core), len(stall.begins), stall.stage, views, repeating)
+    for each in inputs:
+        if each["step"] >= len(run):
+            each["round"] = bisect_right(stall.round_starts, each["step"] - len(run) + 1)
+    phase = RecoveryPhase(tuple(core), len(stall.round_starts), stall.stage, views, repeating)
     return attrs.evolve(trace, recovery=phase, culprits=tuple(core), inputs=tuple(inputs))
+
+
+def repeating_steps(lines: list[str]) -> tuple[tuple[str, int], ...]:
+    """The most frequent steps with their counts. A number that differs between them becomes a range."""
+    alike: dict[tuple[str, ...], list[str]] = defaultdict(list)
+    for line in lines:
+        alike[tuple(_NUMBER.split(line))].append(line)
+    most_frequent = sorted(alike.values(), key=len, reverse=True)[:MOST_REPEATING]
+    return tuple(
+        (_with_ranges(group), len(group))
+        for group in alike.values()
+        if len(group) > 1 and group in most_frequent
+    )
+
+
+def _with_ranges(lines: list[str]) -> str:
+    if len(set(lines)) == 1:
+        return lines[0]
+    ranges = []
+    for numbers in zip(*map(_NUMBER.findall, lines), strict=True):
+        ordered = sorted(set(numbers), key=lambda digits: (len(digits), digits))
+        ranges.append(ordered[0] if len(ordered) == 1 else f"{ordered[0]}..{ordered[-1]}")
+    return _NUMBER.sub(lambda _: ranges.pop(0), lines[0]) + " (numbers vary)"
 
 
 def _cut(text: str) -> str:

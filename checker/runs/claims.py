@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
 from splitbrain.search.fair_lassos import objection
 from splitbrain.search.graphs import Path, breadth_first
-from splitbrain.search.hunt.recovery_phase import first_stall
+from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.livelock import COMING_TO_REST, may_escape
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import BeyondBounds, Goal

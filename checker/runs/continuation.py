@@ -85,6 +85,8 @@ def check_from(
     refuse({"--from", *options_of(plan.request)})
     if plan.request.search == "hunt":
         plan = plan.with_harness(attrs.evolve(plan.subject.harness, recovery=NEWEST_RECOVERY))
+    # The run has fixed the parameters.
+    plan = attrs.evolve(plan, options={})
     whole, prefix = _most_reduced(plan, run)
     # The key of the table cache does not include the initial states.
     fields = attrs.asdict(plan.searched(cache=False), recurse=False)

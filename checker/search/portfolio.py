@@ -26,15 +26,19 @@ from splitbrain.spec.properties import Property
 if TYPE_CHECKING:
     from splitbrain.search.hunt.hunter import Finding, Hunter
 
-#: A search hunts after FIRST states if it is projected to grow more than REMAINING times. It then takes
-#: one step for every STATES_PER_STEP states, which costs a small part of its time.
-FIRST, REMAINING, STATES_PER_STEP = 1 << 19, 16, 400
-#: With this many processes of one role an unreduced search rarely completes. It hunts after EARLY
-#: states, with one step for each state, up to EARLY_STEPS.
-LARGE_CLUSTER, EARLY, EARLY_STEPS = 6, 1 << 14, 40_000
+#: A search hunts once it has this many states, if it is projected to grow by more than MIN_GROWTH.
+MIN_STATES = 1 << 19
+MIN_GROWTH = 16
+#: It then takes one step for this many states, which costs a small part of its time.
+STATES_PER_STEP = 400
+#: With this many processes of one role an unreduced search rarely completes. It hunts after
+#: EARLY_STATES states, with one step for each state, up to EARLY_STEPS.
+LARGE_CLUSTER = 6
+EARLY_STATES = 1 << 14
+EARLY_STEPS = 40_000
 #: After a finding, the search continues until it has grown by this factor, and then while it is
 #: projected to complete within the same factor.
-PATIENCE = 4
+GROWTH_AFTER_FINDING = 4
 #: How many levels ahead the size of a search is projected.
 HORIZON = 100
 
@@ -50,7 +54,8 @@ def projected(totals: Sequence[int]) -> float:
         return inf
     ratio = sizes[2] / sizes[1]
     decay = min(ratio * sizes[0] / sizes[1], 1.0)
-    size, total = float(sizes[2]), float(totals[-1])
+    size = float(sizes[2])
+    total = float(totals[-1])
     for _ in range(HORIZON):
         ratio *= decay
         size *= ratio
@@ -73,10 +78,11 @@ class Scout:
     ) -> None:
         """is_hopeless: whether the search is unreduced, and has a LARGE_CLUSTER."""
         self.is_hopeless = is_hopeless
-        self._new_system, self._properties = new_system, properties
-        self._depth, self._watchdog = depth, watchdog
+        self._new_system = new_system
+        self._properties = properties
+        self._depth = depth
+        self._watchdog = watchdog
         self._hunter: Hunter | None = None
-        self._walks = 0
         #: Each finding, after the number of steps that preceded its walk.
         self._findings: dict[str, tuple[int, Finding]] = {}
 
@@ -88,17 +94,18 @@ class Scout:
 
         hunter = self._hunter or Hunter(self._new_system, self._properties, 0, self._depth)
         self._hunter = hunter
-        # A walk without a step has a cost too.
-        while (spent := hunter.steps + self._walks) < steps and not suffice({*self._findings}):
-            if self._watchdog.stop_reason():
+        statistics = hunter.statistics
+        while True:
+            # A walk without a step has a cost too.
+            spent = statistics.steps + statistics.walks
+            if spent >= steps or suffice({*self._findings}) or self._watchdog.stop_reason():
                 break
             names = {prop.name for prop in (*self._properties, NO_FAILURE)} - self._findings.keys()
-            for name, finding in hunter.walk(self._walks, names).items():
-                self._findings[name] = (
-                    spent,
-                    Investigation(hunter, name, self._watchdog).conclude(finding),
-                )
-            self._walks += 1
+            for name, finding in hunter.walk(statistics.walks, names).items():
+                investigation = Investigation(hunter, name, finding)
+                investigation.confirm()
+                investigation.shorten(self._watchdog.is_aborted)
+                self._findings[name] = (spent, investigation.result)
         return {name: found for name, (spent, found) in self._findings.items() if spent < steps}
 
 
@@ -107,7 +114,10 @@ class Companion:
 
     def __init__(self, scout: Scout, monitor: Monitor, until: Until, cost: int = 1) -> None:
         """cost: of one state, relative to the compiled search."""
-        self._scout, self._monitor, self._until, self._cost = scout, monitor, until, cost
+        self._scout = scout
+        self._monitor = monitor
+        self._until = until
+        self._cost = cost
         self._totals: list[int] = []
         self._findings: dict[str, Finding] = {}
         self._enough = 0
@@ -115,19 +125,20 @@ class Companion:
     def find_end(self, distinct: int) -> StopReason | None:
         """Return why the search may end after a level, with this many states visited."""
         self._totals.append(distinct)
-        size, work = projected(self._totals), distinct * self._cost
+        size = projected(self._totals)
+        work = distinct * self._cost
         if self._enough:
             kind: Kind = "violated" if self._open({*self._findings}) else "decided"
-            is_over = distinct >= self._enough and size > PATIENCE * distinct
+            is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
             return StopReason(kind) if is_over else None
-        steps = work // STATES_PER_STEP if work >= FIRST else 0
-        if self._scout.is_hopeless and distinct >= EARLY:
+        steps = work // STATES_PER_STEP if work >= MIN_STATES else 0
+        if self._scout.is_hopeless and distinct >= EARLY_STATES:
             steps += min(distinct, EARLY_STEPS)
-        if not steps or size <= REMAINING * distinct:
+        if not steps or size <= MIN_GROWTH * distinct:
             return None
         self._findings = self._scout.findings(steps, self._suffice) or self._findings
         if self._suffice({*self._findings}):
-            self._enough = PATIENCE * distinct
+            self._enough = GROWTH_AFTER_FINDING * distinct
         return None
 
     def _open(self, found: set[str]) -> set[str]:
@@ -162,7 +173,7 @@ def with_findings(
         exploration,
         runs=exploration.runs | {name: each.run for name, each in found.items()},
         failure=failure,
-        walked={name: each.length for name, each in found.items()},
+        walked={name: each.original_length for name, each in found.items()},
         systems={name: each.system for name, each in findings.items() if each.system},
         stopped=stopped,
     )

@@ -58,15 +58,18 @@ def panic_in(system: System, state: ClusterState) -> str:
     return next((view.panic for view in views if isinstance(view, Panicked)), "")
 
 
-def _similar(system: System, state: ClusterState, move: Move, loosely: bool = False) -> list[Move]:
+def _similar(
+    system: System, state: ClusterState, move: Move, loosely: bool = False, limited: bool = True
+) -> list[Move]:
     """The successors by the event of a move. loosely: if its message is missing, take another one of
     that class and channel."""
-    action, world = move[0], move[1].world
+    action = move[0]
+    world = move[1].world
     if action.kind == "cut":
         cuts = system.cuts_within(state.world, world.blocked) if system.is_within(state) else ()
         return [system.cut(state, pairs) for pairs in cuts if pairs >= {*action.pairs}]
     if action.envelope is None:
-        moves = system.moves_of(state, action.kind, action.name, action.process)
+        moves = system.moves_of(state, action.kind, action.name, action.process, limited)
         return [each for each in moves if each[0].peer == action.peer]
     envelope = _in_flight(system, state, action.envelope, loosely)
     return system.moves_of(state, action.kind, action.name, envelope) if envelope else []
@@ -81,9 +84,14 @@ def _in_flight(
     return next((e for e in alike if e == wanted), alike[-1] if alike and loosely else None)
 
 
-def most_similar(system: System, state: ClusterState, move: Move, loosely: bool) -> Move | None:
-    """The successor that corresponds best to a move, if there is one and it changes the state."""
-    moves = _similar(system, state, move, loosely)
+def most_similar(
+    system: System, state: ClusterState, move: Move, loosely: bool, limited: bool = True
+) -> Move | None:
+    """The successor that corresponds best to a move, if there is one and it changes the state.
+
+    limited: whether the bounds of the scope apply to a timeout.
+    """
+    moves = _similar(system, state, move, loosely, limited)
     taken = max(moves, key=lambda each: _likeness(each, move), default=None)
     return None if taken and taken[1].locals is state.locals and taken[1] == state else taken
 
@@ -92,5 +100,5 @@ def _likeness(move: Move, wanted: Move) -> tuple[Any, ...]:
     """How well an outcome of an event corresponds to that in the original run."""
     one: Action = move[0]
     other: Action = wanted[0]
-    same_locals = sum(a is b for a, b in zip(move[1].locals, wanted[1].locals, strict=True))
+    same_locals = sum(a is b for a, b in zip(move[1].locals, wanted[1].locals, strict=False))
     return one.reads == other.reads, one.label == other.label, one.sends == other.sends, same_locals

@@ -7,7 +7,7 @@ IEEE TSE 28, 2002). A shorter run with other steps may still exist.
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 import attrs
 
@@ -21,7 +21,6 @@ from splitbrain.search.request import SearchRequest
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState, Move
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.panics import Panicked
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Envelope
@@ -30,6 +29,10 @@ from splitbrain.spec.protocol import Envelope
 MOST_EXPANDED = 3_000
 #: The most messages that are delivered before a step that they hold up.
 MOST_DELIVERED = 8
+
+#: How a message of the original run is identified in a changed one: by its content, by the step that
+#: sends it, or by its type and channel.
+Matching = Literal["content", "origin", "type"]
 
 
 class Symptom(NamedTuple):
@@ -52,11 +55,73 @@ def shorten(system: System, prop: Property, run: Run) -> Run:
     return Shortener(system, run, Symptom(Monitor(system, [prop], system.folds))).rearrange()
 
 
+def transplanted(system: System, run: Run, symptom: Symptom) -> Run | None:
+    """The steps of a run of real code in a system with other parameters, if they have the symptom."""
+    start = next(system.initial_states())
+    matchings: tuple[Matching, ...] = ("origin", "type")
+    for matching in matchings:
+        moves = _still_possible(system, start, run[1:], matching)
+        if found := _run_with_symptom(system, ((None, start),), moves, symptom, len(run)):
+            return found
+    return None
+
+
+def _run_with_symptom(
+    system: System, prefix: Run, moves: Iterable[Move], symptom: Symptom, max_states: int
+) -> Run | None:
+    """Continue a prefix until it has the symptom. Returns None if it never has."""
+    failure = symptom.failure
+    monitor = symptom.monitor.sharing(symptom.monitor.properties)
+    steps = list(prefix)
+    fails = not (failure or monitor.properties)
+    try:
+        for action, after in moves:
+            _, before = steps[-1]
+            steps.append((action, after))
+            has_panic = any(isinstance(view, Panicked) for view in system.views(after))
+            decided = monitor.on_step(before, after, action) + monitor.on_state(after)
+            if (decided and not failure) or has_panic or len(steps) > max_states:
+                fails = bool(decided) and not failure
+                break
+    except CallError as error:
+        if failure is None or error.place != failure.place or error.is_hang:
+            return None
+        fails = True
+        failed_action, _ = failure.run[-1]
+        steps.append((failed_action, steps[-1][1]))
+    run = tuple(steps)
+    if fails and len(run) <= max_states and symptom.check(run):
+        return run
+    return None
+
+
+def _still_possible(
+    system: System, state: ClusterState, moves: Iterable[Move], matching: Matching
+) -> Iterator[Move]:
+    """Take the steps of another run from a state, and skip those that are not possible."""
+    counterparts: dict[Envelope, Envelope] = {}
+    for action, after in moves:
+        if action.envelope in counterparts and counterparts[action.envelope] in state.flight:
+            action = attrs.evolve(action, envelope=counterparts[action.envelope])
+        taken = most_similar(system, state, (action, after), loosely=matching == "type")
+        if taken is None:
+            continue
+        yield taken
+        new_action, state = taken
+        if matching == "origin":
+            for receiver in {envelope.dst for envelope in action.sends}:
+                old = [envelope for envelope in action.sends if envelope.dst == receiver]
+                new = [envelope for envelope in new_action.sends if envelope.dst == receiver]
+                counterparts.update(zip(old, new, strict=False))
+
+
 class Shortener:
     """Keeps the shortest run so far that has a symptom."""
 
     def __init__(self, system: System, run: Run, symptom: Symptom) -> None:
-        self._system, self._best, self._symptom = system, run, symptom
+        self._system = system
+        self._best = run
+        self._symptom = symptom
         self._expanded = 0
         self._labels: set[tuple[Any, ...]] = set()
         cuts = (a for (_, s), (a, _) in pairwise(run) if a.kind == "cut" and not s.world.blocked)
@@ -66,40 +131,35 @@ class Shortener:
 
     def _attempt(self, kept: int, moves: Iterable[Move]) -> bool:
         """Continue the first states of the best run. Returns whether that gave a better one."""
-        (monitor, failure, check), best = self._symptom, self._best
-        steps, monitor = [*best[:kept]], monitor.sharing(monitor.properties)
-        fails = not (failure or monitor.properties)
-        try:
-            for action, after in moves:
-                steps.append((action, after))
-                has_panic = any(isinstance(view, Panicked) for view in self._system.views(after))
-                decided = monitor.on_step(steps[-2][1], after, action) + monitor.on_state(after)
-                if (decided and not failure) or has_panic or len(steps) >= len(best):
-                    fails = bool(decided) and not failure
-                    break
-        except CallError as error:
-            fails = bool(failure and error.place == failure.place and not error.is_hang)
-            steps.append((best[-1][0], steps[-1][1]))
-        if fails and len(steps) < len(best) and check(tuple(steps)):
-            self._best = tuple(steps)
-        return self._best is not best
+        best = self._best
+        run = _run_with_symptom(self._system, best[:kept], moves, self._symptom, len(best) - 1)
+        if run:
+            self._best = run
+        return run is not None
 
-    def prune(self, watchdog: Watchdog, by_origin: bool = False) -> Run:
+    def prune(self, must_stop: Callable[[], bool], by_origin: bool = False) -> Run:
         """Remove steps with their consequences. It calls the model only for the run's own events,
-        so it suits large clusters and real code. It ignores a time limit.
+        so it suits large clusters and real code.
 
         by_origin: first identify each message by the step that sends it, because the terms and
         operations in it are renumbered if an earlier one is removed.
         """
+        matchings: tuple[Matching, ...] = ("origin" if by_origin else "content", "type")
         size = len(self._best) + 1
         while len(self._best) < size:
             size = len(self._best)
-            for loosely in (None, True) if by_origin else (False, True):
+            for matching in matchings:
                 for removed in self._removals():
-                    if (stop := watchdog.stop_reason()) and stop.kind != "time":
+                    if must_stop():
                         return self._best
-                    self._attempt(removed[0], self._without(removed, loosely))
+                    self._attempt_without(removed, matching)
         return self._best
+
+    def _attempt_without(self, removed: Sequence[int], matching: Matching) -> None:
+        first = removed[0]
+        _, state = self._best[first - 1]
+        later = [self._best[step] for step in range(first, len(self._best)) if step not in removed]
+        self._attempt(first, _still_possible(self._system, state, later, matching))
 
     def _removals(self) -> Iterator[Sequence[int]]:
         for process in self._system.ids:
@@ -114,29 +174,14 @@ class Shortener:
                     yield range(max(last - span, 0) + 1, last + 1)
             span //= 2
 
-    def _without(self, removed: Sequence[int], loosely: bool | None) -> Iterator[Move]:
-        """The later steps that are still possible. loosely: None to follow messages by origin."""
-        state = self._best[removed[0] - 1][1]
-        successors: dict[Envelope, Envelope] = {}
-        for at, (action, after) in enumerate(self._best[removed[0] :], removed[0]):
-            if at in removed:
-                continue
-            if action.envelope in successors and successors[action.envelope] in state.flight:
-                action = attrs.evolve(action, envelope=successors[action.envelope])
-            if taken := most_similar(self._system, state, (action, after), bool(loosely)):
-                yield taken
-                state = taken[1]
-                for dst in {sent.dst for sent in action.sends} if loosely is None else ():
-                    old, new = ([e for e in a.sends if e.dst == dst] for a in (action, taken[0]))
-                    successors.update(zip(old, new, strict=False))
-
     def rearrange(self) -> Run:
         """Remove steps, and search for the shortest order of the rest. It computes all successors of
         a state, so it suits the runs of searches that do."""
         with suppress(_SpentError):
             size = (len(self._best) - 1) // 2
             while size:
-                before, begin = self._best, 0
+                before = self._best
+                begin = 0
                 while begin < len(self._best) - 1:
                     rest = self._best[1 : begin + 1] + self._best[begin + size + 1 :]
                     begin += 0 if self._attempt(1, self._following(rest)) else size

@@ -85,6 +85,17 @@ class Watchdog:
         self._told = self._reason is not None
         return self._reason
 
+    def is_aborted(self) -> bool:
+        """Whether work that may outlast the time limit must stop too."""
+        reason = self.stop_reason()
+        return self.interrupted or (reason is not None and reason.kind != "time")
+
+    def seconds_left(self) -> float:
+        """The time until the limit, which is infinite if there is none."""
+        if self._seconds is None:
+            return float("inf")
+        return self._begun + self._seconds - monotonic()
+
     def _look(self) -> None:
         now = monotonic()
         if self.interrupted:

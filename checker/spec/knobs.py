@@ -153,6 +153,15 @@ def _class_source(cls: type) -> str:
         return ""
 
 
+def value_text(value: Any) -> str:
+    """A value as --set takes it."""
+    if isinstance(value, Enum):
+        return value.name.lower()
+    if value is None or isinstance(value, bool):
+        return str(value).lower()
+    return str(value)
+
+
 def parse_value(knob: Knob, text: str) -> Any:
     """Parse a command-line value."""
     if NoneType in knob.options() and text.lower() in ("none", "null", ""):

@@ -1,11 +1,17 @@
 """How a cluster of real code recovers once its faults end."""
 
+import re
 from collections.abc import Callable, Collection, Iterable
+from functools import cache
 from typing import Any
 
 import attrs
 
 from splitbrain.spec.properties import Property
+
+DEFAULT_ROUNDS = 150
+#: The stages that an adapter can name in `Recovery.waive`.
+WAIVABLE_STAGES = ("catch_up", "write", "answer", "read")
 
 
 def _names(value: str | Iterable[str]) -> tuple[str, ...]:
@@ -16,10 +22,17 @@ def _names(value: str | Iterable[str]) -> tuple[str, ...]:
 class Recovery:
     """Declares the recovery phase of a hunt, as the attribute `recovery` of an adapter.
 
-    periodic: the timers that fire in every round. election: those that fire at a node that has not
-    heard from its leader. write: the request that every node must then apply.
+    The running nodes must agree on a leader. If `write` is given, they must then catch up while the
+    cluster is idle, apply a new write and, if the adapter has `clients`, answer it and a read.
+
+    periodic: the timers that fire in every round.
+    election: the timers that fire at a node that has not heard from its leader.
+    write: the request that every member must apply.
+    read: the request that members must answer. The default is any read of `clients`.
     goal: a further condition on the views of the running nodes.
     voters: given a view, the sets of nodes of which that node needs a majority. The default is all.
+    learners: given the leader's view, the members that do not vote.
+    waive: the stages that the library does not promise: "catch_up", "write", "answer" or "read".
     needs_all: whether progress needs every node. This is assumed if there is no election timer.
     rounds: how long recovery may take.
     """
@@ -27,13 +40,35 @@ class Recovery:
     periodic: tuple[str, ...] = attrs.field(default=(), converter=_names)
     election: tuple[str, ...] = attrs.field(default=(), converter=_names)
     write: str = ""
-    goal: Callable[[tuple[Any, ...]], bool] | None = None
+    read: str = ""
+    goal: Callable[[tuple[Any, ...]], object] | None = None
     voters: Callable[[Any], Iterable[Collection[Any]]] | None = None
+    learners: Callable[[Any], Iterable[Any]] | None = None
+    waive: tuple[str, ...] = attrs.field(default=(), converter=_names)
     needs_all: bool = False
-    rounds: int = 150
+    rounds: int = DEFAULT_ROUNDS
 
 
-#: No state violates it. Only a recovery phase after a run can, and nothing makes it hold.
-RECOVERS = Property(
-    "recovers", "recovery", lambda views: True, "Once the faults end, a quorum makes progress.", ""
-)
+@cache
+def recovers(name: str) -> Property:
+    """The property under this name. Only a recovery phase can violate it, and nothing makes it hold."""
+    sentence = "Once the faults end, a quorum makes progress."
+    return Property(name, "recovery", lambda views: True, sentence, "")
+
+
+RECOVERS = recovers("recovers")
+
+
+def is_recovers_name(name: str) -> bool:
+    """Whether a report gives this name to a stuck cluster: recovers, recovers_2 and so on."""
+    return bool(re.fullmatch(rf"{RECOVERS.name}(_\d+)?", name))
+
+
+def stall_group(symptom: str) -> str:
+    """The name under which a hunt collects the stuck clusters with one symptom."""
+    return f"{RECOVERS.name} {symptom}"
+
+
+def is_stall_group(name: str) -> bool:
+    """Whether this is a result of `stall_group`."""
+    return name.startswith(stall_group(""))

@@ -29,7 +29,7 @@ def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp
     assert command("check", stores.__file__, *HUNT, *options) == 13
     assert "recovers: 1 step" in command.out and "no progress in 150 rounds" in command.out
     header, *lines = map(json.loads, run.read_text().splitlines())
-    assert header["recovery"]["stage"] == "apply a new write on every node"
+    assert header["recovery"]["stage"] == "catch up on every node without a new write"
     assert {line.get("round") for line in lines} == {None, *range(1, 151)}
     assert command("replay", trace, "--model", stores.__file__) == 0
     trace.write_text(trace.read_text().replace('"silent"', '"none"'))
@@ -40,7 +40,7 @@ def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp
 @pytest.mark.extended
 def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
     trace = hunt(bug="silent", properties=("recovers",)).traces["recovers"]
-    assert [dict(view)["version"] for _, view in trace.recovery.views] == ["2", "0", "0"]
+    assert [dict(view)["version"] for _, view in trace.recovery.views] == ["1", "0", "0"]
     assert {line for line, _ in trace.recovery.repeating} == {"n1 resend(n2)", "n1 resend(n3)"}
     with pytest.raises(AssertionError, match="no progress"):
         Simulation.from_trace(trace, Store.__protocol__()).assert_holds()
@@ -120,8 +120,8 @@ def test_a_report_names_a_property_that_was_never_evaluated():
 def test_a_hunt_keeps_the_budgets_that_are_set_and_names_the_others():
     diskless = declaring(environment=Environment(budget=Budget(crashes=0, requests=1)))
     report = hunt(diskless, walks=1).report
-    assert report.plan.environment.budget == Budget(requests=1, drops=4)
-    assert "scope to resends=4, drops=4;" in report.notes[0]
+    assert report.plan.environment.budget == Budget(requests=1, drops=100)
+    assert "scope to resends=4, drops=100;" in report.notes[0]
     assert hunt(restarts=1, walks=1).report.plan.environment.budget.restarts == 1
     with pytest.raises(UsageError, match="no effect"):
         hunt(restarts=1, crashes=0)
@@ -145,7 +145,7 @@ def test_an_event_knows_the_least_bound_that_allows_it():
 
 @pytest.mark.extended
 def test_every_worker_runs_recovery_phases(monkeypatch):
-    monkeypatch.setattr(hunting, "ALONE", 0)
+    monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
     report = hunt(workers=2).report
     counts = report.exploration.counts

@@ -88,7 +88,7 @@ def test_a_hunt_continues_to_a_finding_that_repeats(hunt, command):
 def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
     adapter, command, monkeypatch, lapse, period, least
 ):
-    monkeypatch.setattr(hunting, "ALONE", 0)
+    monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(hunting.MARK)
     monkeypatch.setenv("STEADY_PARENT", str(os.getpid()))
     options = "--search=hunt", "--workers=2", "--time-limit=3600", "--walks=40", "--json"
@@ -100,7 +100,7 @@ def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
 
 @pytest.mark.extended
 def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, monkeypatch):
-    monkeypatch.setattr(hunting, "ALONE", 0)
+    monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(hunting.MARK)
     monkeypatch.setenv("STEADY_PARENT", str(os.getpid()))
     options = "--search=hunt", "--workers=2", "--time-limit=3600", "--walks=12"
@@ -308,7 +308,7 @@ def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
 
 @pytest.mark.slow
 def test_a_hunt_finds_a_forgotten_vote_in_hashicorp_raft(hashicorp, command, monkeypatch):
-    monkeypatch.setattr("splitbrain.search.hunt.findings.RETRIES", 0)
+    monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
     build(hashicorp)
     options = "--walks=1000", "--set=stores_vote=false", "--property=election_safety"
     assert command("check", hashicorp / "hashicorp_raft.py", *HUNT, *options) == 12

@@ -154,7 +154,7 @@ def test_a_hunt_raises_only_what_is_not_given():
         spent = {name: n for name, n in plan.environment.budget.plain().items() if n}
         return plan.protocol.beats, spent
 
-    assert scope(Failing.model(), search="hunt") == (5, {"crashes": 3, "restarts": 3, "drops": 4})
+    assert scope(Failing.model(), search="hunt") == (5, {"crashes": 3, "restarts": 3, "drops": 100})
     assert scope(Failing.model(beats=1), search="hunt", crashes=0, drops=1) == (1, {"drops": 1})
     assert scope(Failing.model(), search="hunt", crashes=0, network="set") == (5, {})
     assert scope(Failing.model(), search="random") == (1, {})

@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from benchmarks.hunt import ROWS, plan_of
-from splitbrain.checks import hunting
+from splitbrain.checks import hunt_workers, hunting
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import change_environment
 from splitbrain.cli.progress import Ticker
@@ -109,7 +109,7 @@ def test_a_control_is_never_violated_and_never_holds(row):
 
 @pytest.fixture
 def with_workers(monkeypatch):
-    monkeypatch.setattr(hunting, "ALONE", 0)
+    monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
 
 
@@ -128,7 +128,7 @@ def test_a_seed_gives_the_same_finding_with_any_number_of_workers(with_workers, 
 
 @pytest.mark.parametrize("command", [["/nowhere/python"], ["false"]], ids=["absent", "dies"])
 def test_the_walks_of_a_lost_worker_are_taken(with_workers, monkeypatch, capsys, command):
-    monkeypatch.setattr(hunting, "interpreter", lambda code: (command, None))
+    monkeypatch.setattr(hunt_workers, "interpreter", lambda code: (command, None))
     one, two = (hunted("paxos/own-value-beats-accepted", 5, workers=n) for n in (1, 2))
     assert one.results[0].run == two.results[0].run is not None
     assert "warning: " in capsys.readouterr().err

@@ -6,6 +6,7 @@ from importlib import import_module
 _MODULES = (
     "checks.check",
     "checks.engines",
+    "checks.hunt_findings",
     "checks.hunting",
     "search.reference",
     "semantics.watchdog",

@@ -1,28 +1,39 @@
-"""Shortens the findings of a hunt, and makes sure that those in real code repeat on fresh nodes."""
+"""Turns the finding of a walk into the one that is reported: confirmed on fresh nodes, and short."""
 
 from collections import Counter
 from collections.abc import Callable
+from contextlib import suppress
 from functools import cache
 from random import Random
 
 from splitbrain.errors import CallError, ModelError
 from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import find_failure
-from splitbrain.search.hunt.hunter import Finding, Hunter
-from splitbrain.search.hunt.recovery_phase import Phase, endings, first_stall
+from splitbrain.search.hunt.hunter import Finding, Hunter, Testbed
+from splitbrain.search.hunt.recovery.endings import endings
+from splitbrain.search.hunt.recovery.phase import Phase, Stall
+from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import TRIES, repeated
-from splitbrain.search.runs import Run
-from splitbrain.search.shortening import Shortener, Symptom
+from splitbrain.search.shortening import Shortener, Symptom, transplanted
 from splitbrain.semantics.state import ClusterState
-from splitbrain.semantics.watchdog import Watchdog
+from splitbrain.semantics.system import System
 from splitbrain.spec.panics import is_panic_group, no_panic
+from splitbrain.spec.properties import Property
+from splitbrain.spec.recovery import RECOVERS, is_stall_group
 
-#: In real code, this many further walks try to improve on a finding that has more than SHORT steps.
-RETRIES, SHORT = 600, 10
+#: In real code, this many further walks look for a simpler run with the same finding.
+EXTRA_WALKS = 600
+#: A run of this length with default settings gets no further walks.
+SHORT_RUN_STEPS = 10
 #: A hunt shortens the findings of at most this many of those walks, because each costs many walks.
-SHORTENED = 5
+MAX_ALTERNATIVES = 5
+#: The probability that such a walk keeps a setting of the finding.
+KEEP_SETTING_PROBABILITY = 0.7
+
+#: Returns True once shortening must end.
+StopTest = Callable[[], bool]
 
 
 class UnrepeatedError(ModelError):
@@ -30,130 +41,235 @@ class UnrepeatedError(ModelError):
 
 
 class Investigation:
-    """Turns a finding of a hunter's last walk into the one that is reported."""
+    """Call `confirm`, then `shorten` and `try_other_walks`. Those two resume where they stopped."""
 
-    def __init__(self, hunter: Hunter, name: str, watchdog: Watchdog) -> None:
-        self._hunter, self._name, self._watchdog = hunter, name, watchdog
-        self._system, self._is_live = hunter.system, not hunter.system.subject.merges_states
-        named = [prop for prop in hunter.properties if prop.name == name]
-        self._wanted = [no_panic(name)] if is_panic_group(name) else named or hunter.properties
-        self._is_recovery = any(prop.kind == "recovery" for prop in named)
+    def __init__(self, hunter: Hunter, name: str, finding: Finding) -> None:
+        """name, finding: an item of the result of the hunter's latest walk."""
+        self._hunter = hunter
+        self._name = name
+        self._properties = _properties_named(hunter, name)
+        #: The best finding so far, which may be reported at any time after `confirm`.
+        self.result = finding
+        #: Whether `shorten` has run to its end.
+        self.is_shortened = finding.is_hang
+        # The same run as `result`, in the testbed in which shortening takes place.
+        self._draft = finding
+        self._testbed = hunter.testbed(finding.settings)
+        self._is_live = self._testbed.table.is_live
+        self._is_live_hunt = self._is_live and hunter.is_hunt
+        # Other findings are confirmed after the search, where nondeterminism is an error.
+        self._needs_fresh_nodes = self._is_live_hunt or is_stall_group(name)
         self._objection = ""
+        self._extra_walks = 0
+        self._alternatives = 0
 
-    def conclude(self, finding: Finding) -> Finding:
-        """The shortened finding. Raises UnrepeatedError."""
-        if finding.failure:
-            if not self.repeats(finding):
-                raise UnrepeatedError(finding.failure.what)
-            return finding if finding.is_hang else self._failure(finding)
-        if not (self._is_recovery or (self._is_live and self._hunter.adapts)):
-            return finding._replace(run=self._improved(self._shortened(finding)))
-        if not (whole := self._on_fresh_nodes(finding.run)):
+    def confirm(self) -> None:
+        """Repeat the finding on fresh nodes. Raises UnrepeatedError, or the ModelError of a phase."""
+        finding = self._draft
+        is_suspect = self._is_live_hunt and not finding.is_hang
+        if finding.failure and is_suspect and not any(self._fails_again() for _ in range(TRIES)):
+            raise UnrepeatedError(finding.failure.what)
+        if not self._adopt(finding, self._testbed):
             raise UnrepeatedError(self._objection)
-        short = self._shortened(finding)
-        confirmed = (
-            self._on_fresh_nodes(self._improved(short))
-            or self._on_fresh_nodes(short)
-            # Testing every candidate on fresh nodes is slow, and rarely necessary.
-            or self._on_fresh_nodes(self._shortened(finding, self._on_fresh_nodes))
-        )
-        return (confirmed or whole)._replace(length=finding.length)
 
-    def repeats(self, finding: Finding) -> bool:
-        """Whether a finding also occurs on fresh nodes. A recovery phase may raise ModelError."""
-        if finding.is_hang or not (self._is_live and self._hunter.adapts):
-            return True
-        if finding.failure:
-            return any(self._fails_again(finding.run[:-1]) for _ in range(TRIES))
-        return bool(self._on_fresh_nodes(finding.run))
+    def shorten(self, must_stop: StopTest) -> None:
+        """Remove steps, and return settings to their defaults."""
+        if self.is_shortened:
+            return
+        finding, testbed = self._simplified(self._draft, self._testbed, must_stop)
+        if _size(finding) < _size(self._draft) and not self._adopt(finding, testbed):
+            # Testing every candidate on fresh nodes is slow, and rarely necessary.
+            finding = self._pruned(self._draft, self._testbed, must_stop, confirms_each=True)
+            self._adopt(finding, self._testbed)
+        self.is_shortened = not must_stop()
 
     @property
-    def objection(self) -> str:
-        """How the last failed repetition differed from the finding."""
-        return self._objection
+    def wants_other_walks(self) -> bool:
+        """Whether `try_other_walks` has work left."""
+        draft = self._draft
+        if not self._is_live or draft.failure:
+            return False
+        if len(draft.run) - 1 <= SHORT_RUN_STEPS and not draft.settings:
+            return False
+        if self._hunter.is_hunt and self._alternatives >= MAX_ALTERNATIVES:
+            return False
+        return self._extra_walks < EXTRA_WALKS
 
-    def _fails_again(self, run: Run) -> bool:
-        """A rebuilt node that has diverged can seem faulty, as by answering an operation twice. A step
-        at which the driver itself has failed is remembered, and so fails in every system."""
-        system = self._hunter.new_system()
-        monitor = Monitor(system, self._wanted, system.folds)
-        try:
-            return bool(find_failure(system, monitor, repeated(system, run)))
-        except ModelError as error:
-            return isinstance(error, CallError)
-
-    def _failure(self, finding: Finding) -> Finding:
-        system, run = self._system, self._shortened(finding)
-        # A replay reports the first call that fails in the last state.
-        monitor = Monitor(system, [p for p in self._wanted if p.kind != "reachable"], system.folds)
-        failure = find_failure(system, monitor, run[:-1]) or finding.failure
-        assert failure
-        return Finding(
-            failure.run, finding.length, failure, system=system if self._is_live else None
-        )
-
-    def _shortened(self, finding: Finding, check: Callable[[Run], object] = bool) -> Run:
-        system, stall = self._system, finding.stall
-
-        @cache
-        def stalls(state: ClusterState) -> bool:
-            if not stall or stall.ending not in endings(system, state):
-                return False
-            try:
-                again = Phase(system, state, stall.ending).run(is_quick=True)
-            except CallError:
-                return False
-            return bool(again and again.stage == stall.stage)
-
-        symptom = Symptom(self._hunter.monitor.sharing(self._wanted), finding.failure, check)
-        if stall:
-            monitor = self._hunter.monitor.sharing(())
-            symptom = Symptom(monitor, None, lambda run: stalls(run[-1][1]) and check(run))
-        by_origin = self._is_live and self._hunter.adapts
-        return Shortener(system, finding.run, symptom).prune(self._watchdog, by_origin)
-
-    def _improved(self, run: Run) -> Run:
-        """Look for the same finding in walks that have only some of its timeouts and faults.
+    def try_other_walks(self, must_stop: StopTest) -> None:
+        """Look for the same finding in walks with only some of its settings, timeouts and faults.
 
         Removing steps cannot always do this: without an early election, another node would lead.
         """
-        hunter, left = self._hunter, SHORTENED
-        for number in range(RETRIES if self._is_live else 0):
-            if len(run) - 1 <= SHORT or not left or self._watchdog.stop_reason():
-                break
-            random, used = Random(number), Counter(action.name for action, _ in run[1:])
-            counts = {event: random.randint(1, count) for event, count in used.items()}
-            most = {event: counts.get(event.name, 0) for event in hunter.repertoire.events}
-            scale = Scale(max_occurrences=most)
-            found = hunter.walk_with(random, [self._name], scale).get(self._name)
-            if found and (hunter.adapts or found.length < len(run) + SHORT):
-                run, left = min(run, self._shortened(found), key=len), left - hunter.adapts
-        return run
+        while self.wants_other_walks and not must_stop():
+            found, testbed = self._extra_walk()
+            if found is None:
+                continue
+            is_much_longer = found.original_length >= len(self._draft.run) + SHORT_RUN_STEPS
+            if is_much_longer and not self._hunter.is_hunt:
+                continue
+            self._alternatives += 1
+            found, testbed = self._simplified(found, testbed, must_stop)
+            if _size(found) < _size(self._draft) and not must_stop():
+                self._adopt(found, testbed)
 
-    def _on_fresh_nodes(self, run: Run) -> Finding | None:
-        """The run in a new system in which it has the same finding, if one of a few tries does.
+    def _extra_walk(self) -> tuple[Finding | None, Testbed]:
+        random = Random(self._extra_walks)
+        self._extra_walks += 1
+        settings = {
+            name: value
+            for name, value in self._draft.settings.items()
+            if random.random() < KEEP_SETTING_PROBABILITY
+        }
+        testbed = self._hunter.testbed(settings)
+        used = Counter(action.name for action, _ in self._draft.run[1:])
+        allowed = {name: random.randint(1, count) for name, count in used.items()}
+        scale = Scale(max_occurrences={e: allowed.get(e.name, 0) for e in testbed.table.events})
+        names = [prop.name for prop in self._properties]
+        return self._hunter.extra_walk(random, names, testbed, scale).get(self._name), testbed
+
+    # -- shortening ------------------------------------------------------------------------
+
+    def _simplified(
+        self, finding: Finding, testbed: Testbed, must_stop: StopTest
+    ) -> tuple[Finding, Testbed]:
+        # Settings go first, because they matter most to a reader if time runs out.
+        finding, testbed = self._with_fewer_settings(finding, testbed, must_stop)
+        while True:
+            pruned = self._pruned(finding, testbed, must_stop)
+            finding, testbed = self._with_fewer_settings(pruned, testbed, must_stop)
+            if finding.settings == pruned.settings:
+                return finding, testbed
+
+    def _with_fewer_settings(
+        self, finding: Finding, testbed: Testbed, must_stop: StopTest
+    ) -> tuple[Finding, Testbed]:
+        for dropped in list(finding.settings):
+            if must_stop():
+                break
+            settings = {name: value for name, value in finding.settings.items() if name != dropped}
+            other = self._hunter.testbed(settings)
+            run = transplanted(other.system, finding.run, self._symptom(finding, other))
+            if run:
+                finding = finding._replace(run=run, settings=settings)
+                testbed = other
+        return finding, testbed
+
+    def _pruned(
+        self, finding: Finding, testbed: Testbed, must_stop: StopTest, confirms_each: bool = False
+    ) -> Finding:
+        symptom = self._symptom(finding, testbed)
+        if confirms_each:
+            quick_check = symptom.check
+            symptom = symptom._replace(
+                check=lambda run: (
+                    quick_check(run) and self._on_fresh_nodes(finding._replace(run=run))
+                )
+            )
+        shortener = Shortener(testbed.system, finding.run, symptom)
+        return finding._replace(run=shortener.prune(must_stop, by_origin=self._is_live_hunt))
+
+    def _symptom(self, finding: Finding, testbed: Testbed) -> Symptom:
+        monitor = testbed.watcher.monitor
+        stall = finding.stall
+        if stall is None:
+            return Symptom(monitor.sharing(self._properties), finding.failure)
+        stalls_alike = cache(lambda state: _stalls_alike(testbed.system, state, stall))
+        return Symptom(monitor.sharing(()), check=lambda run: stalls_alike(run[-1][1]))
+
+    # -- confirmation ----------------------------------------------------------------------
+
+    def _adopt(self, finding: Finding, testbed: Testbed) -> bool:
+        """Make a finding the result, unless it does not repeat."""
+        result: Finding | None = finding
+        if finding.failure:
+            result = self._as_replay_reports_it(finding, testbed.system)
+        elif self._needs_fresh_nodes:
+            result = self._on_fresh_nodes(finding)
+        if result is None:
+            return False
+        self.result = result._replace(original_length=self.result.original_length)
+        self._draft = finding
+        self._testbed = testbed
+        return True
+
+    def _as_replay_reports_it(self, finding: Finding, system: System) -> Finding:
+        """A replay reports the first call that fails in the last state, which may be another one."""
+        if self._is_live:
+            finding = finding._replace(system=system)
+        if finding.is_hang:
+            return finding
+        properties = [prop for prop in self._properties if prop.kind != "reachable"]
+        failure = find_failure(system, Monitor(system, properties, system.folds), finding.run[:-1])
+        if failure is None:
+            # The result keeps the run, and so the system, in which the failure was seen.
+            return finding if finding.run is self.result.run else self.result
+        return finding._replace(run=failure.run, failure=failure)
+
+    def _fails_again(self) -> bool:
+        """A rebuilt node that has diverged can seem faulty, as by answering an operation twice."""
+        system = self._hunter.new_system(**self._draft.settings)
+        monitor = Monitor(system, self._properties, system.folds)
+        try:
+            return bool(find_failure(system, monitor, repeated(system, self._draft.run[:-1])))
+        except ModelError as error:
+            # A step at which the driver itself has failed is remembered, and fails in every system.
+            return isinstance(error, CallError)
+
+    def _on_fresh_nodes(self, finding: Finding) -> Finding | None:
+        """The same finding in a new system, if one of a few tries has it.
 
         Raises ModelError if the recovery phase does so in each try that reaches it.
         """
-        errors, has_recovered = list[ModelError](), False
+        errors: list[ModelError] = []
+        has_recovered = False
         for _ in range(TRIES):
-            system = self._hunter.new_system()
+            system = self._hunter.new_system(**finding.settings)
             try:
-                again = repeated(system, run)
-                walk_again(system, self._wanted[0], again)
+                run = repeated(system, finding.run)
+                walk_again(system, self._properties[0], run)
                 if self._is_live:
-                    system.subject.confirm([system.from_start(again)], False)
+                    system.subject.confirm([system.from_start(run)], exhaustive=False)
             except ModelError as error:
                 self._objection = str(error)
                 continue
+            if not is_stall_group(self._name):
+                return finding._replace(run=run, system=system)
             try:
-                if not self._is_recovery or first_stall(system, again[-1][1]):
-                    return Finding(again, len(run) - 1, system=system)
+                stall = first_stall(system, run[-1][1])
             except ModelError as error:
                 errors.append(error)
                 continue
+            if stall:
+                return finding._replace(run=run, system=system, stall=stall)
             self._objection = "a stuck cluster recovered when its run was repeated"
             has_recovered = True
         if errors and not has_recovered:
             raise errors[0]
         return None
+
+
+def _properties_named(hunter: Hunter, name: str) -> list[Property]:
+    if is_panic_group(name):
+        return [no_panic(name)]
+    if is_stall_group(name):
+        return [prop for prop in hunter.properties if prop.kind == RECOVERS.kind]
+    # A failure has no property of its own, and may occur in any.
+    return [prop for prop in hunter.properties if prop.name == name] or list(hunter.properties)
+
+
+def _size(finding: Finding) -> tuple[int, int]:
+    """A sort key by which the simpler finding is smaller."""
+    return len(finding.settings), len(finding.run)
+
+
+def _stalls_alike(system: System, state: ClusterState, stall: Stall) -> bool:
+    """Whether a brief phase after a state has the symptom of a stall."""
+    core = tuple(node for node in stall.ending.core if node < len(system.ids))
+    for ending in endings(system, state):
+        if ending.core != core:
+            continue
+        with suppress(CallError):
+            other = Phase(system, state, ending).run(is_brief=True)
+            if other and other.group == stall.group:
+                return True
+    return False

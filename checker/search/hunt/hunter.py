@@ -3,51 +3,43 @@
 A walk depends only on the seed and its number, so any process can take it again.
 """
 
-from collections import Counter
-from collections.abc import Callable, Collection, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Collection, Container, Sequence
 from random import Random
-from typing import NamedTuple
+from typing import Any, NamedTuple
 from zlib import adler32, crc32
 
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
 from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.recovery_phase import Phase, Stall, draw_ending
+from splitbrain.search.hunt.recovery.endings import draw_ending
+from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.scale import Scale
-from splitbrain.search.hunt.scheduler import Scheduler
-from splitbrain.search.hunt.strategies.clients import Clients
-from splitbrain.search.hunt.strategies.interleaving import Interleaving
-from splitbrain.search.hunt.strategies.phases import Phases
-from splitbrain.search.hunt.strategies.rivals import Rivals
-from splitbrain.search.hunt.walk import Walk, WalkEndedError
+from splitbrain.search.hunt.settings import Options, Settings, draw_settings
+from splitbrain.search.hunt.statistics import OPERATIONS, PHASES, RECOVERED, Statistics
+from splitbrain.search.hunt.strategies.mix import StrategyMix
+from splitbrain.search.hunt.walk import Walk
 from splitbrain.search.hunt.watching import Watcher
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.panics import Panicked, panic_group
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.recovery import RECOVERS, stall_group
 from splitbrain.spec.values import order_key
 
-#: The default length of a walk for each process, and the least one.
-STEPS_PER_PROCESS, LEAST_LENGTH = 40, 200
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
-RENEWAL = 200_000
-#: The share of the walks that clients continue, and the most steps of such a walk before they do.
-CLIENT_WALKS, BEFORE_CLIENTS = 0.7, (0, 10, 30, 60)
-#: The share of the walks in which two rivals take turns to lead.
-RIVAL_WALKS = 0.35
-#: The keys of `Counts.tallies`.
-PHASES, RECOVERED, UNREPEATED = "recovery_phases", "recovered", "unrepeated_findings"
-OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
+RENEWAL_STEPS = 200_000
+#: The most combinations of settings whose systems are kept.
+MAX_CACHED_SYSTEMS = 32
 
 
 class Finding(NamedTuple):
-    """A run that decides a property, or in which the model fails. length: before it was shortened."""
+    """A run that decides a property, or in which the model fails."""
 
     run: Run
-    length: int
+    #: The number of steps before the run was shortened.
+    original_length: int
+    settings: Settings
     failure: Failure | None = None
     #: Whether each repetition of the failure waits for a timeout.
     is_hang: bool = False
@@ -57,148 +49,206 @@ class Finding(NamedTuple):
     system: System | None = None
 
 
-class _PanicError(Exception):
-    """A node has panicked, which ends its walk."""
+class Testbed(NamedTuple):
+    """The system for one combination of settings, with the caches that its walks share."""
+
+    settings: Settings
+    system: System
+    table: EventTable
+    watcher: Watcher
+    starts: list[ClusterState]
 
 
 class Hunter:
-    """steps, deepest, coverage, tallies: of all walks. evaluated: the properties that applied."""
+    """Takes the walks of one process."""
 
     def __init__(
         self,
-        new_system: Callable[[], System],
+        new_system: Callable[..., System],
         properties: Sequence[Property],
         seed: int,
-        length: int | None = None,
-        adapts: bool = True,
+        depth: int | None = None,
+        is_hunt: bool = True,
+        options: Options | None = None,
     ) -> None:
-        """adapts: whether walks vary their scope and have strategies for clients, as in a hunt."""
-        self.adapts, self._depth = adapts, length
-        self.tallies, self.evaluated = Counter[str](), set[str]()
-        self.new_system, self.properties, self._seed = new_system, properties, seed
-        self.steps = self.deepest = 0
-        self.coverage = Counter[str]()
-        self.renew()
-        usual = max(STEPS_PER_PROCESS * len(self.system.ids), LEAST_LENGTH)
-        self._length = usual if length is None else length
+        """new_system: builds a system with fresh nodes, given settings as keyword arguments.
+
+        is_hunt: False for `--search random`, whose walks use the whole scope and fewer strategies.
+        """
+        self.new_system = new_system
+        self.properties = properties
+        self.is_hunt = is_hunt
+        self.statistics = Statistics()
+        self._seed = seed
+        self._options = options or {}
+        must_rest = any(prop.kind == "at_rest" for prop in properties)
+        self._mix = StrategyMix(depth, is_hunt, must_rest)
+        #: In the order of their latest use.
+        self._testbeds: dict[tuple[Any, ...], Testbed] = {}
+        self._steps_since_renewal = 0
 
     def renew(self) -> None:
         """Discard the memoised calls, and with them all live nodes."""
-        self.system = system = self.new_system()
-        self.repertoire, self._starts = EventTable(system), [*system.initial_states()]
-        self._watcher = Watcher(system, [p for p in self.properties if p.kind != RECOVERS.kind])
-        self.monitor, self._renewed = self._watcher.monitor, self.steps
-        self._reported = 0
+        self._testbeds.clear()
+        self._steps_since_renewal = 0
 
-    def new_local_states(self) -> list[int]:
-        """Digests of the local states that walks have reached since the last call. They are the same in
-        every process, and may repeat."""
-        locals_ = self.repertoire.reached_states[self._reported :]
-        self._reported += len(locals_)
-        texts = (repr(order_key(local)).encode(errors="replace") for local in locals_)
-        return [crc32(text) << 32 | adler32(text) for text in texts]
+    def testbed(self, settings: Settings) -> Testbed:
+        """The testbed for these settings. Directly after a walk, it is the one that has its run."""
+        key = tuple(settings.items())
+        testbed = self._testbeds.pop(key, None) or self._new_testbed(settings)
+        self._testbeds[key] = testbed
+        if len(self._testbeds) > MAX_CACHED_SYSTEMS:
+            del self._testbeds[next(iter(self._testbeds))]
+        return testbed
 
-    def walk(self, number: int, names: Collection[str]) -> dict[str, Finding]:
+    def walk(
+        self, number: int, names: Collection[str], known: Container[str] = (), counts: bool = True
+    ) -> dict[str, Finding]:
         """Take a walk. Returns its findings for the named properties, which may include NO_FAILURE.
 
-        A panic of real code ends the walk, and is returned under the name of its group.
+        A panic or a stuck cluster is returned under the name of its group, unless that is `known`.
+        counts: False if the walk is a repetition, which the statistics must not count again.
         """
-        if self.steps > self._renewed + RENEWAL:
+        if self._steps_since_renewal > RENEWAL_STEPS:
             self.renew()
-        random, scale = Random(f"{self._seed} {number}"), None
-        if self.adapts and not self.system.subject.merges_states:
-            scale = Scale.draw(random, self.repertoire, number)
-        return self.walk_with(random, names, scale)
+        random = Random(f"{self._seed} {number}")
+        testbed = self.testbed(draw_settings(random, self._options))
+        scale = Scale()
+        if self.is_hunt and testbed.table.is_live:
+            scale = Scale.draw(random, testbed.table, number)
+        statistics = self.statistics if counts else Statistics()
+        steps_before = statistics.steps
+        trial = _Trial(testbed, self.properties, names, random, statistics)
+        found = trial.run(self._mix, scale, known)
+        self._steps_since_renewal += statistics.steps - steps_before
+        return {name: finding for name, finding in found.items() if name not in known}
 
-    def walk_with(
-        self, random: Random, names: Collection[str], scale: Scale | None
+    def extra_walk(
+        self, random: Random, names: Collection[str], testbed: Testbed, scale: Scale
     ) -> dict[str, Finding]:
-        """Like `walk`, with given random numbers and a given part of the scope."""
-        system = self.system
-        properties = [prop for prop in self.properties if prop.name in names]
-        monitor = self.monitor.sharing(properties)
-        watcher = self._watcher
-        found: dict[str, Finding] = {}
-        unseen = [prop for prop in properties if prop.name not in self.evaluated]
-        may_panic = not system.subject.merges_states
+        """Take an uncounted walk with given settings and scale. Its stalls are unconfirmed."""
+        trial = _Trial(testbed, self.properties, names, random, Statistics())
+        return trial.run(self._mix, scale, is_brief=True)
 
-        def note(decided: list[str]) -> None:
-            for name in decided:
-                found[name] = Finding(tuple(walk.run), len(walk.run) - 1)
+    def _new_testbed(self, settings: Settings) -> Testbed:
+        system = self.new_system(**settings)
+        watcher = Watcher(system, [p for p in self.properties if p.kind != RECOVERS.kind])
+        return Testbed(settings, system, EventTable(system), watcher, [*system.initial_states()])
 
-        def observe(before: ClusterState, action: Action, after: ClusterState) -> None:
-            self.coverage[self.system.event_names.key(action.kind, action.name)] += 1
-            affected = watcher.affected(before, after)
-            for view in watcher.views if may_panic else ():
-                if isinstance(view, Panicked):
-                    note([panic_group(view.panic)])
-                    raise _PanicError
-            if affected:
-                open = [prop for prop in affected if prop.name in names and prop.name not in found]
-                note([prop.name for prop in open if watcher.decides(prop, before, action, after)])
-                for prop in [p for p in unseen if p in affected and watcher.applies(p, after)]:
-                    unseen.remove(prop)
-                    self.evaluated.add(prop.name)
 
-        walk = Walk(system, random.choice(self._starts), random, self._length, observe)
+class _NodePanickedError(Exception):
+    """Ends a walk."""
+
+
+class _Trial:
+    """One walk with its recovery phase."""
+
+    def __init__(
+        self,
+        testbed: Testbed,
+        properties: Sequence[Property],
+        names: Collection[str],
+        random: Random,
+        statistics: Statistics,
+    ) -> None:
+        self._testbed = testbed
+        self._system = testbed.system
+        self._names = names
+        self._properties = [prop for prop in properties if prop.name in names]
+        self._statistics = statistics
+        self._found: dict[str, Finding] = {}
+        self._walk = Walk(self._system, random.choice(testbed.starts), random, 0, self._check_step)
+
+    def run(
+        self, mix: StrategyMix, scale: Scale, known: Container[str] = (), is_brief: bool = False
+    ) -> dict[str, Finding]:
         try:
-            note(monitor.on_state(walk.state))
-            self.evaluated |= monitor.non_vacuous
-            with suppress(_PanicError):
-                self._drive(walk, scale)
-                # A worker has a copy of the property.
-                if any(prop.kind == RECOVERS.kind for prop in properties):
-                    found |= self._recover(walk)
+            self._check_start()
+            mix.drive(self._walk, self._testbed.table, scale)
+            self._check_recovery(known, is_brief)
+        except _NodePanickedError:
+            pass
         except CallError as error:
-            if NO_FAILURE.name in names:
-                run = (*walk.run, (failed_action(error, system, walk.state), walk.state))
-                failure = Failure(run, error.place, error.what, str(error))
-                found[NO_FAILURE.name] = Finding(run, len(run) - 1, failure, error.is_hang)
-        for local in walk.state.locals:
-            self.tallies.update(OPERATIONS[e.outcome] for e in system.subject.client_events(local))
-        self.steps += walk.steps_taken
-        self.deepest = max(self.deepest, len(walk.run) - 1)
-        return found
+            if NO_FAILURE.name in self._names:
+                self._found[NO_FAILURE.name] = self._failure(error)
+        self._count()
+        return self._found
 
-    def _drive(self, walk: Walk, scale: Scale | None) -> None:
-        """Take the steps of a walk: a strategy for faults, and perhaps one for clients."""
-        has_clients = self.adapts and self.system.subject.clients
-        serves = has_clients and walk.random.random() < CLIENT_WALKS
-        if scale and self._depth is None:
-            walk.max_steps = int(self._length * scale.length_fraction)
-        if serves:
-            walk.max_steps = min(walk.max_steps, walk.random.choice(BEFORE_CLIENTS))
-        with suppress(WalkEndedError):
-            has_rivals = self.adapts and walk.random.random() < RIVAL_WALKS
-            scheduler = Scheduler(walk, self.repertoire, scale or Scale())
-            if has_rivals:
-                Rivals(scheduler).run()
-            elif scheduler.swarm.interleaved_delivery_probability:
-                Interleaving(scheduler).run()
-            else:
-                Phases(scheduler).run()
-            if any(prop.kind == "at_rest" for prop in self.properties):
-                scheduler.come_to_rest()
-        if serves:
-            walk.max_steps = self._length + (walk.max_steps if self._depth is None else 0)
-            with suppress(WalkEndedError):
-                Clients(scheduler).run()
+    def _finding(self) -> Finding:
+        run = tuple(self._walk.run)
+        return Finding(run, len(run) - 1, self._testbed.settings)
 
-    def _recover(self, walk: Walk) -> dict[str, Finding]:
-        """Run a recovery phase after a walk."""
-        if not (ending := draw_ending(self.system, walk.state, walk.random)):
-            return {}
-        phase, finding = (
-            Phase(self.system, walk.state, ending),
-            Finding(tuple(walk.run), len(walk.run) - 1),
-        )
+    def _failure(self, error: CallError) -> Finding:
+        state = self._walk.state
+        run = (*self._walk.run, (failed_action(error, self._system, state), state))
+        failure = Failure(run, error.place, error.what, str(error))
+        return Finding(run, len(run) - 1, self._testbed.settings, failure, error.is_hang)
+
+    def _check_start(self) -> None:
+        monitor = self._testbed.watcher.monitor.sharing(self._properties)
+        for name in monitor.on_state(self._walk.state):
+            self._found[name] = self._finding()
+        self._statistics.evaluated |= monitor.non_vacuous
+
+    def _check_step(self, before: ClusterState, action: Action, after: ClusterState) -> None:
+        watcher = self._testbed.watcher
+        statistics = self._statistics
+        statistics.coverage[self._system.event_names.key(action.kind, action.name)] += 1
+        affected = watcher.affected(before, after)
+        if self._testbed.table.is_live:
+            view = watcher.views[self._walk.last_actor]
+            if isinstance(view, Panicked):
+                self._found[panic_group(view.panic)] = self._finding()
+                raise _NodePanickedError
+        for prop in affected:
+            if prop.name not in self._names:
+                continue
+            if prop.name not in self._found and watcher.decides(prop, before, action, after):
+                self._found[prop.name] = self._finding()
+            if prop.name not in statistics.evaluated and watcher.applies(prop, after):
+                statistics.evaluated.add(prop.name)
+
+    def _check_recovery(self, known: Container[str], is_brief: bool) -> None:
+        names = [prop.name for prop in self._properties if prop.kind == RECOVERS.kind]
+        if not names:
+            return
+        ending = draw_ending(self._system, self._walk.state, self._walk.random)
+        if ending is None:
+            return
+        phase = Phase(self._system, self._walk.state, ending)
         try:
-            stall = phase.run()
+            stall = phase.run(known, is_brief)
         except CallError:
             # No trace has the steps of a phase. Confirming this finding raises the error again.
-            return {RECOVERS.name: finding}
-        self.steps += phase.walk.steps_taken
+            self._found[stall_group("error")] = self._finding()
+            return
+        statistics = self._statistics
+        statistics.steps += phase.walk.steps_taken
+        if stall:
+            self._found[stall.group] = self._finding()._replace(stall=stall)
         if stall or phase.has_recovered:
-            self.tallies.update({PHASES: 1, RECOVERED: int(phase.has_recovered)})
-            self.evaluated.add(RECOVERS.name)
-        return {RECOVERS.name: finding._replace(stall=stall)} if stall else {}
+            statistics.tallies[PHASES] += 1
+            statistics.tallies.setdefault(RECOVERED, 0)
+            statistics.evaluated.update(names)
+        if phase.has_recovered:
+            statistics.tallies[RECOVERED] += 1
+
+    def _count(self) -> None:
+        walk = self._walk
+        statistics = self._statistics
+        statistics.walks += 1
+        statistics.steps += walk.steps_taken
+        statistics.longest_run = max(statistics.longest_run, len(walk.run) - 1)
+        statistics.varied.update(self._testbed.settings)
+        for local in walk.state.locals:
+            for event in self._system.subject.client_events(local):
+                statistics.tallies[OPERATIONS[event.outcome]] += 1
+        new_states = self._testbed.table.reached_states
+        statistics.local_states.update(map(_digest, new_states))
+        new_states.clear()
+
+
+def _digest(local: Any) -> int:
+    """Unlike `hash`, this is the same in every process."""
+    text = repr(order_key(local)).encode(errors="replace")
+    return crc32(text) << 32 | adler32(text)

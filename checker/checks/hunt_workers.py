@@ -1,0 +1,158 @@
+"""The other processes of a hunt. A worker reports the numbers of its walks with findings."""
+
+import json
+import pickle
+import sys
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import ExitStack
+from itertools import count
+from subprocess import DEVNULL, PIPE
+from time import monotonic
+from typing import Any, NamedTuple
+
+import attrs
+
+from splitbrain.checks.hunt_findings import describe_unrepeated
+from splitbrain.host.pipes import open_pipes
+from splitbrain.host.processes import child
+from splitbrain.loading.transfer import interpreter, pickled, prepare_process
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
+from splitbrain.search.hunt.hunter import Finding, Hunter
+from splitbrain.search.hunt.settings import Options
+from splitbrain.search.hunt.statistics import UNREPEATED, Statistics
+from splitbrain.search.sources import model_files
+from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.system import System
+from splitbrain.spec.harness import Harness
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.subject import subject_of
+
+#: The longest time between two reports of a worker, unless one walk takes longer.
+REPORT_INTERVAL_SECONDS = 0.1
+#: How often a worker reports one finding. The main process takes the walk again, which may diverge.
+REPORTS_PER_FINDING = 3
+
+
+class Job(NamedTuple):
+    """The input of a worker."""
+
+    protocol: Protocol
+    harness: Harness
+    environment: Environment
+    #: All properties, because they determine the system, and the names of those to evaluate.
+    properties: tuple[Property, ...]
+    wanted: list[str]
+    options: Options
+    seed: int
+    depth: int | None
+    is_live: bool
+
+
+class WorkerReport(NamedTuple):
+    """The walks of a worker since its previous report."""
+
+    last_walk: int
+    #: The names of the findings of the last walk.
+    found: list[str]
+    #: The message of a failure in that walk, and the description of a finding that did not repeat.
+    failure: str
+    unrepeated: str
+    statistics: Statistics
+
+    def encode(self) -> str:
+        """One line of JSON."""
+        statistics = attrs.asdict(self.statistics, recurse=False)
+        return json.dumps(self._asdict() | {"statistics": statistics}, default=list)
+
+    @classmethod
+    def decode(cls, line: bytes) -> "WorkerReport":
+        """The inverse of `encode`."""
+        fields = json.loads(line)
+        statistics = Statistics()
+        # Adding converts JSON's arrays and objects to sets and counters.
+        statistics.add(Statistics(**fields.pop("statistics")))
+        return cls(**fields, statistics=statistics)
+
+
+class Worker:
+    """The handle of a process that takes every `stride`-th walk, from `first_walk` on."""
+
+    def __init__(self, stack: ExitStack, job: Job, first_walk: int, stride: int) -> None:
+        """Raises TransferError or OSError. The process ends with the stack."""
+        message = (model_files(type(job.protocol)), pickled(job), first_walk, stride)
+        command, environment = interpreter(f"import {__name__} as worker; worker.serve()")
+        streams: dict[str, Any] = {"stdin": PIPE, "stdout": PIPE, "stderr": DEVNULL}
+        process = stack.enter_context(child(command, env=environment, **streams))
+        assert process.stdin and process.stdout
+        self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
+        stack.callback(self._pipes.close)
+        self._pipes.send(pickle.dumps(message))
+        self._unread = b""
+        self._stride = stride
+        #: The first of its walks that it has not reported.
+        self.next_walk = first_walk
+        self.has_ended = False
+
+    def reports(self, wait_seconds: float) -> Iterator[WorkerReport]:
+        """The reports that have arrived."""
+        chunk = self._pipes.receive(wait_seconds)
+        while chunk:
+            self._unread += chunk
+            chunk = self._pipes.receive(0)
+        self.has_ended = chunk == b""
+        *lines, self._unread = self._unread.split(b"\n")
+        for line in lines:
+            report = WorkerReport.decode(line)
+            self.next_walk = report.last_walk + self._stride
+            yield report
+
+
+def serve() -> None:
+    """In a worker: read a job from stdin, and hunt until the process is killed."""
+    files, payload, first_walk, stride = pickle.load(sys.stdin.buffer)
+    output = prepare_process(files)
+    job: Job = pickle.loads(payload)
+    hunter = _hunter_for(job)
+    names = {*job.wanted, NO_FAILURE.name}
+    times_reported = Counter[str]()
+    reported_at = monotonic()
+    for number in count(first_walk, stride):
+        known = {name for name, times in times_reported.items() if times >= REPORTS_PER_FINDING}
+        found = hunter.walk(number, names - known, known)
+        unrepeated = _discard_unrepeated(hunter, found, names)
+        times_reported.update(found.keys())
+        if found or unrepeated or monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
+            failure = "".join(each.failure.message for each in found.values() if each.failure)
+            report = WorkerReport(number, list(found), failure, unrepeated, hunter.statistics)
+            print(report.encode(), file=output, flush=True)
+            hunter.statistics = Statistics(evaluated=hunter.statistics.evaluated)
+            reported_at = monotonic()
+
+
+def _hunter_for(job: Job) -> Hunter:
+    protocol = subject_of(job.protocol).with_harness(job.harness)
+
+    def new_system(**settings: Any) -> System:
+        model = subject_of(protocol).with_parameters(settings) if job.is_live else protocol
+        return System.checking(model, job.environment, job.properties)
+
+    wanted = [prop for prop in job.properties if prop.name in job.wanted]
+    return Hunter(new_system, wanted, job.seed, job.depth, options=job.options)
+
+
+def _discard_unrepeated(hunter: Hunter, found: dict[str, Finding], names: set[str]) -> str:
+    """Remove the named findings that do not repeat, and describe one of them."""
+    description = ""
+    for name in sorted(found.keys() & names):
+        try:
+            Investigation(hunter, name, found[name]).confirm()
+        except UnrepeatedError as error:
+            description = describe_unrepeated(hunter, name, found.pop(name), str(error))
+            hunter.statistics.tallies[UNREPEATED] += 1
+    if description:
+        # Later walks would otherwise reuse the results that did not repeat.
+        hunter.renew()
+    return description

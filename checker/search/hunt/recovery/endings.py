@@ -1,0 +1,106 @@
+"""The ways in which the faults of a run can end, within the budgets that the run has left."""
+
+from collections.abc import Iterable, Sequence
+from random import Random
+from typing import NamedTuple
+
+from splitbrain.semantics.network import Flight
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+
+
+class Ending(NamedTuple):
+    """The conditions of a recovery phase."""
+
+    #: The nodes that run. The others stay down.
+    core: tuple[int, ...]
+    #: Whether the messages in flight are lost, as far as the budget allows.
+    loses_messages: bool
+
+
+def endings(system: System, state: ClusterState) -> list[Ending]:
+    """The endings of a state, those with the largest core first."""
+    cores = possible_cores(system, state, _available_nodes(system, state))
+    found = []
+    for core in cores:
+        if not _can_stop_other_nodes(system, state, core):
+            continue
+        found.append(Ending(core, loses_messages=False))
+        lossy = Ending(core, loses_messages=True)
+        if surviving_messages(system, state, lossy) != state.flight:
+            found.append(lossy)
+    return found
+
+
+def possible_cores(
+    system: System, state: ClusterState, available: Sequence[int]
+) -> list[tuple[int, ...]]:
+    """All available nodes, and each bare majority of neighbouring ones, if they are connected."""
+    recovery = system.subject.recovery
+    assert recovery
+    needed = len(system.ids) // 2 + 1
+    # Without elections, the leader must be in the core.
+    if recovery.needs_all or not recovery.election:
+        needed = len(system.ids)
+    if len(available) < needed:
+        return []
+    ring = [*available, *available]
+    majorities = [ring[first : first + needed] for first in range(len(available))]
+    cores = dict.fromkeys(tuple(sorted(core)) for core in (available, *majorities))
+    return [core for core in cores if not _stays_partitioned(system, state, core)]
+
+
+def surviving_messages(system: System, state: ClusterState, ending: Ending) -> Flight:
+    """The messages in flight when the phase begins."""
+    if not ending.loses_messages:
+        return state.flight
+    if system.environment.network == "set":
+        return ()
+    core = {system.ids[node] for node in ending.core}
+    drops_left = state.world.budget.drops
+    survivors = []
+    for envelope in state.flight:
+        if drops_left and envelope.src in core and envelope.dst in core:
+            drops_left -= 1
+        else:
+            survivors.append(envelope)
+    return tuple(survivors)
+
+
+def draw_ending(system: System, state: ClusterState, random: Random) -> Ending | None:
+    """Half of the phases run all nodes, which shows a stuck follower. The others run a bare quorum."""
+    possible = endings(system, state)
+    if not possible:
+        return None
+    size = random.choice((len(possible[0].core), len(possible[-1].core)))
+    return random.choice([ending for ending in possible if len(ending.core) == size])
+
+
+def _available_nodes(system: System, state: ClusterState) -> list[int]:
+    """The nodes that are up after as many restarts as the budget allows."""
+    world = state.world
+    while restart := next(world.restarts(system.ids), None):
+        _, world = restart
+    return [node for node, id in enumerate(system.ids) if id not in world.down]
+
+
+def _can_stop_other_nodes(system: System, state: ClusterState, core: Sequence[int]) -> bool:
+    """Whether the budget has a crash for each node that would otherwise take part."""
+    world = state.world
+    for node, id in enumerate(system.ids):
+        if node in core or id in world.down:
+            continue
+        if all(_stays_partitioned(system, state, (node, member)) for member in core):
+            continue
+        crash = next(world.befalling("crashes", [id]), None)
+        if crash is None:
+            return False
+        _, world = crash
+    return True
+
+
+def _stays_partitioned(system: System, state: ClusterState, nodes: Iterable[int]) -> bool:
+    if system.environment.heal != "never":
+        return False
+    ids = {system.ids[node] for node in nodes}
+    return any(source in ids and target in ids for source, target in state.world.blocked)

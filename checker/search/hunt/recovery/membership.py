@@ -1,0 +1,76 @@
+"""The voters and learners of a cluster, as its adapter declares them."""
+
+from collections.abc import Collection, Iterable
+from typing import Any
+
+from splitbrain.errors import ModelError
+from splitbrain.search.hunt.walk import Walk
+from splitbrain.semantics.invoke import call, place
+from splitbrain.spec.values import Id
+
+
+class Membership:
+    """Reads the configurations in the current state of a walk. Sets hold the names of nodes."""
+
+    def __init__(self, walk: Walk) -> None:
+        recovery = walk.system.subject.recovery
+        assert recovery
+        self._recovery = recovery
+        self._walk = walk
+        self._names = [str(id) for id in walk.system.ids]
+
+    def voter_sets(self, node: int) -> list[set[str]]:
+        """The sets of which a node needs a majority. A joint configuration has two."""
+        function = self._recovery.voters
+        if function is None:
+            views = self._walk.system.views(self._walk.state)
+            return [{str(view.id) for view in views if getattr(view, "member", True)}]
+        result = call(function, self._walk.view(node))
+        sets = list(result) if _is_collection(result) else [result]
+        if not all(self._is_set_of_nodes(each) for each in sets):
+            raise ModelError(
+                f"{place(function)}, given as `voters`, returned {result!r}: return a list of sets"
+                ' of nodes, such as [{"n1", "n2", "n3"}]'
+            )
+        return [set(map(str, each)) for each in sets if each]
+
+    def voters(self, node: int) -> set[int]:
+        """The nodes that vote in a node's configuration."""
+        return self._indexes(set[str]().union(*self.voter_sets(node)))
+
+    def declared_learners(self, node: int) -> set[int] | None:
+        """The learners in a node's configuration; None if the adapter does not declare them."""
+        function = self._recovery.learners
+        if function is None:
+            return None
+        result = call(function, self._walk.view(node))
+        learners = list(result) if _is_collection(result) else result
+        if not self._is_set_of_nodes(learners):
+            raise ModelError(
+                f"{place(function)}, given as `learners`, returned {result!r}: return a set of"
+                ' nodes, such as {"n3"}'
+            )
+        return self._indexes(set(map(str, learners)))
+
+    def is_quorum(self, group: Collection[int]) -> bool:
+        """Whether a group has a majority in the configuration of each of its nodes."""
+        names = {self._names[node] for node in group}
+        for node in group:
+            for voters in self.voter_sets(node):
+                if 2 * len(voters & names) <= len(voters):
+                    return False
+        return True
+
+    def _indexes(self, names: set[str]) -> set[int]:
+        return {node for node, name in enumerate(self._names) if name in names}
+
+    def _is_set_of_nodes(self, value: Any) -> bool:
+        if not (_is_collection(value) and isinstance(value, Collection)):
+            return False
+        # A configuration may name a server that was never started, but not only such servers.
+        return not value or any(str(item) in self._names for item in value)
+
+
+def _is_collection(value: Any) -> bool:
+    # An `Id` is a tuple.
+    return isinstance(value, Iterable) and not isinstance(value, str | Id)

@@ -1,0 +1,42 @@
+"""The counts of the walks of one process."""
+
+from collections import Counter
+
+import attrs
+
+# The keys of `Statistics.tallies`, which are also keys of the JSON output.
+PHASES = "recovery_phases"
+RECOVERED = "recovered"
+UNREPEATED = "unrepeated_findings"
+#: The key for each outcome of a client's operation.
+OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
+
+
+@attrs.define
+class Statistics:
+    """Sums over walks."""
+
+    walks: int = 0
+    #: All steps, including those of recovery phases and those that were rolled back.
+    steps: int = 0
+    longest_run: int = 0
+    #: How often each event occurred before the recovery phase.
+    coverage: Counter[str] = attrs.field(factory=Counter)
+    tallies: Counter[str] = attrs.field(factory=Counter)
+    #: The properties whose precondition was met.
+    evaluated: set[str] = attrs.field(factory=set)
+    #: The parameters that differed from their default in some walk.
+    varied: set[str] = attrs.field(factory=set)
+    #: Digests of the local states that were reached. They are the same in every process.
+    local_states: set[int] = attrs.field(factory=set)
+
+    def add(self, other: "Statistics") -> None:
+        """Add the counts of other walks."""
+        self.walks += other.walks
+        self.steps += other.steps
+        self.longest_run = max(self.longest_run, other.longest_run)
+        self.coverage.update(other.coverage)
+        self.tallies.update(other.tallies)
+        self.evaluated.update(other.evaluated)
+        self.varied.update(other.varied)
+        self.local_states.update(other.local_states)
