@@ -2,7 +2,6 @@
 
 import os
 import re
-import tempfile
 import weakref
 from collections.abc import Sequence
 from contextlib import ExitStack
@@ -12,15 +11,25 @@ from time import monotonic
 
 from splitbrain.host.pipes import open_pipes
 from splitbrain.host.processes import child
+from splitbrain.implementation.stderr_log import EXCERPT_BYTES, MAX_REQUEST_BYTES, StderrLog
 
-#: The longest reply in bytes, and how many bytes of stderr an error shows.
-LONGEST, TAIL = 16 << 20, 2_000
-#: The most seconds between two readings of the clock.
-POLL = 1.0
+#: The longest reply.
+MAX_REPLY_BYTES = 16 << 20
+#: While a reply is awaited, the deadline and the size of stderr are tested at this interval.
+POLL_SECONDS = 0.1
+#: How long a driver may take to exit after it has closed its stdout.
+EXIT_SECONDS = 5
+#: Before each of this many first requests, stdout is tested for output that nobody requested.
+STRAY_OUTPUT_FIRST_REQUESTS = 1_000
+#: The test costs a system call, so later it precedes only one request in this many. A stray line
+#: is either an invalid reply, or leaves the driver one reply ahead until a test finds that.
+STRAY_OUTPUT_PERIOD = 16
+#: The environment variable that tells a driver the value of `Harness.random`.
+RANDOM_VARIABLE = "SPLITBRAIN_RANDOM"
 
 
 class DriverError(Exception):
-    """The driver did not answer as the protocol requires."""
+    """The driver did not answer as the protocol requires. The text completes "the driver ..."."""
 
 
 class HangError(DriverError):
@@ -32,68 +41,98 @@ class ExitError(DriverError):
 
 
 class Driver:
-    """One running driver. `close` ends it and all that it has started."""
+    """One running driver."""
 
     def __init__(self, command: Sequence[str], folder: Path, varies_draws: bool = False) -> None:
+        """Start the process. Raises DriverError."""
         environment = dict(os.environ)
-        environment.pop("SPLITBRAIN_RANDOM", None)
+        environment.pop(RANDOM_VARIABLE, None)
         if varies_draws:
-            environment["SPLITBRAIN_RANDOM"] = "varied"
-        self.owner = os.getpid()
-        #: The size of stderr at the last reply.
-        self._answered = 0
+            environment[RANDOM_VARIABLE] = "varied"
+        #: A fork of the checker inherits this object, but must start its own driver.
+        self.owner_pid = os.getpid()
+        self._request_count = 0
         with ExitStack() as stack:
-            # In append mode, reading the file does not move the driver's write position.
-            self._stderr = stack.enter_context(tempfile.TemporaryFile("a+b", 0))
-            started = child(
-                command, folder, stdin=PIPE, stdout=PIPE, stderr=self._stderr, env=environment
-            )
             try:
-                self._process = process = stack.enter_context(started)
+                self._log = StderrLog()
+                stack.callback(self._log.close)
+                streams = {"stdin": PIPE, "stdout": PIPE, "stderr": self._log.file}
+                process = stack.enter_context(child(command, folder, env=environment, **streams))
             except OSError as error:
                 raise DriverError(f"cannot be started in {folder}: {error.strerror}") from error
             assert process.stdin and process.stdout
+            self._process = process
             self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
             stack.callback(self._pipes.close)
-            self.close = weakref.finalize(self, _close, stack.pop_all(), self.owner)
+            self._finalizer = weakref.finalize(self, _release, stack.pop_all(), self.owner_pid)
 
-    def ask(self, line: bytes, seconds: float) -> bytes:
+    def close(self) -> None:
+        """End the driver and all processes that it has started. Garbage collection does so too."""
+        self._finalizer()
+
+    def ask(self, line: bytes, timeout_seconds: float) -> bytes:
         """The reply to a line. Raises DriverError, after which the driver must be closed."""
-        deadline, reply = monotonic() + seconds, bytearray()
-        if unasked := self._read(0):
-            raise DriverError(f"wrote {unasked[:200]!r} without a request")
+        deadline = monotonic() + timeout_seconds
+        self._refuse_stray_output()
         self._pipes.send(line + b"\n")
+        reply = bytearray()
         while not reply.endswith(b"\n"):
-            if (left := deadline - monotonic()) <= 0:
-                raise HangError(f"gave no reply within reply_timeout = {seconds:g} s")
-            reply += self._read(min(left, POLL))
-            if len(reply) > LONGEST:
-                raise DriverError(f"wrote more than {LONGEST >> 20} MiB in one reply")
-        self._answered = self._stderr.seek(0, os.SEEK_END)
+            seconds_left = deadline - monotonic()
+            if seconds_left <= 0:
+                raise HangError(f"gave no reply within reply_timeout = {timeout_seconds:g} s")
+            reply += self._read(min(seconds_left, POLL_SECONDS))
+            if len(reply) > MAX_REPLY_BYTES:
+                raise DriverError(f"wrote more than {MAX_REPLY_BYTES >> 20} MiB in one reply")
+            if reply.endswith(b"\n"):
+                self._log.mark_reply()
+            else:
+                self._log.enforce_limit()
+            if self._log.has_overflowed:
+                raise DriverError(
+                    f"wrote more than {MAX_REQUEST_BYTES >> 20} MiB to stderr between two replies:"
+                    " look for an endless loop, or lower its log level"
+                )
         return bytes(reply)
 
+    def _refuse_stray_output(self) -> None:
+        self._request_count += 1
+        is_early = self._request_count <= STRAY_OUTPUT_FIRST_REQUESTS
+        if is_early or self._request_count % STRAY_OUTPUT_PERIOD == 0:
+            stray = self._read(0)
+            if stray:
+                raise DriverError(f"wrote {stray[:200]!r} without a request")
+
     def _read(self, seconds: float) -> bytes:
-        if (chunk := self._pipes.receive(seconds)) != b"":
-            return chunk or b""
+        """The output that arrives within this time, which may be none."""
+        chunk = self._pipes.receive(seconds)
+        if chunk is None:
+            return b""
+        if chunk:
+            return chunk
         try:
-            code = self._process.wait(5)
+            code = self._process.wait(EXIT_SECONDS)
         except TimeoutExpired:
             raise DriverError("closed its stdout") from None
-        raise ExitError(f"was killed by signal {-code}" if code < 0 else f"exited with code {code}")
+        if code < 0:
+            raise ExitError(f"was killed by signal {-code}")
+        raise ExitError(f"exited with code {code}")
 
     def panic(self, pattern: str) -> str:
         """The text from the first match in stderr since the last reply, or ""."""
-        text = self.stderr(LONGEST, self._answered)
-        found = pattern and re.search(pattern, text, re.MULTILINE)
-        return text[found.start() :][:TAIL] if found else ""
+        if not pattern:
+            return ""
+        output = self._log.since_last_reply()
+        match = re.search(pattern, output, re.MULTILINE)
+        if match is None:
+            return ""
+        return output[match.start() : match.start() + EXCERPT_BYTES]
 
-    def stderr(self, size: int = TAIL, since: int = 0) -> str:
-        """The end of what the driver has written to stderr."""
-        self._stderr.seek(max(os.fstat(self._stderr.fileno()).st_size - size, since))
-        return self._stderr.read(size).decode(errors="replace").strip()
+    def stderr(self) -> str:
+        """The end of the driver's stderr."""
+        return self._log.excerpt()
 
 
-def _close(stack: ExitStack, owner: int) -> None:
+def _release(resources: ExitStack, owner_pid: int) -> None:
     # A forked process must leave its parent's driver alone.
-    if os.getpid() == owner:
-        stack.close()
+    if os.getpid() == owner_pid:
+        resources.close()

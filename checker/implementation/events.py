@@ -1,123 +1,129 @@
-"""The timeouts and requests of an adapter: their arguments, and their roles in recovery."""
+"""Reads and validates the `@timeout` and `@request` methods of an adapter."""
 
 import inspect
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Callable, Collection
+from typing import Any, Literal, NamedTuple
 
-from splitbrain.errors import ModelError, did_you_mean
-from splitbrain.implementation.clients import arguments_of
-from splitbrain.spec.objects import SequentialObject
+from splitbrain.errors import ModelError
+from splitbrain.implementation.locations import definition_site
+from splitbrain.implementation.node import Input
 from splitbrain.spec.protocol import Handler
-from splitbrain.spec.recovery import WAIVABLE_STAGES, Recovery
-from splitbrain.spec.signatures import check_signature, takes_model
+from splitbrain.spec.signatures import check_signature
+
+Argument = Literal["target", "operation", ""]
+
+
+class Event(NamedTuple):
+    """A timeout or request. `when`, `limit` and `times` are the arguments of its decorator."""
+
+    kind: Literal["timeout", "request"]
+    name: str
+    when: Callable[..., Any] | None
+    limit: Callable[..., Any] | None
+    times: int | str | None
+    #: The parameter that the method has after `self`, if any.
+    argument: Argument
+    when_takes_target: bool
+    #: The start of an error message about it: "file:line: Class.method".
+    error_prefix: str
 
 
 class Variant(NamedTuple):
-    """An event with one value of its argument.
+    """An event with one value of its argument. The model has a handler for each."""
 
-    name: as in `transfer(n2)`. takes: "target", "operation" or "". value: the target, or the key.
-    """
-
-    event: Handler
+    event: Event
+    #: For example `campaign`, `transfer(n2)` or `put(x)`.
     name: str
-    takes: str = ""
-    value: str | None = None
+    #: The name of the target, or the key of the operation.
+    value: str | None
+    #: None for an operation, whose input depends on the node's earlier operations.
+    input: Input | None
 
 
-def declared(adapter: Any, name: str, cls: type) -> Any:
-    """The declaration under a name, or None. An adapter may use the name for something else."""
-    value = getattr(adapter, name, None)
-    if isinstance(value, type) and issubclass(value, cls):
-        raise ModelError(f"{adapter.__name__}.{name} is a class: write {name} = {value.__name__}()")
-    return value if isinstance(value, cls) else None
-
-
-def variants(adapter: Any, events: Iterable[Handler], nodes: Iterable[str]) -> Iterator[Variant]:
-    """Each event once for each target or key."""
-    for event in events:
-        takes = _argument(adapter, event)
-        values = [*(nodes if takes == "target" else adapter.clients.keys if takes else ())]
-        yield from (Variant(event, f"{event.name}({value})", takes, value) for value in values)
-        if not values:
-            yield Variant(event, event.name, takes)
-
-
-def _argument(adapter: Any, event: Handler) -> str:
-    parameters = [*inspect.signature(getattr(adapter, event.name)).parameters.values()][1:2]
-    names = (p.name for p in parameters if p.default is p.empty)
-    return next((name for name in names if name in ("target", "operation")), "")
-
-
-def check_events(
-    adapter: Any, events: Sequence[Handler], types: Mapping[str, Any], where: str
-) -> None:
-    """Raise ModelError for a mistake in the events, or in the declarations that refer to them."""
-    for event in events:
-        name, times = f"{adapter.__name__}.{event.name}", event.times
-        if event.kind not in ("timeout", "request"):
-            raise ModelError(
-                f"{where}.{event.name}: an implementation has only @timeout and @request methods;"
-                " messages go to receive(self, src, message)"
-            )
-        takes = _argument(adapter, event)
-        taken = f"self, {takes}" if takes else "self"
-        check_signature(inspect.getattr_static(adapter, event.name), name, taken)
-        for what, condition in ("guard (when)", event.when), ("limit", event.limit):
-            if condition is not None:
-                has_target = takes == "target" and what != "limit" and takes_model(condition)
-                check_signature(condition, f"the {what} of {name}", taken if has_target else "self")
-        is_count = type(times) is int and times >= 0
-        if not (times is None or is_count or (isinstance(times, str) and times in types)):
-            raise ModelError(
-                f"{where}.{event.name}: times={times!r} is neither a number nor the name of a parameter"
-            )
-    for name, cls in ("recovery", Recovery), ("clients", SequentialObject):
-        others = [other for other, value in vars(adapter).items() if isinstance(value, cls)]
-        if not declared(adapter, name, cls) and others:
-            raise ModelError(f"{where}.{others[0]} is not used: name it {name}")
-    _check_operations(adapter, events, where)
-    if recovery := declared(adapter, "recovery", Recovery):
-        _check_recovery(recovery, events, f"{where}.recovery")
-
-
-def _check_operations(adapter: Any, events: Sequence[Handler], where: str) -> None:
-    service = declared(adapter, "clients", SequentialObject)
-    operations = [event for event in events if _argument(adapter, event) == "operation"]
-    if service and not operations:
+def read_event(adapter: type, handler: Handler, parameters: Collection[str]) -> Event:
+    """Describe a decorated method. Raises ModelError for a mistake in it."""
+    method = getattr(adapter, handler.name)
+    full_name = f"{adapter.__name__}.{handler.name}"
+    if not callable(method):
         raise ModelError(
-            f"{where} declares clients, but no operation: add a @request method (self, operation) with"
-            f" the name of an operation of {type(service).__name__}"
+            f"{definition_site(adapter)}: {full_name} is {method!r}, but a base class declares it as"
+            " an event: write a method, and disable it with when="
         )
-    for event in operations:
-        if not service or event.kind != "request":
-            raise ModelError(
-                f"{where}.{event.name} takes an operation: make it a @request, and declare the object,"
-                " as in clients = KeyValue()"
-            )
-        name = f"{type(service).__name__}.{event.name}"
-        if not callable(getattr(service, event.name, None)):
-            raise ModelError(
-                f"{where}.{event.name}: there is no operation {name}"
-                f"{did_you_mean(event.name, dir(service))}"
-            )
-        for argument in sorted(
-            {*arguments_of(getattr(service, event.name))} - {"value", "expected"}
-        ):
-            raise ModelError(
-                f"{where}: {name} takes `{argument}`, but only `value` and `expected` are generated"
-            )
+    prefix = f"{definition_site(method)}: {full_name}"
+    kind = handler.kind
+    if kind != "timeout" and kind != "request":
+        raise ModelError(
+            f"{prefix}: an implementation has only @timeout and @request methods; messages go to"
+            " receive(self, src, message)"
+        )
+    argument = _argument_of(method)
+    expected = f"self, {argument}" if argument else "self"
+    check_signature(inspect.getattr_static(adapter, handler.name), full_name, expected)
+
+    for keyword, condition in ("when", handler.when), ("limit", handler.limit):
+        if condition is not None and not callable(condition):
+            raise ModelError(f"{prefix}: {keyword} is {condition!r}: write a function of (self)")
+    when_takes_target = False
+    if handler.when is not None:
+        when_takes_target = argument == "target" and _takes_target(handler.when, prefix)
+        expected = "self, target" if when_takes_target else "self"
+        check_signature(handler.when, f"the guard (when) of {full_name}", expected)
+    if handler.limit is not None:
+        check_signature(handler.limit, f"the limit of {full_name}", "self")
+    _check_times(handler.times, parameters, prefix)
+    return Event(
+        kind=kind,
+        name=handler.name,
+        when=handler.when,
+        limit=handler.limit,
+        times=handler.times,
+        argument=argument,
+        when_takes_target=when_takes_target,
+        error_prefix=prefix,
+    )
 
 
-def _check_recovery(recovery: Recovery, events: Sequence[Handler], where: str) -> None:
-    requests = [name for name in (recovery.write, recovery.read) if name]
-    for kind, names in ("timeout", [*recovery.periodic, *recovery.election]), ("request", requests):
-        known = [event.name for event in events if event.kind == kind]
-        for name in (name for name in names if name not in known):
-            raise ModelError(
-                f"{where}: {name!r} is not the name of a @{kind} method{did_you_mean(str(name), known)}"
-            )
-    for stage in recovery.waive:
-        if stage not in WAIVABLE_STAGES:
-            raise ModelError(f"{where}: cannot waive {stage!r}: use {', '.join(WAIVABLE_STAGES)}")
-    if type(recovery.rounds) is not int or recovery.rounds < 1:
-        raise ModelError(f"{where}: rounds={recovery.rounds!r} is not a positive integer")
+def _required_names(function: Callable[..., Any]) -> list[str]:
+    """The parameters without which a function cannot be called."""
+    names = []
+    for parameter in inspect.signature(function).parameters.values():
+        is_variadic = parameter.kind in (parameter.VAR_POSITIONAL, parameter.VAR_KEYWORD)
+        if parameter.default is parameter.empty and not is_variadic:
+            names.append(parameter.name)
+    return names
+
+
+def _argument_of(method: Callable[..., Any]) -> Argument:
+    # A parameter with a default keeps it, because stored traces name such an event without a value.
+    match _required_names(method):
+        case [_, "target", *_]:
+            return "target"
+        case [_, "operation", *_]:
+            return "operation"
+    return ""
+
+
+def _takes_target(guard: Callable[..., Any], error_prefix: str) -> bool:
+    """Whether a guard has a second parameter that is required, or that is called `target`."""
+    try:
+        names = list(inspect.signature(guard).parameters)
+    except (TypeError, ValueError):
+        # Some built-in functions, such as `attrgetter`, have no signature.
+        return False
+    if "target" not in names:
+        return len(_required_names(guard)) == 2
+    if names.index("target") != 1:
+        raise ModelError(
+            f"{error_prefix}: its guard (when) takes ({', '.join(names)}), but arguments are passed"
+            " by position: write (self, target)"
+        )
+    return True
+
+
+def _check_times(times: Any, parameters: Collection[str], error_prefix: str) -> None:
+    is_count = type(times) is int and times >= 0
+    is_parameter = isinstance(times, str) and times in parameters
+    if not (times is None or is_count or is_parameter):
+        raise ModelError(
+            f"{error_prefix}: times={times!r} is neither a number nor the name of a parameter"
+        )

@@ -1,4 +1,8 @@
-"""Digests of Python objects, including everything that they refer to."""
+"""Digests of Python objects, including everything that they refer to. They serve as state keys.
+
+A pickle would not do: it omits what `__getstate__` hides, fails on closures, and depends on the order
+of sets.
+"""
 
 import copyreg
 import logging
@@ -11,10 +15,11 @@ from enum import Enum
 from functools import cache
 from hashlib import blake2b
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType, ModuleType
-from typing import Any
+from typing import Any, NamedTuple
 
 _ATOMS = frozenset({type(None), bool, int, float, complex, str, bytes})
 _LOCKS = (type(threading.Lock()), type(threading.RLock()))
+#: Py_TPFLAGS_HEAPTYPE, which every class that is written in Python has.
 _HEAP_TYPE = 1 << 9
 
 
@@ -49,24 +54,28 @@ class Fingerprint:
         cls: Any = type(value)
         if cls in _ATOMS:
             self.tokens.append(value)
-        elif known := self._seen.get(id(value)):
-            self.tokens.append(("same as", known[0]))
-        else:
-            tag, write, is_value = _plan(cls)
-            self.tokens.append(tag)
-            self._seen[id(value)] = len(self._seen), value
-            count = len(self._seen)
-            write(self, value)
-            if is_value:
-                # Whether two equal values are one object makes no difference.
-                if len(self._seen) == count:
-                    del self._seen[id(value)]
-                else:
-                    self._seen[-count] = self._seen.pop(id(value))
+            return
+        if id(value) in self._seen:
+            number, _ = self._seen[id(value)]
+            self.tokens.append(("same as", number))
+            return
+        encoding = _encoding(cls)
+        self.tokens.append(encoding.tag)
+        # The object is registered before its content is written, which ends cycles.
+        self._seen[id(value)] = (len(self._seen), value)
+        seen_count = len(self._seen)
+        encoding.write(self, value)
+        if encoding.is_value:
+            # Whether two equal values are one object makes no difference, so this one is forgotten.
+            entry = self._seen.pop(id(value))
+            if len(self._seen) >= seen_count:
+                # Objects inside it have later numbers. A placeholder keeps those from being reused.
+                self._seen[-seen_count] = entry
 
     def _items(self, items: Collection[Any]) -> None:
         self.tokens.append(len(items))
         for item in items:
+            # Most items are atoms, for which a call would be most of the cost.
             if type(item) in _ATOMS:
                 self.tokens.append(item)
             else:
@@ -76,19 +85,25 @@ class Fingerprint:
         self._items([*pairs, *pairs.values(), getattr(pairs, "default_factory", None)])
 
     def _members(self, members: Collection[Any]) -> None:
-        tokens, seen, written = self.tokens, self._seen, []
+        """Write each member of a set on its own, so that none depends on the order of iteration."""
+        outer_tokens = self.tokens
+        outer_seen = self._seen
+        member_texts = []
         for member in members:
-            self.tokens, self._seen = [], seen if type(member) in _ATOMS else dict(seen)
+            self.tokens = []
+            if type(member) not in _ATOMS:
+                self._seen = dict(outer_seen)
             self._add(member)
-            written.append(ascii(self.tokens))
-        self.tokens, self._seen = tokens, seen
-        tokens.append(sorted(written))
+            member_texts.append(ascii(self.tokens))
+        self.tokens = outer_tokens
+        self._seen = outer_seen
+        self.tokens.append(sorted(member_texts))
 
     def _attributes(self, value: Any) -> None:
         found = getattr(value, "__dict__", {})
-        if slots := _slots(value.__class__):
-            found = found | {n: getattr(value, n) for n in slots if hasattr(value, n)}
-        names, tag = _counted(tuple(found), self._ignore)
+        if slots := slot_names(value.__class__):
+            found = found | {name: getattr(value, name) for name in slots if hasattr(value, name)}
+        names, tag = _state_attributes(tuple(found), self._ignore)
         tokens = self.tokens
         tokens.append(tag)
         for name in names:
@@ -123,7 +138,9 @@ class Fingerprint:
             raise OpaqueError(type(value)) from error
         if isinstance(parts, str):
             parts = (parts,)
-        self._items([*parts[:3], *(list(items or ()) for items in parts[3:5])])
+        # The constructor, its arguments and the state are followed by iterators of items and pairs.
+        contents = [list(iterator or ()) for iterator in parts[3:5]]
+        self._items([*parts[:3], *contents])
 
 
 Writer = Callable[[Fingerprint, Any], None]
@@ -138,6 +155,7 @@ _PARTS: tuple[tuple[Any, Callable[[Any], list[Any]]], ...] = (
     (logging.Logger, lambda logger: [logger.name]),
     (_LOCKS, lambda lock: [repr(lock).split()[0]]),
 )
+#: How to write the content of each built-in class.
 _CONTENTS: dict[type, Writer] = {
     tuple: Fingerprint._items,
     list: Fingerprint._items,
@@ -150,41 +168,70 @@ _CONTENTS: dict[type, Writer] = {
 }
 
 
+class _Encoding(NamedTuple):
+    """How the instances of one class are written."""
+
+    #: The token that names the class.
+    tag: tuple[str]
+    write: Writer
+    #: Whether the identity of an instance is irrelevant, as that of a tuple is.
+    is_value: bool
+
+
 @cache
-def _plan(cls: Any) -> tuple[tuple[str], Writer, bool]:
-    """The token of a class, how to write its instances, and whether their identity is irrelevant."""
+def _encoding(cls: Any) -> _Encoding:
     tag = (f"{cls.__module__}.{cls.__qualname__}",)
-    if parts := next((parts for kind, parts in _PARTS if issubclass(cls, kind)), None):
-        return tag, lambda self, value: self._items(parts(value)), cls not in _LOCKS
-    is_value = cls.__hash__ not in (None, object.__hash__)
-    base = next(filter(_is_native, cls.__mro__))
-    if base is object:
-        return tag, Fingerprint._attributes, is_value
-    content = Fingerprint._pairs if issubclass(cls, dict) else _CONTENTS.get(base)
-    if content and not cls.__dictoffset__ and not _slots(cls):
-        return tag, content, is_value
+    for special_class, parts_of in _PARTS:
+        if issubclass(cls, special_class):
+            return _Encoding(tag, _parts_writer(parts_of), is_value=cls not in _LOCKS)
+    hashes_by_content = cls.__hash__ not in (None, object.__hash__)
+    return _Encoding(tag, _instance_writer(cls), is_value=hashes_by_content)
+
+
+def _parts_writer(parts_of: Callable[[Any], list[Any]]) -> Writer:
+    return lambda self, value: self._items(parts_of(value))
+
+
+def _instance_writer(cls: type) -> Writer:
+    """An instance consists of the content of its built-in base class, and of its attributes."""
+    native_base = next(filter(_is_native, cls.__mro__))
+    if native_base is object:
+        return Fingerprint._attributes
+    known_content = Fingerprint._pairs if issubclass(cls, dict) else _CONTENTS.get(native_base)
+    has_attributes = cls.__dictoffset__ or slot_names(cls)
+    if known_content and not has_attributes:
+        return known_content
+    write_content = known_content or Fingerprint._reduced
 
     def write(self: Fingerprint, value: Any) -> None:
-        (content or Fingerprint._reduced)(self, value)
+        write_content(self, value)
         self._attributes(value)
 
-    return tag, write, is_value
+    return write
 
 
 def _is_native(cls: type) -> bool:
-    new = vars(cls).get("__new__")
-    return not cls.__flags__ & _HEAP_TYPE or isinstance(new, BuiltinFunctionType)
+    """Whether a class is written in C, and so may have state that is not an attribute."""
+    constructor = vars(cls).get("__new__")
+    return not cls.__flags__ & _HEAP_TYPE or isinstance(constructor, BuiltinFunctionType)
 
 
 @cache
-def _slots(cls: type) -> list[str]:
+def slot_names(cls: type) -> list[str]:
+    """The attributes that the `__slots__` of a class and its bases declare."""
     return copyreg._slotnames(cls)  # type: ignore[attr-defined,no-any-return]
 
 
 @cache
-def _counted(names: tuple[str, ...], ignore: frozenset[str]) -> tuple[list[str], tuple[str]]:
-    """The attributes that are state, and a token for their names. `__x` also names `_Class__x`."""
-    counted = sorted(
-        name for name in names if ignore.isdisjoint((name, re.sub(r"^_[^_]\w*?__", "__", name)))
-    )
-    return counted, (blake2b(ascii(counted).encode(), digest_size=8).hexdigest(),)
+def _state_attributes(
+    names: tuple[str, ...], ignore: frozenset[str]
+) -> tuple[list[str], tuple[str]]:
+    """The sorted names of the attributes that are state, and one token for all these names."""
+    kept = []
+    for name in sorted(names):
+        # Python stores the private attribute `__x` as `_Class__x`.
+        name_in_source = re.sub(r"^_[^_]\w*?__", "__", name)
+        if name not in ignore and name_in_source not in ignore:
+            kept.append(name)
+    digest = blake2b(ascii(kept).encode(), digest_size=8).hexdigest()
+    return kept, (digest,)

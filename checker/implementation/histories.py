@@ -1,205 +1,131 @@
-"""Replay: a step builds a new node, repeats the first inputs that led to its state, and adds one."""
+"""The steps of an exhaustive search: each builds a new node, and replays a history on it."""
 
-from abc import ABC, abstractmethod
 from collections import defaultdict
-from collections.abc import Callable
-from functools import cache
-from hashlib import blake2b
-from itertools import zip_longest
-from typing import Any, NamedTuple
+
+import attrs
 
 from splitbrain.errors import CallError, ModelError
+from splitbrain.implementation.cluster import ClusterSetup
+from splitbrain.implementation.differences import difference
 from splitbrain.implementation.node import (
     START,
-    History,
     Input,
-    Message,
+    InputHistory,
+    Node,
     Observation,
-    Runtime,
     history_text,
-    with_inputs,
 )
+from splitbrain.implementation.runtime import Runtime
+from splitbrain.implementation.steps import Local, NodeState, Steps, history_key
 from splitbrain.search.chance import noticed
 from splitbrain.spec.values import Id
-from splitbrain.traces.plain import plain, short
-
-
-class Place(NamedTuple):
-    """A state of one node. key: "" while it is down. disk: "" before its first start."""
-
-    id: Id
-    key: str
-    disk: str
-
-    @property
-    def crashed(self) -> "Place":
-        """The state after a crash."""
-        return Place(self.id, "", self.disk)
-
-
-def history_key(place: Place, input: Input) -> str:
-    """A key for the state after an input, if the code has none. It merges no states."""
-    content = input.message.digest if input.message else input.argument
-    text = f"{place.key or place.disk} {place.id.number} {input.kind} {input.name} {content}"
-    return blake2b(text.encode(), digest_size=16).hexdigest()
-
-
-class Steps(ABC):
-    """Runs the code, and keeps its results."""
-
-    is_live = False
-    #: Whether a state without a key is an error, and whether there has been one.
-    requires_keys = lacks_keys = False
-
-    def __init__(self, runtime: Runtime, where: str, failures: dict[Any, CallError]) -> None:
-        """where: the location and name of the user's class. failures: the steps that have failed.
-        The engine repeats a failed call to find its trace, and a hang takes long."""
-        self.runtime, self.where, self.failures = runtime, where, failures
-        self.payloads: dict[Message, Any] = {}
-        #: The input by which a message of this sender arrives.
-        self.delivery: Callable[[Id, Message], Input] = cache(
-            lambda src, message: Input("message", str(src), message, self.payloads[message])
-        )
-
-    @abstractmethod
-    def observed(self, place: Place) -> Observation:
-        """A running node as it is, and a crashed one as it would be after a restart."""
-
-    @abstractmethod
-    def step(self, place: Place, input: Input) -> Observation:
-        """The node after an input. Raises CallError."""
-
-    @abstractmethod
-    def first(self, place: Place) -> History:
-        """The history that stands for a state."""
-
-    @abstractmethod
-    def result(self, place: Place, input: Input) -> Observation:
-        """Like `step`, but never runs the code for a known step."""
 
 
 class Histories(Steps):
-    """The states that nodes have reached, with the inputs that led to them and left them."""
+    """The graph of the states that nodes have reached. Histories with the same key are one state."""
 
-    def __init__(self, runtime: Runtime, where: str) -> None:
-        super().__init__(runtime, where, {})
-        #: For each state, the histories that reach it. Steps replay the first.
-        self.reaching: dict[Place, dict[History, None]] = defaultdict(dict)
+    def __init__(self, runtime: Runtime, setup: ClusterSetup) -> None:
+        super().__init__(runtime, setup)
+        #: For each state, the ordered set of the histories that reach it. Steps replay the first.
+        self.reaching: dict[NodeState, dict[InputHistory, None]] = defaultdict(dict)
         #: For each state, the result of every input that was tried in it.
-        self.steps: dict[Place, dict[Input, Observation]] = defaultdict(dict)
-        self._observed: dict[Place, Observation] = {}
+        self.results: dict[NodeState, dict[Input, Observation]] = defaultdict(dict)
+        #: Whether a state without a key is an error. A simulation can do without keys.
+        self.requires_keys = False
+        #: Whether some state has had no key.
+        self.lacks_keys = False
+        self._first_observations: dict[NodeState, Observation] = {}
 
-    def observed(self, place: Place) -> Observation:
-        return self._observed[place] if place.key else self.result(place, START)
+    def observed(self, local: Local) -> Observation:
+        if local.key:
+            return self._first_observations[local.node_state]
+        return self.recall(local.node_state, START)
 
-    def result(self, place: Place, input: Input) -> Observation:
-        return self.steps[place].get(input) or self.step(place, input)
+    def recall(self, state: NodeState, input: Input) -> Observation:
+        return self.results[state].get(input) or self.step(state, input)
 
-    def first(self, place: Place) -> History:
-        """The representative history of a state."""
-        return next(iter(self.reaching[place])) if place.disk else ()
+    def history_of(self, state: NodeState) -> InputHistory:
+        if not state.disk:
+            return ()
+        return next(iter(self.reaching[state]))
 
-    def step(self, place: Place, input: Input) -> Observation:
+    def new_node(self, id: Id) -> Node:
+        """A node that reports its keys."""
+        return self.runtime.node(self.setup, id)
+
+    def step(self, state: NodeState, input: Input) -> Observation:
         """Run the code. It runs again for a repeated step, so that nondeterminism shows."""
-        history = (*self.first(place), input)
-        if (place, input) not in self.failures:
-            try:
-                return self._record(place, history, self._run(place, history))
-            except CallError as error:
-                self.failures[place, input] = with_inputs(error, place.id, history)
-        raise self.failures[place, input].copy()
+        self._raise_known_failure(state, input)
+        try:
+            if input in self.results[state]:
+                return self._repeat_step(state, input)
+            return self._first_step(state, input)
+        except CallError as error:
+            raise self._record_failure(state, input, error) from error
 
-    def _run(self, place: Place, history: History) -> Observation:
-        node = self.runtime.node(place.id)
-        # A first run may import modules, which may read a clock.
-        if history[-1] not in self.steps[place]:
-            return node.run(history)
-        with noticed() as chances:
+    def _first_step(self, state: NodeState, input: Input) -> Observation:
+        history = (*self.history_of(state), input)
+        result = self._keyed(state, input, self.new_node(state.id).run(history))
+        self.results[state][input] = result
+
+        successor = NodeState(state.id, result.key, result.disk)
+        earlier = self._first_observations.setdefault(successor, result)
+        if earlier.view != result.view or earlier.events != result.events:
+            # Messages and answers belong to the step, so they may differ within one state.
+            earlier = attrs.evolve(earlier, sends=result.sends, answers=result.answers)
+            symptom = f"differ in {difference(earlier, result)}"
+            raise self.incomplete_key_error(successor, history, symptom)
+        self.reaching[successor][history] = None
+        self.reaching[successor.crashed][history] = None
+        self._keep_payloads(result)
+        return result
+
+    def _repeat_step(self, state: NodeState, input: Input) -> Observation:
+        history = (*self.history_of(state), input)
+        node = self.new_node(state.id)
+        # Only a repetition is watched: a first run may import modules, which may read a clock.
+        with noticed() as uncontrolled_calls:
             result = node.run(history)
-        if chances:
+        if uncontrolled_calls:
             raise ModelError(
-                f"{self.where} is not deterministic: it {min(chances)} in a way that cannot be"
-                " controlled. Let it call the functions of the modules time and random instead"
-                f"\n  inputs of {place.id}:{history_text(history)}"
+                f"{self.setup.declarations.error_prefix} is not deterministic: it"
+                f" {min(uncontrolled_calls)} in a way that cannot be controlled. Let it call the"
+                " functions of the modules time and random instead"
+                f"\n  inputs of {state.id}:{history_text(history)}"
             )
-        return result
+        expected = self.results[state][input]
+        result = self._keyed(state, input, result)
+        if result != expected:
+            raise self.nondeterminism_error(state.id, history, difference(expected, result))
+        return expected
 
-    def _record(self, place: Place, history: History, result: Observation) -> Observation:
-        if not result.key:
-            self.lacks_keys = True
-            if self.requires_keys:
-                raise self.runtime.missing_key()
-            key = history_key(place, history[-1])
-            result = result._replace(key=key, disk=key)
-        known = self.steps[place].setdefault(history[-1], result)
-        if known is not result:
-            if known != result:
-                raise self.nondeterministic(place.id, history, known, result)
-            return known
-        after = Place(place.id, result.key, result.disk)
-        observed = self._observed.setdefault(after, result)
-        if observed._replace(sends=(), answers=()) != result._replace(sends=(), answers=()):
-            first = self.first(after)
-            raise self.incomplete(
-                place.id,
-                first,
-                history,
-                "",
-                observed._replace(sends=result.sends, answers=result.answers),
-                result,
-            )
-        self.reaching[after][history] = self.reaching[after.crashed][history] = None
-        for sent in result.sends:
-            self.payloads.setdefault(sent.message, sent.payload)
-        return result
+    def _keyed(self, state: NodeState, input: Input, result: Observation) -> Observation:
+        """The result of a step, with a substitute if the code has supplied no key."""
+        if result.key:
+            return result
+        self.lacks_keys = True
+        if self.requires_keys:
+            raise self.runtime.missing_key_error()
+        return result.with_key(history_key(state, input))
 
-    def nondeterministic(
-        self, id: Id, history: History, one: Observation, other: Observation
-    ) -> ModelError:
-        """The error for two results of one history."""
-        self.runtime.finish()
+    def nondeterminism_error(self, id: Id, history: InputHistory, differing: str) -> ModelError:
+        """The error for a history that has had two results. It ends the check, and so the driver."""
+        self.runtime.close()
+        advice = self.runtime.nondeterminism_advice(self.setup, id, history)
         return ModelError(
-            f"{self.where} is not deterministic: two runs of {id} with the same inputs differ in"
-            f" {difference(one, other)}. {self.runtime.explain(id, history)}"
-            f"\n  inputs:{history_text(history)}"
+            f"{self.setup.declarations.error_prefix} is not deterministic: two runs of {id} with the"
+            f" same inputs differ in {differing}. {advice}\n  inputs:{history_text(history)}"
         )
 
-    def incomplete(
-        self,
-        id: Id,
-        first: History,
-        second: History,
-        then: str,
-        one: Observation,
-        other: Observation,
+    def incomplete_key_error(
+        self, state: NodeState, history: InputHistory, symptom: str
     ) -> ModelError:
-        """The error for two histories with one key that behave differently. then: on which input."""
-        self.runtime.finish()
+        """The error for a history that has the key of a state, but not its behaviour."""
+        self.runtime.close()
         return ModelError(
-            f"{self.where} has an incomplete state key, so the search may have missed states: two"
-            f" histories of {id} have the same key, but {then and f'after {then} they '}differ in"
-            f" {difference(one, other)}. {self.runtime.key_advice}"
-            f"\n  first history:{history_text(first)}\n  second history:{history_text(second)}"
+            f"{self.setup.declarations.error_prefix} has an incomplete state key, so the search may"
+            f" have missed states: two histories of {state.id} have the same key, but {symptom}."
+            f" {self.runtime.key_advice}"
+            f"\n  first history:{history_text(self.history_of(state))}"
+            f"\n  second history:{history_text(history)}"
         )
-
-
-def difference(one: Observation, other: Observation) -> str:
-    """The most informative part in which two observations differ, with both values."""
-    if one.view != other.view:
-        views = plain(one.view), plain(other.view)
-        for name, value in views[0].items():
-            if value != views[1].get(name, value):
-                return f"{name} ({short(value)} and {short(views[1][name])})"
-    if one.sends != other.sends:
-        sent = (", ".join(f"{s.message.label} to {s.dst}" for s in o.sends) for o in (one, other))
-        return f"the messages sent ({' and '.join(f'[{text}]' for text in sent)})"
-    if one.answers != other.answers:
-        return f"the answers to clients ({one.answers} and {other.answers})"
-    if names := (one.enabled ^ other.enabled) | (one.limited ^ other.limited):
-        return f"whether {min(names)} is enabled"
-    texts = one.remarks.state, other.remarks.state
-    if texts[0] != texts[1]:
-        at = next(i for i, (a, b) in enumerate(zip_longest(*texts)) if a != b)
-        first, second = (text[max(at - 60, 0) : at + 30] for text in texts)
-        return f"`state`, at character {at + 1} ({first!r} and {second!r})"
-    return "the resulting state"

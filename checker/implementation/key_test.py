@@ -3,11 +3,15 @@
 from random import Random
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.implementation.histories import Histories, Place
-from splitbrain.implementation.node import START, History, Input, Node, Observation, history_text
+from splitbrain.implementation.differences import difference
+from splitbrain.implementation.histories import Histories
+from splitbrain.implementation.node import START, Input, InputHistory, history_text
+from splitbrain.implementation.steps import NodeState
 
-#: The length of a random walk, and the least number of steps of all walks together.
-WALK, LEAST_STEPS = 30, 3_000
+#: The length of one random walk.
+WALK_STEPS = 30
+#: All walks together take as many steps as the search did, but at least this many.
+LEAST_STEPS = 3_000
 
 
 def check_keys(histories: Histories) -> int:
@@ -17,58 +21,77 @@ def check_keys(histories: Histories) -> int:
 
 def _every_history(histories: Histories) -> int:
     """Apply every input that was tried in a state to every other history of that state."""
-    count = 0
-    for place, reaching in histories.reaching.items():
-        for history in [*reaching][1:]:
-            for input in histories.steps.get(place, ()):
-                node = histories.runtime.node(place.id)
-                _compare(histories, place, history, input, node, (*history, input))
-                count += 1
-    return count
+    comparisons = 0
+    for state, reaching in histories.reaching.items():
+        # The search itself has used the first history.
+        for history in list(reaching)[1:]:
+            for input in histories.results.get(state, ()):
+                _Probe(histories, state, history).compare_step(input)
+                comparisons += 1
+    return comparisons
 
 
 def _random_walks(histories: Histories) -> int:
     """Follow known steps on one node, to expose hidden state that takes several inputs to matter."""
-    random, count = Random(0), 0
-    starts = [place for place, steps in histories.steps.items() if steps]
-    budget = max(LEAST_STEPS, sum(map(len, histories.steps.values())))
-    while count < budget:
-        place = random.choice(starts)
-        history = pending = histories.first(place)
-        node = histories.runtime.node(place.id)
-        for _ in range(WALK):
-            inputs = [*histories.steps.get(place, ())]
-            if place.key and histories.steps.get(place.crashed):
-                inputs.append(START)
+    random = Random(0)
+    starts = [state for state, results in histories.results.items() if results]
+    budget = max(LEAST_STEPS, sum(map(len, histories.results.values())))
+    comparisons = 0
+    while comparisons < budget:
+        start = random.choice(starts)
+        probe = _Probe(histories, start, histories.history_of(start))
+        for _ in range(WALK_STEPS):
+            inputs = probe.known_inputs()
             if not inputs:
                 break
-            input = random.choice(inputs)
-            place = place.crashed if input == START else place
-            result = _compare(histories, place, history, input, node, (*pending, input))
-            place, history, pending = (
-                Place(place.id, result.key, result.disk),
-                (*history, input),
-                (),
-            )
-            count += 1
-    return count
+            probe.compare_step(random.choice(inputs))
+            comparisons += 1
+    return comparisons
 
 
-def _compare(
-    histories: Histories, place: Place, history: History, input: Input, node: Node, missing: History
-) -> Observation:
-    """Give a node the inputs that it lacks of `history` and `input`, and compare with the search."""
-    expected, first = histories.steps[place][input], histories.first(place)
-    try:
-        result = node.run(missing)
-    except CallError as error:
-        raise ModelError(
-            f"{error}\n  The search did not meet this failure, so the state key may be incomplete."
-            f" {histories.runtime.key_advice}\n  inputs of {place.id}:{history_text((*history, input))}"
-        ) from error
-    if result == expected:
-        return result
-    again = histories.runtime.node(place.id).run((*first, input))
-    if again != expected:
-        raise histories.nondeterministic(place.id, (*first, input), expected, again)
-    raise histories.incomplete(place.id, first, history, str(input), expected, result)
+class _Probe:
+    """A node that reaches a state by a given history, and must then behave as the search recorded."""
+
+    def __init__(self, histories: Histories, state: NodeState, history: InputHistory) -> None:
+        self._histories = histories
+        self._state = state
+        self._history = history
+        self._node = histories.new_node(state.id)
+        #: How many inputs of the history the node has received.
+        self._applied = 0
+
+    def known_inputs(self) -> list[Input]:
+        """The inputs whose result the search knows in the current state."""
+        results = self._histories.results
+        inputs = list(results.get(self._state, ()))
+        if self._state.key and results.get(self._state.crashed):
+            inputs.append(START)
+        return inputs
+
+    def compare_step(self, input: Input) -> None:
+        """Apply an input. Raises ModelError if its result is not that of the search."""
+        histories = self._histories
+        state = self._state.crashed if input == START else self._state
+        expected = histories.results[state][input]
+        extended = (*self._history, input)
+        try:
+            result = self._node.run(extended[self._applied :])
+        except CallError as error:
+            raise ModelError(
+                f"{error}\n  The search did not meet this failure, so the state key may be"
+                f" incomplete. {histories.runtime.key_advice}"
+                f"\n  inputs of {state.id}:{history_text(extended)}"
+            ) from error
+        if result != expected:
+            # The key is not to blame if even the search's own history has another result now.
+            original = (*histories.history_of(state), input)
+            again = histories.new_node(state.id).run(original)
+            if again != expected:
+                raise histories.nondeterminism_error(
+                    state.id, original, difference(expected, again)
+                )
+            symptom = f"after {input} they differ in {difference(expected, result)}"
+            raise histories.incomplete_key_error(state, self._history, symptom)
+        self._state = NodeState(state.id, result.key, result.disk)
+        self._history = extended
+        self._applied = len(extended)

@@ -1,47 +1,79 @@
-"""The default text of a message in traces: `request_vote(term 1, candidate n2)`."""
+"""The default text of a message in traces: `request_vote(term 1, candidate n2)`.
 
-import copyreg
+Stored traces identify messages by this text, so it must not change.
+"""
+
 from collections import deque
 from collections.abc import Mapping
 from enum import Enum
 from typing import Any
 
-#: Longer strings and bytes are cut, and deeper data is left out.
-LONGEST, DEEPEST = 40, 6
+from splitbrain.implementation.fingerprint import slot_names
+
+#: Longer strings and bytes are cut.
+MAX_TEXT_LENGTH = 40
+#: Data that is nested more deeply is left out.
+SHOWN_LEVELS = 6
 
 
-def label_of(data: Any, depth: int = DEEPEST) -> str:
+def label_of(data: Any, levels: int = SHOWN_LEVELS) -> str:
     """Ordinary data or an object as one line, which contains no address and no order of a set."""
     if isinstance(data, Enum):
         return data.name or str(data.value)
     if data is None or isinstance(data, bool):
         return str(data).lower()
     if isinstance(data, str | bytes | bytearray):
-        part = data[:LONGEST]
-        is_word = isinstance(part, str) and part.replace("_", "a").replace("-", "a").isalnum()
-        return (str(part) if is_word else repr(part)) + "…" * (len(data) > LONGEST)
+        return _text_label(data)
     if isinstance(data, int | float):
         return str(data)
-    if not depth:
+    if levels == 0:
         return "…"
     if isinstance(data, Mapping):
-        fields = dict(data)
-        tags = [key for key in ("type", "kind") if isinstance(fields.get(key), str | Enum)]
-        return _record(label_of(fields.pop(tags[0])) if tags else "", fields, depth)
+        return _mapping_label(data, levels)
     if isinstance(data, tuple) and hasattr(data, "_asdict"):
-        return _record(type(data).__name__, data._asdict(), depth)
+        return _record_label(type(data).__name__, data._asdict(), levels)
     if isinstance(data, list | tuple | deque | set | frozenset):
-        items = [label_of(item, depth - 1) for item in data]
+        items = [label_of(item, levels - 1) for item in data]
         if isinstance(data, set | frozenset):
-            return f"{{{', '.join(sorted(items))}}}"
-        return f"({', '.join(items)})" if isinstance(data, tuple) else f"[{', '.join(items)}]"
-    slots = copyreg._slotnames(type(data))  # type: ignore[attr-defined]
-    fields = {**getattr(data, "__dict__", {}), **{n: getattr(data, n, None) for n in slots}}
-    if not fields and " at 0x" not in repr(data):
-        return repr(data)
-    return _record(type(data).__name__, fields, depth)
+            return "{" + ", ".join(sorted(items)) + "}"
+        if isinstance(data, tuple):
+            return "(" + ", ".join(items) + ")"
+        return "[" + ", ".join(items) + "]"
+    return _object_label(data, levels)
 
 
-def _record(name: str, fields: Mapping[Any, Any], depth: int) -> str:
-    pairs = (f"{label_of(key, depth - 1)} {label_of(v, depth - 1)}" for key, v in fields.items())
-    return f"{name}({', '.join(pairs)})" if fields or not name else name
+def _text_label(text: str | bytes | bytearray) -> str:
+    shown = text[:MAX_TEXT_LENGTH]
+    is_word = isinstance(shown, str) and shown.replace("_", "a").replace("-", "a").isalnum()
+    label = str(shown) if is_word else repr(shown)
+    if len(text) > MAX_TEXT_LENGTH:
+        label += "…"
+    return label
+
+
+def _mapping_label(mapping: Mapping[Any, Any], levels: int) -> str:
+    fields = dict(mapping)
+    for tag in ("type", "kind"):
+        if isinstance(fields.get(tag), str | Enum):
+            name = label_of(fields.pop(tag))
+            return _record_label(name, fields, levels)
+    return _record_label("", fields, levels)
+
+
+def _object_label(instance: Any, levels: int) -> str:
+    fields = dict(getattr(instance, "__dict__", {}))
+    for name in slot_names(instance.__class__):
+        fields[name] = getattr(instance, name, None)
+    if not fields and " at 0x" not in repr(instance):
+        return repr(instance)
+    return _record_label(type(instance).__name__, fields, levels)
+
+
+def _record_label(name: str, fields: Mapping[Any, Any], levels: int) -> str:
+    if name and not fields:
+        return name
+    pairs = [
+        f"{label_of(key, levels - 1)} {label_of(value, levels - 1)}"
+        for key, value in fields.items()
+    ]
+    return f"{name}({', '.join(pairs)})"

@@ -1,19 +1,18 @@
-"""Steps without a state key: one node for each process stays alive, and gets only the new input."""
-
-from typing import Any
+"""The steps of walks and replay: each node stays alive, and receives only its next input."""
 
 from splitbrain.errors import CallError
-from splitbrain.implementation.histories import Place, Steps, history_key
+from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.node import (
     START,
-    History,
+    EventStatus,
     Input,
+    InputHistory,
     Node,
     Observation,
     PanicError,
-    Runtime,
-    with_inputs,
 )
+from splitbrain.implementation.runtime import Runtime
+from splitbrain.implementation.steps import Local, NodeState, Steps, history_key
 from splitbrain.spec.panics import Panicked, with_panic
 from splitbrain.spec.values import Id
 
@@ -21,65 +20,77 @@ from splitbrain.spec.values import Id
 class LiveNodes(Steps):
     """A state is the sequence of its inputs, so states form a tree and never merge.
 
-    A step from a state that the live node has left builds a new node.
+    The `disk` of a state is its position in that tree, whether the node is up or down. A step from
+    a state that the live node has left builds a new node. A panic is a state, not an error.
     """
 
-    is_live = True
+    def __init__(self, runtime: Runtime, setup: ClusterSetup) -> None:
+        super().__init__(runtime, setup)
+        self._observations: dict[str, Observation] = {}
+        #: For each key, the previous key and the input that leads from there.
+        self._parents: dict[str, tuple[str, Input]] = {}
+        #: The live node of each id, and the key of its current state.
+        self._live: dict[Id, tuple[Node, str]] = {}
 
-    def __init__(self, runtime: Runtime, where: str, failures: dict[Any, CallError]) -> None:
-        super().__init__(runtime, where, failures)
-        #: For each key: the previous key, the input and its result.
-        self._tree: dict[str, tuple[str, Input, Observation]] = {}
-        self._nodes: dict[Id, tuple[Node, str]] = {}
+    def observed(self, local: Local) -> Observation:
+        if local.key:
+            return self._observations[local.key]
+        return self.step(local.node_state, START)
 
-    def observed(self, place: Place) -> Observation:
-        return self._tree[place.key][2] if place.key else self.step(place, START)
+    def recall(self, state: NodeState, input: Input) -> Observation:
+        return self.step(state, input)
 
-    def result(self, place: Place, input: Input) -> Observation:
-        return self.step(place, input)
+    def history_of(self, state: NodeState) -> InputHistory:
+        return self._inputs_between("", state.disk) or ()
 
-    def first(self, place: Place) -> History:
-        return tuple(self._inputs(place.disk)[0])
-
-    def step(self, place: Place, input: Input) -> Observation:
-        key = history_key(place, input)
-        if known := self._tree.get(key):
-            return known[2]
-        if place.disk and isinstance((last := self._tree[place.disk][2]).view, Panicked):
-            return last
-        if key not in self.failures:
-            try:
-                result = Observation(key, key, *self._run(place, input, key)[2:])
-            except CallError as error:
-                history = (*self.first(place), input)
-                self.failures[key] = with_inputs(error, place.id, history)
-            else:
-                self._tree[key] = place.disk, input, result
-                for sent in result.sends:
-                    self.payloads[sent.message] = sent.payload
-                return result
-        raise self.failures[key].copy()
-
-    def _run(self, place: Place, input: Input, key: str) -> Observation:
-        node, at = self._nodes.pop(place.id, (None, ""))
-        missing, follows = self._inputs(place.disk, at)
-        if node is None or not follows:
-            node = self.runtime.node(place.id, keyed=False, kept=True)
+    def step(self, state: NodeState, input: Input) -> Observation:
+        key = history_key(state, input)
+        if known := self._observations.get(key):
+            return known
+        previous = self._observations.get(state.disk)
+        if previous and isinstance(previous.view, Panicked):
+            return previous
+        self._raise_known_failure(state, input)
         try:
-            result = node.run((*missing, input))
-        except PanicError as error:
-            # A node that cannot start at all shows a mistake in the adapter.
-            if not place.disk:
-                raise
-            view = with_panic(self._tree[place.disk][2].view, error.panic, error.rest)
-            return Observation("", "", view, frozenset(), frozenset(), ())
-        self._nodes[place.id] = node, key
+            result = self._run(state, input, key).with_key(key)
+        except CallError as error:
+            raise self._record_failure(state, input, error) from error
+        self._observations[key] = result
+        self._parents[key] = (state.disk, input)
+        self._keep_payloads(result)
         return result
 
-    def _inputs(self, key: str, since: str = "") -> tuple[list[Input], bool]:
-        """The inputs that lead to a key, and whether they begin at `since` and not at the root."""
+    def _run(self, state: NodeState, input: Input, next_key: str) -> Observation:
+        node, missing_inputs = self._take_node(state)
+        try:
+            result = node.run((*missing_inputs, input))
+        except PanicError as error:
+            # A node that cannot start at all shows a mistake in the adapter.
+            if not state.disk:
+                raise
+            last_view = self._observations[state.disk].view
+            view = with_panic(last_view, error.first_line, error.other_lines)
+            return Observation(view, EventStatus())
+        self._live[state.id] = (node, next_key)
+        return result
+
+    def _take_node(self, state: NodeState) -> tuple[Node, InputHistory]:
+        """A node, and the inputs that bring it into a state. It is used again only if it succeeds."""
+        if state.id in self._live:
+            node, current_key = self._live.pop(state.id)
+            missing_inputs = self._inputs_between(current_key, state.disk)
+            if missing_inputs is not None:
+                return node, missing_inputs
+        node = self.runtime.node(self.setup, state.id, needs_key=False, may_stay_alive=True)
+        return node, self.history_of(state)
+
+    def _inputs_between(self, ancestor: str, key: str) -> InputHistory | None:
+        """The inputs on the path between two keys; None if there is no such path."""
         inputs = []
-        while key and key != since:
-            key, input, _ = self._tree[key]
+        while key != ancestor:
+            if not key:
+                return None
+            key, input = self._parents[key]
             inputs.append(input)
-        return inputs[::-1], key == since
+        inputs.reverse()
+        return tuple(inputs)

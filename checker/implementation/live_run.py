@@ -1,22 +1,15 @@
-"""Repeats a run of the search on new long-lived nodes, which receive each other's real messages."""
+"""Confirms a run of the search on new long-lived nodes, which receive each other's real messages."""
 
 from typing import Any
 
 import attrs
 
 from splitbrain.errors import ModelError
-from splitbrain.implementation.histories import Place, Steps, difference
-from splitbrain.implementation.inputs import node_events
-from splitbrain.implementation.node import (
-    START,
-    History,
-    Input,
-    Message,
-    Node,
-    Observation,
-    PanicError,
-    history_text,
-)
+from splitbrain.implementation.differences import difference
+from splitbrain.implementation.inputs import NodeEvent, node_events
+from splitbrain.implementation.live_nodes import LiveNodes
+from splitbrain.implementation.node import InputHistory, Message, Node, PanicError, history_text
+from splitbrain.implementation.steps import Steps
 from splitbrain.search.repeating import step_text
 from splitbrain.search.runs import Run
 from splitbrain.spec.panics import Panicked, panic_group
@@ -24,61 +17,64 @@ from splitbrain.spec.values import Id
 
 
 class LiveRun:
-    """One long-lived node for each process. State keys are not used."""
+    """One repetition of a run. It relies on no state key and no stored payload."""
 
-    def __init__(self, model: Any) -> None:
-        self._model = model
-        self._steps: Steps = model._histories
-        self._run: Run = ()
+    def __init__(self, steps: Steps, run: Run) -> None:
+        """steps: the table in which the search has found the run."""
+        self._steps = steps
+        self._run = run
         self._nodes: dict[Id, Node] = {}
-        self._inputs: dict[Id, History] = {}
+        self._histories: dict[Id, InputHistory] = {}
+        #: The payloads that these nodes have sent, by sender, destination and message.
         self._payloads: dict[tuple[str, Id, Message], Any] = {}
 
-    def confirm(self, run: Run) -> None:
+    def confirm(self) -> None:
         """Raise ModelError unless the nodes show the views and send the messages of the run."""
-        runtime, self._run = self._steps.runtime, run
-        for number, place, event in node_events(self._model, run):
-            id = place.id
-            if event == "wipe":
-                self._nodes.pop(id, None)
-                self._inputs.pop(id, None)
-            inputs = self._inputs.get(id, ())
-            if isinstance(event, str):
-                # Properties see a crashed node as it would restart. The real one stays down.
-                self._compare(number, place, START, runtime.node(id, keyed=False), inputs)
+        for event in node_events(self._steps, self._run):
+            id = event.state.id
+            if id not in self._nodes or event.fault == "wipe":
+                self._nodes[id] = self._new_node(id)
+                self._histories[id] = ()
+            if event.fault:
+                # Properties see a crashed node as it would restart. A copy restarts here, because
+                # starting may write to the disk.
+                self._compare(event, self._new_node(id), (*self._histories[id], event.input))
                 continue
-            if event.message:
-                event = attrs.evolve(event, payload=self._payloads[event.name, id, event.message])
-            if id not in self._nodes:
-                self._nodes[id] = runtime.node(id, keyed=False)
-            self._compare(number, place, event, self._nodes[id], ())
-            self._inputs[id] = (*inputs, event)
+            input = event.input
+            if input.message:
+                input = attrs.evolve(input, payload=self._payloads[input.name, id, input.message])
+            self._compare(event, self._nodes[id], (input,))
+            self._histories[id] += (input,)
 
-    def _compare(self, number: int, place: Place, input: Input, node: Node, lacks: History) -> None:
-        steps = self._steps
-        if differs := self._difference(place.id, steps.result(place, input), node, (*lacks, input)):
-            cause = (
-                "The code is not deterministic, or a node depends on more than its own inputs."
-                if steps.is_live
-                else "The state key is incomplete, or the nodes share state."
-                f" {steps.runtime.key_advice}"
-            )
-            inputs = (*self._inputs.get(place.id, ()), input)
-            raise ModelError(
-                f"{steps.where}: a trace of the search does not occur on long-lived nodes: at"
-                f" {step_text(self._run, number)}, they differ in {differs}. {cause}"
-                f"\n  inputs of {place.id}:{history_text(inputs)}"
-            )
+    def _new_node(self, id: Id) -> Node:
+        return self._steps.runtime.node(self._steps.setup, id, needs_key=False)
 
-    def _difference(self, id: Id, expected: Observation, node: Node, inputs: History) -> str:
-        panic = expected.view.panic if isinstance(expected.view, Panicked) else ""
+    def _compare(self, event: NodeEvent, node: Node, inputs: InputHistory) -> None:
+        """Give a node the inputs that end with this event, and compare its result with the search."""
+        expected = self._steps.recall(event.state, event.input)
+        expected_panic = expected.view.panic if isinstance(expected.view, Panicked) else ""
         try:
             result = node.run(inputs)
         except PanicError as error:
-            is_same = panic and panic_group(error.panic) == panic_group(panic)
-            return "" if is_same else f"a panic ({error.panic})"
-        if panic:
-            return f"a panic ({panic})"
+            if panic_group(error.first_line) == panic_group(expected_panic):
+                return
+            raise self._mismatch(event, f"a panic ({error.first_line})") from error
+        if expected_panic:
+            raise self._mismatch(event, f"a panic ({expected_panic})")
+        if result.with_key("") != expected.with_key(""):
+            raise self._mismatch(event, difference(expected, result))
         for sent in result.sends:
-            self._payloads[str(id), sent.dst, sent.message] = sent.payload
-        return "" if result[2:] == expected[2:] else difference(expected, result)
+            self._payloads[str(event.state.id), sent.dst, sent.message] = sent.payload
+
+    def _mismatch(self, event: NodeEvent, differing: str) -> ModelError:
+        runtime = self._steps.runtime
+        if isinstance(self._steps, LiveNodes):
+            cause = "The code is not deterministic, or a node depends on more than its own inputs."
+        else:
+            cause = f"The state key is incomplete, or the nodes share state. {runtime.key_advice}"
+        id = event.state.id
+        return ModelError(
+            f"{runtime.declarations.error_prefix}: a trace of the search does not occur on long-lived"
+            f" nodes: at {step_text(self._run, event.step)}, they differ in {differing}. {cause}"
+            f"\n  inputs of {id}:{history_text((*self._histories[id], event.input))}"
+        )

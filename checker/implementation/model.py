@@ -1,105 +1,72 @@
-"""The model that an adapter becomes: its local states are keys into a table of histories."""
+"""Generates the model of an adapter. Its handlers pass each event to a table of `Steps`."""
 
-import json
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from functools import cache, cached_property
 from types import MethodType
-from typing import Any, ClassVar, NamedTuple
+from typing import Any, ClassVar
 
 import attrs
 
-from splitbrain.errors import CallError
-from splitbrain.implementation.clients import answered, next_call, with_events
-from splitbrain.implementation.events import Variant, variants
-from splitbrain.implementation.histories import Histories, Place, Steps
-from splitbrain.implementation.node import START, Input, Message, Runtime, place_of, with_inputs
+from splitbrain.errors import CallError, ModelError
+from splitbrain.implementation.clients import ClientEvents, client_history, step_note
+from splitbrain.implementation.cluster import ClusterSetup
+from splitbrain.implementation.declarations import Declarations, read_declarations, variants_of
+from splitbrain.implementation.durability import counting_voters
+from splitbrain.implementation.events import Event
+from splitbrain.implementation.histories import Histories
+from splitbrain.implementation.node import START, Input, Message, with_inputs
+from splitbrain.implementation.parameters import check_option_values, model_field
+from splitbrain.implementation.steps import Local, Steps
 from splitbrain.implementation.subject import RealCode
-from splitbrain.spec.clients import History
+from splitbrain.spec.clients import linearizability
 from splitbrain.spec.events import DiskLost, Restart
 from splitbrain.spec.harness import Harness
-from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.protocol import (
     Cluster,
     Envelope,
     Handler,
     Outcome,
     Protocol,
-    Send,
     declared_handlers,
     handlers,
     request,
     timeout,
     upon,
 )
-from splitbrain.spec.recovery import Recovery
-from splitbrain.spec.values import Id, durable
-
-
-@attrs.frozen(cache_hash=True)
-class Local:
-    """A node. A crash clears its key. fired: the names of the counted timeouts so far, sorted."""
-
-    id: Id
-    key: str = attrs.field(default="", repr=False)
-    disk: str = durable("")
-    fired: tuple[str, ...] = durable(())
-    #: The calls and answers of its clients.
-    events: History = durable(())
-
-    @property
-    def place(self) -> Place:
-        """The state without the counts, which the code does not see."""
-        return Place(self.id, self.key, self.disk)
-
-
-class Declarations(NamedTuple):
-    """The user's class, and what it declares."""
-
-    adapter: type
-    events: Sequence[Handler]
-    recovery: Recovery | None
-    clients: SequentialObject | None
-    options: dict[str, tuple[Any, ...]]
+from splitbrain.spec.values import Id
 
 
 @attrs.frozen(slots=False)
-class Replayed(Protocol[Any]):
-    """The base of the generated models, which add parameters, timeouts and requests."""
+class AdapterModel(Protocol[Any]):
+    """The base of the generated models, which add the adapter's parameters and events.
+
+    Those share this namespace, so the members for `RealCode` have names in double underscores.
+    """
 
     __subject__ = RealCode
     __adapter__: ClassVar[Declarations]
-    #: The parameters that the caller has set, which a hunt does not raise.
+    # Instances override the next two. As fields, they would count as parameters.
+    __harness__: ClassVar[Harness] = Harness()
+    #: The parameters that the caller has set, which a hunt leaves alone.
     given_parameters: ClassVar[tuple[str, ...]] = ()
-    _harness: ClassVar[Harness] = Harness()
-
-    def _runtime(self, sibling: Runtime | None = None) -> tuple[type, Runtime]:
-        """The user's class, and a runtime for it."""
-        raise NotImplementedError
 
     @cached_property
-    def _histories(self) -> Steps:
-        adapter, runtime = self._runtime()
-        return Histories(runtime, f"{place_of(adapter)}: {adapter.__name__}")
+    def __steps__(self) -> Steps:
+        """The table for exhaustive searches, unless `RealCode` has installed another."""
+        declarations = self.__adapter__
+        varies_draws = self.__harness__.random == "varied"
+        runtime = declarations.adapter.__runtime__(declarations, varies_draws)
+        return Histories(runtime, ClusterSetup(declarations, self))
 
     @cached_property
-    def _variants(self) -> dict[str, Variant]:
-        return _event_table(type(self), self.processes())[0]
-
-    @cached_property
-    def _handlers(self) -> tuple[Handler, ...]:
-        """The handlers of the class, with one for each variant of an event that has an argument."""
-        _, methods, table = _event_table(type(self), self.processes())
-        vars(self).update({name: MethodType(method, self) for name, method in methods.items()})
+    def __handlers__(self) -> tuple[Handler, ...]:
+        """The handlers, with one for each variant of an event that has an argument."""
+        model_class: Any = type(self)
+        table, methods = _variant_handlers(model_class, self.processes())
+        # The engine calls a handler by its name, and the variants depend on the number of nodes.
+        for name, method in methods.items():
+            vars(self)[name] = MethodType(method, self)
         return table
-
-    def _input(self, s: Local, name: str) -> tuple[History, Input]:
-        """The call of a client that an event makes, if any, and its input."""
-        event, _, takes, value = self._variants[name]
-        if takes == "operation" and (service := self.__adapter__.clients):
-            call, input = next_call(service, s.events, s.id, self.nodes, event.name, value)
-            return (call,), input
-        kind: Any = event.kind
-        return (), Input(kind, event.name, argument=takes and json.dumps({takes: value}))
 
     def boot(self, id: Id) -> Local:
         """A node that is down, with an empty disk."""
@@ -107,43 +74,27 @@ class Replayed(Protocol[Any]):
 
     def clusters(self) -> Iterator[Cluster]:
         """All nodes have started, and may have sent messages."""
-        started = [self._step(Local(id), START) for id in self.processes()]
-        sent = [Envelope(o.state.id, s.dst, s.message) for o in started for s in o.sends]
-        yield Cluster([outcome.state for outcome in started], sent)
+        states = []
+        in_flight = []
+        for id in self.processes():
+            outcome = _step(self.__steps__, Local(id), START)
+            states.append(outcome.state)
+            in_flight += [Envelope(id, send.dst, send.message) for send in outcome.sends]
+        yield Cluster(states, in_flight)
 
     @upon(Message)
     def receive(self, s: Local, msg: Message, src: Id) -> Outcome:
         """The node receives a message."""
-        return self._step(s, self._histories.delivery(src, msg))
+        return _step(self.__steps__, s, self.__steps__.delivery(src, msg))
 
     @upon(Restart)
     def restart(self, s: Local) -> Outcome:
         """A new node starts from the disk."""
-        return self._step(s, START)
-
-    def _step(self, s: Local, input: Input, counted: bool = False, calls: History = ()) -> Outcome:
-        result = self._histories.step(s.place, input)
-        fired = tuple(sorted((*s.fired, input.name))) if counted else s.fired
-        sends = [Send(sent.dst, sent.message) for sent in result.sends]
-        events, note = s.events, ""
-        if calls or result.answers:
-            try:
-                events = answered(self.__adapter__.clients, events + calls, result.answers)
-            except ValueError as error:
-                raise self._misreported(s, input, str(error)) from error
-            latest = {event.number: event for event in events[len(s.events) :]}
-            note = ", ".join(map(str, latest.values()))
-        return Outcome(Local(s.id, result.key, result.disk, fired, events), sends, note)
-
-    def _misreported(self, s: Local, input: Input, what: str) -> CallError:
-        history = (*self._histories.first(s.place), input)
-        error = CallError(place_of(self.__adapter__.adapter), f"{s.id} {what}")
-        error = error.copy(f"{error}{self._histories.runtime.request(s.id, history)}")
-        return with_inputs(error, s.id, history)
+        return _step(self.__steps__, s, START)
 
     def view(self, s: Local) -> Any:
         """The view of a crashed node is that of a node built from its disk."""
-        return self._histories.observed(s.place).view
+        return self.__steps__.observed(s).view
 
     def objection(self, environment: Any) -> str:
         """The disk has no flush, so faults between memory and disk cannot be explored."""
@@ -156,12 +107,13 @@ class Replayed(Protocol[Any]):
 
 
 @attrs.frozen(slots=False)
-class Serving(Replayed):
-    """The base of the models of adapters that have clients."""
+class AdapterModelWithClients(AdapterModel):
+    """The base of the models of adapters that declare `clients`."""
 
     def view(self, s: Local) -> Any:
         """The view of the code, with the events of the node's clients."""
-        return with_events(super().view(s), s.events)
+        steps = self.__steps__
+        return steps.runtime.clients.extended_view(steps.observed(s), s.events)
 
     @upon(DiskLost)
     def _wipe(self, s: Local) -> Outcome:
@@ -169,42 +121,132 @@ class Serving(Replayed):
         return Outcome(Local(s.id, events=s.events))
 
 
-def event_handler(variant: Variant, doc: str | None) -> Callable[[Replayed, Local], Outcome]:
-    """The model's handler for a timeout or request of the adapter."""
-    event, name, times = variant.event, variant.name, variant.event.times
+def _step(
+    steps: Steps, local: Local, input: Input, is_counted: bool = False, calls: ClientEvents = ()
+) -> Outcome:
+    """Give a node an input. is_counted: whether it has `times`. calls: the operation that it makes."""
+    result = steps.step(local.node_state, input)
+    fired = local.fired
+    if is_counted:
+        fired = tuple(sorted((*fired, input.name)))
+    events = local.events
+    note = ""
+    if calls or result.answers:
+        try:
+            events = steps.runtime.clients.with_answers(events + calls, result.answers)
+        except ValueError as error:
+            raise _invalid_answer_error(steps, local, input, str(error)) from error
+        note = step_note(events[len(local.events) :])
+    return Outcome(Local(local.id, result.key, result.disk, fired, events), result.sends, note)
 
-    def fire(self: Replayed, s: Local) -> Outcome:
-        calls, input = self._input(s, name)
-        return self._step(s, input, times is not None, calls)
 
-    def when(self: Replayed, s: Local) -> bool:
-        return name in self._histories.observed(s.place).enabled
+def _invalid_answer_error(steps: Steps, local: Local, input: Input, problem: str) -> CallError:
+    history = (*steps.history_of(local.node_state), input)
+    error = CallError(steps.setup.declarations.location, f"{local.id} {problem}")
+    request_text = steps.runtime.request_text(steps.setup, local.id, history)
+    return with_inputs(error.copy(f"{error}{request_text}"), local.id, history)
 
-    def limit(self: Replayed, s: Local) -> bool:
-        most = getattr(self, times) if isinstance(times, str) else times
-        if most is not None and s.fired.count(event.name) >= most:
+
+def _event_handler(event: Event, name: str, doc: str | None = None) -> Callable[..., Outcome]:
+    """The model's handler for the variant of an event that has this name."""
+    times = event.times
+
+    def fire(self: AdapterModel, s: Local) -> Outcome:
+        steps = self.__steps__
+        variant = steps.setup.variants[name]
+        if variant.input:
+            return _step(steps, s, variant.input, is_counted=times is not None)
+        call = steps.next_call(s, variant)
+        return _step(steps, s, call.input, calls=(call.event,))
+
+    def when(self: AdapterModel, s: Local) -> bool:
+        return name in self.__steps__.observed(s).events.enabled
+
+    def limit(self: AdapterModel, s: Local) -> bool:
+        max_count = getattr(self, times) if isinstance(times, str) else times
+        if max_count is not None and s.fired.count(event.name) >= max_count:
             return False
-        return name not in self._histories.observed(s.place).limited
+        return name not in self.__steps__.observed(s).events.limited
 
-    fire.__name__, fire.__qualname__, fire.__doc__ = name, name, doc
     # `splitbrain show` prints these names.
+    fire.__name__ = name
+    fire.__qualname__ = name
+    fire.__doc__ = doc
     when.__name__ = "the node enables it"
     limit.__name__ = "set by the adapter" if times is None else f"{times} times"
     if event.kind == "request":
         return request(when)(fire)
-    return timeout(when, limit if event.limit or times is not None else None)(fire)
+    if event.limit is None and times is None:
+        return timeout(when)(fire)
+    return timeout(when, limit)(fire)
 
 
 @cache
-def _event_table(
-    model: Any, ids: tuple[Id, ...]
-) -> tuple[dict[str, Variant], dict[str, Any], tuple[Handler, ...]]:
-    found = {v.name: v for v in variants(*model.__adapter__[:2], [*map(str, ids)])}
+def _variant_handlers(
+    model_class: Any, ids: tuple[Id, ...]
+) -> tuple[tuple[Handler, ...], dict[str, Callable[..., Outcome]]]:
+    """All handlers of a cluster, and the methods of those that the class itself lacks."""
+    variants = variants_of(model_class.__adapter__, ids).values()
     table: list[Handler] = []
     all_methods = {}
-    for handler in handlers(model):
-        own = [v for v in found.values() if v.takes and v.event.name == handler.name]
-        methods = {variant.name: event_handler(variant, None) for variant in own}
-        all_methods.update(methods)
-        table += declared_handlers(type("Variants", (), methods)) or [handler]
-    return found, all_methods, tuple(table)
+    for handler in handlers(model_class):
+        methods = {
+            variant.name: _event_handler(variant.event, variant.name)
+            for variant in variants
+            if variant.event.argument and variant.event.name == handler.name
+        }
+        if methods:
+            table += declared_handlers(type("Variants", (), methods))
+            all_methods.update(methods)
+        else:
+            table.append(handler)
+    return tuple(table), all_methods
+
+
+#: The names by which a model is run, which an adapter cannot give to its events and parameters.
+_RESERVED_NAMES = {*dir(AdapterModel), "id", "clock", "model"} - {"nodes"}
+
+
+@cache
+def generate_model(adapter: Any) -> type[Protocol]:
+    """The model class of an adapter. Raises ModelError for a mistake in the adapter."""
+    declarations = read_declarations(adapter)
+    body = {name: model_field(adapter, name) for name in declarations.parameter_types}
+    for event in declarations.events:
+        body[event.name] = _event_handler(event, event.name, getattr(adapter, event.name).__doc__)
+    for name in body:
+        if name in _RESERVED_NAMES:
+            raise ModelError(
+                f"{declarations.error_prefix}.{name} has a name that splitbrain uses: rename it"
+            )
+    # With the adapter's name and position, messages and `show` refer to the user's source.
+    for name in ("__module__", "__doc__", "__firstlineno__"):
+        if name in vars(adapter):
+            body[name] = vars(adapter)[name]
+    body["__qualname__"] = adapter.__qualname__
+    body["__annotations__"] = dict(declarations.parameter_types)
+    body["__adapter__"] = declarations
+    body["environment"] = adapter.environment
+    body.update(_property_members(declarations))
+
+    base = AdapterModelWithClients if declarations.clients else AdapterModel
+    model_class = attrs.frozen(type(adapter.__name__, (base,), body))
+    check_option_values(model_class, declarations.options)
+    return model_class
+
+
+def _property_members(declarations: Declarations) -> dict[str, Any]:
+    """The model's `properties`, which are all that it has, and `promises`, the default ones."""
+    defaults = declarations.adapter.properties
+    optional = declarations.adapter.optional_properties or ()
+    if not (isinstance(defaults, tuple) and isinstance(optional, tuple)):
+        raise ModelError(
+            f"{declarations.error_prefix}: properties and optional_properties must be tuples, as in"
+            " (one, two) or (one,)"
+        )
+    optional = tuple(prop for prop in dict.fromkeys(optional) if prop not in defaults)
+    defaults = counting_voters(defaults, declarations.recovery)
+    optional = counting_voters(optional, declarations.recovery)
+    if declarations.clients:
+        defaults += (linearizability(declarations.clients, client_history),)
+    return {"properties": defaults + optional, "promises": lambda self: defaults}

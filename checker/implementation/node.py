@@ -1,54 +1,67 @@
-"""The interface to one node of the code under test: its inputs and what can be observed of it."""
+"""The interface to one node of the code under test: its inputs, and the observations of it."""
 
-import inspect
 import json
 import typing
-from collections.abc import Callable, Mapping, Sequence
-from functools import cache
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
+from operator import attrgetter
 from typing import Any, Literal, NamedTuple
 
 import attrs
 
-from splitbrain.errors import CallError, SplitbrainError
+from splitbrain.errors import CallError
+from splitbrain.spec.protocol import Send
 from splitbrain.spec.values import Id
 
-#: How many lines of a panic a finding shows.
-PANIC_LINES = 8
-#: The most replies or views that a runtime caches.
-CACHED = 50_000
+#: The most lines of a panic that a finding shows.
+MAX_PANIC_LINES = 8
+#: A longer line of a panic is cut.
+MAX_PANIC_LINE_CHARACTERS = 300
 
 
 @attrs.frozen(cache_hash=True)
 class Message:
-    """A message in flight. label: its text in traces. digest: identifies its content."""
+    """A message as the engine sees it. The real one, its *payload*, is not part of any state."""
 
+    #: Its text in traces.
     label: str
+    #: Identifies its content.
     digest: str = attrs.field(repr=False)
 
     def __trace__(self) -> str:
         return self.label
 
 
-@attrs.frozen(cache_hash=True)
+@attrs.frozen(cache_hash=True, slots=False)
 class Input:
-    """An event at a node. `start` replaces the node by a new one that has only the disk.
-
-    name: of the timeout or request, or the sender. payload: the message as the node takes it.
-    argument: a JSON object with the `target` or `operation`, if the event has one.
-    """
+    """An event at a node. `start` replaces the node by a new one that has only the disk."""
 
     kind: Literal["start", "timeout", "request", "message"]
+    #: The name of the timeout or request, or of the message's sender.
     name: str = ""
     message: Message | None = None
+    #: The message in the form that the runtime delivers.
     payload: Any = attrs.field(default=None, eq=False)
+    #: A JSON object with the `target` or `operation`, if the event has one.
     argument: str = ""
 
     def data(self, message: Any = None) -> dict[str, Any]:
-        """The input in the driver protocol, given its message as JSON data."""
+        """The input in the driver protocol. message: the JSON data of its message, if it has one."""
         if self.message:
             return {"type": "message", "from": self.name, "message": message}
-        named = {"name": self.name} if self.name else {}
-        return {"type": self.kind, **named, **json.loads(self.argument or "{}")}
+        data: dict[str, Any] = {"type": self.kind}
+        if self.name:
+            data["name"] = self.name
+        if self.argument:
+            data.update(json.loads(self.argument))
+        return data
+
+    @cached_property
+    def json_text(self) -> str:
+        """The input as it is sent to a driver, whose payloads are JSON text already."""
+        if self.message:
+            return f'{{"type": "message", "from": "{self.name}", "message": {self.payload}}}'
+        return json.dumps(self.data())
 
     def __str__(self) -> str:
         if self.message:
@@ -58,122 +71,97 @@ class Input:
 
 START = Input("start")
 #: The inputs of one node, from an empty disk.
-History = tuple[Input, ...]
+InputHistory = tuple[Input, ...]
 
 
 @attrs.frozen
-class Sent:
-    """A message that a node has sent."""
+class Sent(Send):
+    """An outgoing `Message` with its payload."""
 
-    dst: Id
-    message: Message
     payload: Any = attrs.field(eq=False)
-
-
-@attrs.frozen
-class Remarks:
-    """Parts of a reply that are not compared: the driver's `state`, and its `view` as JSON data."""
-
-    state: str = attrs.field(default="", eq=False)
-    view: Any = attrs.field(default=None, eq=False)
-    #: For the events with a limit: see `Subject.headroom`.
-    headroom: Mapping[str, int] = attrs.field(factory=dict, eq=False)
 
 
 class Answer(NamedTuple):
     """The outcome of a client's operation. One that is refused has had no effect, and never will."""
 
-    id: str
+    operation_id: str
     is_refused: bool
     result: Any = None
 
 
-class Observation(NamedTuple):
-    """A node after an input.
+@attrs.frozen
+class EventStatus:
+    """The results of a node's guards and limits, by names such as `transfer(n2)`."""
 
-    key, disk: digests of its whole state, and of the part that survives a crash; "" if unknown.
-    enabled: the timeouts and requests whose guard holds. limited: those beyond their `limit`.
-    sends: the messages of the last input, ordered by destination.
-    """
+    #: The timeouts and requests that can occur.
+    enabled: frozenset[str] = frozenset()
+    #: The timeouts that their `limit` puts outside the scope.
+    limited: frozenset[str] = frozenset()
+    #: For each other timeout with a limit, its `Subject.headroom`.
+    headroom: Mapping[str, int] = attrs.field(factory=dict, eq=False)
 
-    key: str
-    disk: str
+
+# Nothing modifies an observation. It is not frozen because that makes its construction slow.
+@attrs.define
+class Observation:
+    """A node after an input."""
+
     view: Any
-    enabled: frozenset[str]
-    limited: frozenset[str]
-    sends: tuple[Sent, ...]
-    remarks: Remarks = Remarks()
+    events: EventStatus
+    #: The messages of the last input, ordered by destination.
+    sends: tuple[Sent, ...] = ()
+    #: The answers of the last input.
     answers: tuple[Answer, ...] = ()
+    #: Identifies the whole state of the node; "" if the code supplies no key.
+    key: str = ""
+    #: Identifies the part of the state that survives a crash.
+    disk: str = ""
+    #: A driver's description of its state, which explains why two keys differ.
+    state_text: str = attrs.field(default="", eq=False)
+    #: The view as a driver reported it, serialised with `marshal`.
+    reported_view: bytes = attrs.field(default=b"", eq=False)
+
+    def with_key(self, key: str) -> "Observation":
+        """A copy in which one key replaces all that the code has reported about its state."""
+        return Observation(
+            self.view, self.events, self.sends, self.answers, key, key, "", self.reported_view
+        )
 
 
 class PanicError(CallError):
-    """The code under test has panicked or raised an exception. panic, rest: the lines of its text."""
+    """The code under test has panicked or raised an exception."""
 
-    def __init__(self, place: str, what: str, panic: str, details: str = "") -> None:
-        super().__init__(place, what)
+    def __init__(self, location: str, problem: str, panic: str, details: str = "") -> None:
+        """panic: the text for a finding. details: further lines for an error message."""
+        super().__init__(location, problem)
         self.args = (f"{self}{details}",)
-        lines = [" ".join(line.split())[:300] for line in panic.strip().splitlines()[:PANIC_LINES]]
-        self.panic = lines[0] if lines else "no message"
-        self.rest = "".join(f"\n{line}" for line in lines[1:])
+        lines = panic.strip().splitlines()[:MAX_PANIC_LINES]
+        lines = [" ".join(line.split())[:MAX_PANIC_LINE_CHARACTERS] for line in lines]
+        #: Findings are grouped by the first line.
+        self.first_line = lines[0] if lines else "no message"
+        self.other_lines = "".join(f"\n{line}" for line in lines[1:])
 
 
 class Node(typing.Protocol):
-    """A live node, which begins with an empty disk and has not started."""
+    """A node of the real code. It begins with an empty disk, and its first input is `START`."""
 
     def run(self, inputs: Sequence[Input]) -> Observation:
         """Apply at least one more input. Raises CallError if the code fails."""
 
 
-class Runtime(typing.Protocol):
-    """Creates the nodes of one implementation with fixed parameters."""
-
-    #: How to repair an incomplete key.
-    key_advice: str
-
-    def node(self, id: Id, keyed: bool = True, kept: bool = False) -> Node:
-        """A new node. keyed: whether keys are wanted. kept: whether a driver may keep it alive."""
-
-    def with_setup(self, setup: Any) -> "Runtime":
-        """A runtime for other parameters, which shares the driver process."""
-
-    def missing_key(self) -> SplitbrainError:
-        """The error for the last observation that lacked a wanted key."""
-
-    def exported(self, input: Input) -> dict[str, Any]:
-        """An input as JSON data, in the form of the driver protocol."""
-
-    def exported_view(self, result: Observation) -> Any:
-        """A view as JSON data."""
-
-    def request(self, id: Id, history: History) -> str:
-        """For an error, the line of a request that repeats these inputs; "" if there is no driver."""
-
-    def explain(self, id: Id, history: History) -> str:
-        """The likely reason why one history gives different results."""
-
-    def finish(self) -> tuple[str, ...]:
-        """Release resources until the next use. Returns what the runs so far have left unexplored."""
+_destination = attrgetter("dst")
 
 
-def in_order(sends: Sequence[Sent]) -> tuple[Sent, ...]:
-    """Only the order of the messages to one destination is behaviour."""
-    return tuple(sorted(sends, key=lambda sent: sent.dst))
+def by_destination(sends: Iterable[Sent]) -> tuple[Sent, ...]:
+    """Sort messages, because only the order of those to one destination is behaviour."""
+    return tuple(sorted(sends, key=_destination))
 
 
-def history_text(history: History) -> str:
-    """The inputs, one on each line."""
+def history_text(history: InputHistory) -> str:
+    """The numbered inputs, each on a new line."""
     return "".join(f"\n    {number}. {input}" for number, input in enumerate(history, 1))
 
 
-def with_inputs(error: CallError, id: Id, history: History) -> CallError:
-    """The failure with the inputs that led to it."""
+def with_inputs(error: CallError, id: Id, history: InputHistory) -> CallError:
+    """A copy of the error that lists the inputs which led to it."""
     return error.copy(f"{error}\n  inputs of {id}:{history_text(history)}")
-
-
-@cache
-def place_of(definition: Callable[..., Any]) -> str:
-    """The file and line of a class or function."""
-    try:
-        return f"{inspect.getfile(definition)}:{inspect.getsourcelines(definition)[1]}"
-    except (OSError, TypeError):
-        return definition.__qualname__

@@ -30,6 +30,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Fold, Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
+from splitbrain.spec.subject import subject_of
 from splitbrain.traces import trace as plain_trace
 from splitbrain.traces.changes import STILL_ON_DISK
 from splitbrain.traces.matching import IN_FLIGHT
@@ -145,7 +146,8 @@ def _claimed(protocol: Protocol, trace: Trace) -> tuple[Property, ...]:
         return ()
     last = trace.steps[-1].action
     if trace.property != MODEL_ERROR or last is None:
-        return select_properties(protocol, [trace.property])
+        [prop] = select_properties(protocol, [trace.property])
+        return (subject_of(protocol).stored_property(prop, trace.reason),)
     if last.kind == "property":
         return select_properties(protocol, [last.name])
     if last.kind != "history":

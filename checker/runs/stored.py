@@ -15,6 +15,7 @@ from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.subject import subject_of
 from splitbrain.traces.matching import is_event, is_outcome
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.schedule import CUT, Schedule
@@ -36,7 +37,8 @@ def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
     if schedule.property in ("", COMING_TO_REST.name):
         return ()
     if schedule.property != MODEL_ERROR:
-        return select_properties(protocol, [schedule.property])
+        [prop] = select_properties(protocol, [schedule.property])
+        return (subject_of(protocol).stored_property(prop, schedule.reason),)
     # If a property or a history fails, the last step names it.
     words = {*re.findall(r"\w+", schedule.steps[-1])}
     known = select_properties(protocol, (), "all")

@@ -82,6 +82,10 @@ class Subject:
         """The property of this name that the subject has without listing it."""
         return None
 
+    def stored_property(self, prop: Property, reason: str) -> Property:
+        """A property as it was defined when a trace with this reason was stored."""
+        return prop
+
     def hunt_scope(
         self, given: Collection[str]
     ) -> tuple[Mapping[str, int], Mapping[str, int]] | None:

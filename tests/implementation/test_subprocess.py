@@ -87,7 +87,7 @@ def test_a_failure_names_the_inputs(adapter, command, fault, message):
 def test_a_hang_is_an_error(adapter, command, monkeypatch):
     # The deadline passes once the driver hangs, however slow the machine is.
     hung = adapter.with_name("pids.hung")
-    monkeypatch.setattr(driver, "POLL", 0.01)
+    monkeypatch.setattr(driver, "POLL_SECONDS", 0.01)
     monkeypatch.setattr(driver, "monotonic", lambda: 2 * HUNG * hung.exists())
     assert command("check", adapter, "--set", "fault=hang") == 75
     printed = " ".join((command.out + command.err).split())

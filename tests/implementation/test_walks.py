@@ -101,7 +101,7 @@ def test_a_driver_that_dies_shows_a_request_that_repeats_it(adapter, command):
 
 def test_a_hang_is_waited_for_once(adapter, command, monkeypatch):
     hung = adapter.with_name("hung")
-    monkeypatch.setattr(driver, "POLL", 0.01)
+    monkeypatch.setattr(driver, "POLL_SECONDS", 0.01)
     monkeypatch.setattr(driver, "monotonic", lambda: 2 * HUNG * hung.exists())
     assert command("check", adapter, *HUNT, "--set", "fault=hang") == 75
     assert "no reply within reply_timeout" in " ".join(command.out.split())

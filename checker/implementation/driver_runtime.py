@@ -1,0 +1,199 @@
+"""Runs the nodes of a `Subprocess` adapter, all in one driver process."""
+
+import inspect
+import json
+import marshal
+import os
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from splitbrain.errors import CallError, ModelError, SplitbrainError, UnsoundError
+from splitbrain.implementation.caches import BoundedCache
+from splitbrain.implementation.cluster import ClusterSetup
+from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.driver import Driver, DriverError, ExitError, HangError
+from splitbrain.implementation.node import Input, InputHistory, Node, Observation, PanicError
+from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
+from splitbrain.implementation.runtime import Runtime
+from splitbrain.spec.values import Id
+from splitbrain.traces.plain import plain
+
+#: How much of an invalid reply an error quotes.
+QUOTED_REPLY_CHARACTERS = 500
+
+
+class _MissingKeyError(UnsoundError, ModelError):
+    """As a ModelError, it passes through the call of a handler unchanged."""
+
+
+class _DriverNode:
+    """The checker's record of a node. The driver can rebuild the real one from its history."""
+
+    def __init__(
+        self,
+        runtime: "DriverRuntime",
+        setup: ClusterSetup,
+        id: Id,
+        needs_key: bool,
+        may_stay_alive: bool,
+    ) -> None:
+        self._runtime = runtime
+        self.setup = setup
+        self.id = id
+        self.needs_key = needs_key
+        self.may_stay_alive = may_stay_alive
+        self.history: list[Input] = []
+
+    def run(self, inputs: Sequence[Input]) -> Observation:
+        self.history += inputs
+        return self._runtime.observe(self, inputs)
+
+
+class DriverRuntime(Runtime):
+    """Starts the driver on first use, and again after it has ended."""
+
+    key_advice = (
+        "The driver's `key` must cover all state of the node and its disk, and `disk` all that"
+        " survives a crash. A request without `continue` must begin with an empty disk."
+    )
+
+    def __init__(self, declarations: Declarations, varies_draws: bool) -> None:
+        super().__init__(declarations, varies_draws)
+        if varies_draws:
+            self.key_advice += " In the run of a hunt, both must cover the random generator too."
+        self._adapter = declarations.adapter
+        self._command = [os.fspath(word) for word in self._adapter.command]
+        self._folder = _command_folder(self._adapter)
+        self._decoder = ReplyDecoder(declarations)
+        self._headers = BoundedCache[str]()
+        self._driver: Driver | None = None
+        #: The nodes that the driver keeps alive: at most one for each id.
+        self._alive: dict[Id, _DriverNode] = {}
+
+    def node(
+        self, setup: ClusterSetup, id: Id, *, needs_key: bool = True, may_stay_alive: bool = False
+    ) -> Node:
+        return _DriverNode(self, setup, id, needs_key, may_stay_alive)
+
+    def missing_key_error(self) -> SplitbrainError:
+        self.close()
+        return _MissingKeyError(
+            f"{self.declarations.location}: the driver's reply lacks `key`, so an exhaustive search"
+            " cannot recognise a state that it has visited: use --search hunt or --search random,"
+            " or add the key"
+        )
+
+    def nondeterminism_advice(self, setup: ClusterSetup, id: Id, history: InputHistory) -> str:
+        return (
+            "The reply must depend only on the request: look for a clock, random numbers, an address"
+            " or the order of a map in it. Add `state` to the reply to see where two keys differ."
+        )
+
+    def exported_input(self, input: Input) -> dict[str, Any]:
+        return dict(json.loads(input.json_text))
+
+    def exported_view(self, observation: Observation) -> Any:
+        return marshal.loads(observation.reported_view)
+
+    def request_text(self, setup: ClusterSetup, id: Id, history: Sequence[Input]) -> str:
+        return f"\n  request: {self._request(setup, id, history)}"
+
+    def close(self) -> None:
+        if self._driver:
+            self._driver.close()
+        self._driver = None
+        self._alive.clear()
+
+    def observe(self, node: _DriverNode, new_inputs: Sequence[Input]) -> Observation:
+        """A node after its history, which ends with the new inputs. Raises CallError."""
+        try:
+            reply = self._decode(node, self._exchange(node, new_inputs))
+        except ReportedPanicError as panic:
+            raise self._panic_error(node, str(panic)) from None
+        except DriverError as error:
+            failure = self._driver_failure(node, error)
+            self.close()
+            raise failure from error
+        except BaseException:
+            # The reply to an interrupted request would be taken for that of the next.
+            self.close()
+            raise
+        if reply.continues:
+            self._alive[node.id] = node
+        return self._decoder.apply_guards(node.setup, node.id, reply.observation)
+
+    def _exchange(self, node: _DriverNode, new_inputs: Sequence[Input]) -> bytes:
+        """Send the shortest request that brings a node up to date, and return the reply."""
+        if self._driver is None or self._driver.owner_pid != os.getpid():
+            self._alive.clear()
+            self._driver = Driver(self._command, self._folder, self.varies_draws)
+        # A driver that has never replied with `continue` may reject both of these members.
+        flags = ""
+        if self._alive and not node.needs_key:
+            flags += ', "key": false'
+        inputs: Sequence[Input] = node.history
+        previous_node = self._alive.pop(node.id, None)
+        if previous_node is node and node.may_stay_alive:
+            flags += ', "continue": true'
+            inputs = new_inputs
+        request = self._request(node.setup, node.id, inputs, flags)
+        return self._driver.ask(request.encode(), self._adapter.reply_timeout)
+
+    def _request(
+        self, setup: ClusterSetup, id: Id, inputs: Sequence[Input], flags: str = ""
+    ) -> str:
+        """Join a request from pieces of JSON, each of which is encoded only once."""
+        header = self._headers.get((setup.cache_key, id))
+        if header is None:
+            header = _request_header(setup, id)
+            self._headers.store((setup.cache_key, id), header, len(header))
+        inputs_text = ", ".join([input.json_text for input in inputs])
+        return f'{header}{flags}, "inputs": [{inputs_text}]}}'
+
+    def _decode(self, node: _DriverNode, line: bytes) -> Reply:
+        try:
+            return self._decoder.decode(node.setup, node.id, line)
+        except (ValueError, TypeError, RecursionError, ModelError) as error:
+            problem = "it is nested too deeply" if isinstance(error, RecursionError) else error
+            quoted = line.decode(errors="replace").strip()[:QUOTED_REPLY_CHARACTERS]
+            raise DriverError(f"gave an invalid reply: {problem}\n  reply: {quoted}") from error
+
+    def _panic_error(self, node: _DriverNode, panic: str) -> PanicError:
+        problem, *other_lines = f"the code panicked: {panic.strip()}".splitlines()
+        details = "".join(f"\n  {line}" for line in other_lines)
+        details += self.request_text(node.setup, node.id, node.history)
+        return PanicError(self.declarations.location, problem, panic, details)
+
+    def _driver_failure(self, node: _DriverNode, error: DriverError) -> CallError:
+        """A panic if one has ended the driver, or else an error with a request that repeats it."""
+        if self._driver and isinstance(error, ExitError):
+            panic = self._driver.panic(self._adapter.panic_pattern)
+            if panic:
+                return self._panic_error(node, panic)
+        problem, *details = f"the driver {shlex.join(self._command)} {error}".split("\n")
+        if self._driver:
+            details += [f"  stderr: {line}" for line in self._driver.stderr().splitlines()]
+        failure = CallError(self.declarations.location, problem)
+        failure.is_hang = isinstance(error, HangError)
+        message = "\n".join([str(failure), *details])
+        return failure.copy(message + self.request_text(node.setup, node.id, node.history))
+
+
+def _request_header(setup: ClusterSetup, id: Id) -> str:
+    """The start of every request for a node: a JSON object without its closing brace."""
+    parameters = {
+        name: None if value is None else plain(value) for name, value in setup.parameters.items()
+    }
+    header = {"id": str(id), "nodes": list(setup.ids), "parameters": parameters}
+    return json.dumps(header).removesuffix("}")
+
+
+def _command_folder(adapter: type) -> Path:
+    """The folder of the file that sets `command`; the current one in an interactive session."""
+    owner = next(cls for cls in adapter.__mro__ if "command" in vars(cls))
+    file = getattr(inspect.getmodule(owner), "__file__", None)
+    if file is None:
+        return Path.cwd()
+    return Path(file).absolute().parent

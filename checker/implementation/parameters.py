@@ -1,0 +1,86 @@
+"""Reads the parameters of an adapter, which are its annotated class attributes with a default."""
+
+from collections.abc import Collection, Mapping
+from typing import Any, ClassVar, get_origin, get_type_hints
+
+import attrs
+
+from splitbrain.errors import ModelError, UsageError
+from splitbrain.spec.knobs import check_value, knobs_of
+from splitbrain.spec.options import Option, option_of
+from splitbrain.spec.protocol import BOUND, Protocol
+
+#: The class of the results of `bound(...)`, `setting(...)` and `option(...)`.
+_Field = type(attrs.field())
+
+
+def parameter_types(adapter: type, error_prefix: str) -> dict[str, Any]:
+    """The type of each parameter, in the order of definition. Raises ModelError."""
+    try:
+        hints = get_type_hints(adapter, include_extras=True)
+    except (NameError, AttributeError, SyntaxError, TypeError) as error:
+        raise ModelError(f"{error_prefix}: cannot resolve an annotation: {error}") from error
+    # An adapter may annotate a member of our base classes, such as `reply_timeout`.
+    base_members: set[str] = set()
+    for cls in adapter.__mro__:
+        if cls.__module__.startswith(__package__):
+            base_members.update(vars(cls))
+    types = {}
+    for name, hint in hints.items():
+        is_class_variable = ClassVar in (hint, get_origin(hint))
+        if hasattr(adapter, name) and name not in base_members and not is_class_variable:
+            types[name] = hint
+    return types
+
+
+def model_field(adapter: type, name: str) -> Any:
+    """The declaration of a parameter in the generated model."""
+    value = getattr(adapter, name)
+    if option := option_of(value):
+        value = option.values[0]
+    if isinstance(value, _Field):
+        return value
+    # A value that overrides `bound(...)` or `setting(...)` keeps that role.
+    for cls in adapter.__mro__:
+        inherited = vars(cls).get(name)
+        if isinstance(inherited, _Field) and not option_of(inherited):
+            return attrs.field(default=value, metadata=inherited.metadata)
+    return value
+
+
+def read_options(adapter: type, parameters: Collection[str]) -> dict[str, Option]:
+    """The parameters that are declared with `option`, in the order of definition."""
+    options = {}
+    for name in (*parameters, *dir(adapter)):
+        option = option_of(getattr(adapter, name, None))
+        if option is None:
+            continue
+        if name not in parameters:
+            raise ModelError(
+                f"{option.location}: {adapter.__name__}.{name} is not a parameter: annotate it, as"
+                f" in {name}: {type(option.values[0]).__name__} = option(...)"
+            )
+        options[name] = option
+    return options
+
+
+def check_option_values(model: type[Protocol], options: Mapping[str, Option]) -> None:
+    """Raise ModelError if an option lists a value that its type does not allow."""
+    knobs = {knob.name: knob for knob in knobs_of(model)}
+    for name, option in options.items():
+        for value in option.values:
+            try:
+                check_value(knobs[name], value)
+            except UsageError as error:
+                raise ModelError(f"{option.location}: the option {error}") from error
+
+
+def default_bounds(model: type[Protocol], options: Collection[str]) -> dict[str, int]:
+    """The defaults of the `bound` parameters that a hunt raises."""
+    bounds = {}
+    for field in attrs.fields(model):
+        if field.name == "nodes" or field.name in options:
+            continue
+        if field.metadata.get(BOUND) and type(field.default) is int:
+            bounds[field.name] = field.default
+    return bounds

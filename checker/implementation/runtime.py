@@ -1,0 +1,69 @@
+"""The interface behind which Python objects and drivers look alike."""
+
+from abc import ABC, abstractmethod
+from typing import Any
+
+from splitbrain.errors import CallError, SplitbrainError
+from splitbrain.implementation.caches import BoundedCache
+from splitbrain.implementation.clients import Clients
+from splitbrain.implementation.cluster import ClusterSetup
+from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.node import Input, InputHistory, Node, Observation
+from splitbrain.spec.values import Id
+
+
+class Runtime(ABC):
+    """Creates the nodes of one adapter.
+
+    All models of a hunt share one runtime, whatever their parameters. They therefore share its
+    caches and its driver process.
+    """
+
+    #: Tells the user how to repair an incomplete state key.
+    key_advice: str
+
+    def __init__(self, declarations: Declarations, varies_draws: bool) -> None:
+        """varies_draws: whether `Harness.random` is "varied"."""
+        self.declarations = declarations
+        self.varies_draws = varies_draws
+        self.clients = Clients(declarations.clients)
+        #: The steps that have failed. The engine repeats a failed call to find its trace, and must
+        #: not wait again for a driver that hangs.
+        self.failures = BoundedCache[CallError]()
+
+    @abstractmethod
+    def node(
+        self, setup: ClusterSetup, id: Id, *, needs_key: bool = True, may_stay_alive: bool = False
+    ) -> Node:
+        """A new node.
+
+        needs_key: whether its observations should have state keys, which are slow to compute.
+        may_stay_alive: whether a driver may keep it between requests, instead of rebuilding it.
+        """
+
+    @abstractmethod
+    def missing_key_error(self) -> SplitbrainError:
+        """The error for the last observation that lacked a needed key."""
+
+    @abstractmethod
+    def nondeterminism_advice(self, setup: ClusterSetup, id: Id, history: InputHistory) -> str:
+        """The likely reason why one history gives different results."""
+
+    @abstractmethod
+    def exported_input(self, input: Input) -> dict[str, Any]:
+        """An input as JSON data, in the form of the driver protocol."""
+
+    @abstractmethod
+    def exported_view(self, observation: Observation) -> Any:
+        """A view as JSON data."""
+
+    def request_text(self, setup: ClusterSetup, id: Id, history: InputHistory) -> str:
+        """A line for an error message, with the request that repeats these inputs on a driver."""
+        return ""
+
+    def unexplored(self) -> tuple[str, ...]:
+        """The behaviours of this particular code that a complete search has not covered."""
+        return ()
+
+    def close(self) -> None:  # noqa: B027 (only a driver has something to release)
+        """Release resources. The runtime can still be used afterwards."""
