@@ -6,6 +6,7 @@ import os
 import runpy
 import shutil
 import sys
+from contextlib import closing
 from pathlib import Path
 
 import psutil
@@ -13,6 +14,7 @@ import pytest
 
 from splitbrain.checks import hunting
 from splitbrain.implementation import driver
+from splitbrain.implementation.subject import RealCode
 from splitbrain.search.repeating import TRIES
 from tests.support.places import ROOT
 from tests.support.processes import HUNG, assert_ended
@@ -111,7 +113,15 @@ def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, mon
 
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("fault", ["fall", "panic"])
-def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, fault):
+def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fault):
+    confirm = RealCode.confirm
+
+    def confirm_and_relaunch(subject, *arguments, **keywords):
+        # The driver learns from its next launch that shortening has begun.
+        with closing(subject):
+            return confirm(subject, *arguments, **keywords)
+
+    monkeypatch.setattr(RealCode, "confirm", confirm_and_relaunch)
     launch = {"fall": 2, "panic": 4}[fault]
     assert hunt(f"--out={tmp_path}/run.jsonl", bug=fault, lapse=fault, launch=launch) == 12
     assert (tmp_path / "chances").exists()
