@@ -42,7 +42,7 @@ def found(report: Report) -> tuple[object, ...]:
 @pytest.fixture
 def early(monkeypatch):
     """Hunt beside a small search, as if it had no end in sight."""
-    monkeypatch.setattr(portfolio, "FIRST", 50)
+    monkeypatch.setattr(portfolio, "MIN_STATES", 50)
     monkeypatch.setattr(portfolio, "STATES_PER_STEP", 0.01)
     monkeypatch.setattr(portfolio, "projected", lambda totals: float("inf"))
 
