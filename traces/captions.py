@@ -22,15 +22,19 @@ from splitbrain.traces.picture import (
 from splitbrain.traces.story import Story
 from splitbrain.traces.trace import TableCell, TableRow
 
-_SIZE, _PADDING = 9.5, 6.0
+_SIZE = 9.5
+_PADDING = 6.0
 #: Equal log entries have the same colour.
 _ENTRY_COLORS = ("#d8ecd0", "#d3e4f7", "#fbf0c4", "#e6daf2", "#d0eeee", "#e8e2d6")
 
 
 def head(story: Story, page_width: float) -> tuple[Label, ...]:
     """The claim, the model and its scope."""
-    canvas, y, width = Canvas(), MARGIN, page_width - 2 * MARGIN
-    claim, color = summary.headline(story), _color(story)
+    canvas = Canvas()
+    y = MARGIN
+    width = page_width - 2 * MARGIN
+    claim = summary.headline(story)
+    color = _color(story)
     y = canvas.paragraph("head", claim or story.title, (MARGIN, y, width), 15, color, bold=True)
     if claim:
         y = canvas.paragraph("head", summary.expectation(story), (MARGIN, y + 2, width), 11)
@@ -89,11 +93,13 @@ def _draw_table(
     entries = dict.fromkeys(c.text for row in rows if row.is_entry for c in row.cells if c.text)
     fills = dict(zip(entries, _ENTRY_COLORS, strict=False))
     for row, cells in zip(rows, grid, strict=True):
-        is_head, bottom = row is rows[0], y + 16
+        is_head = row is rows[0]
+        bottom = y + 16
         for cell, x, size in zip(cells, lefts, widths, strict=False):
-            text = cell.text or "missing" * cell.marked
+            text = cell.text or ("missing" if cell.marked else "")
             box = (x + _PADDING, y + 4, size - 2 * _PADDING)
-            ink, bold = color if cell.marked else INK, is_head or cell.marked
+            ink = color if cell.marked else INK
+            bold = is_head or cell.marked
             bottom = max(bottom, canvas.paragraph("table", text, box, _SIZE, ink, bold))
         height = bottom + 4 - y
         for cell, x, size in zip(cells[1:], lefts[1:], widths[1:], strict=False):

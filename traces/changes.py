@@ -34,7 +34,8 @@ def known(text: str, head: str = "") -> str:
 
 def _fields(prefix: str, before: Mapping[str, Any], after: Mapping[str, Any]) -> Iterator[str]:
     for name in [*before, *(name for name in after if name not in before)]:
-        old, new = before.get(name, NOTHING), after.get(name, NOTHING)
+        old = before.get(name, NOTHING)
+        new = after.get(name, NOTHING)
         if old != new:
             yield from _change(f"{prefix}{name}", old, new)
 
@@ -51,7 +52,8 @@ def _change(name: str, old: Any, new: Any) -> Iterator[str]:
     if is_record(old) and is_record(new) and old["type"] == new["type"]:
         yield from _fields(f"{name}.", old, new)
         return
-    before, after = _entries(old), _entries(new)
+    before = _entries(old)
+    after = _entries(new)
     if before is not None and after is not None and before.keys() & after.keys():
         for key in [*before, *(key for key in after if key not in before)]:
             if key not in after:
@@ -100,14 +102,16 @@ def _entries(data: Any) -> dict[str, Any] | None:
 def _difference(old: Any, new: Any) -> str:
     """The changed items of a collection: `removed n2, added n3`; empty if that would mislead."""
     if "#set" in _keys(old) & _keys(new):
-        before, after = old["#set"], new["#set"]
+        before = old["#set"]
+        after = new["#set"]
         left = [item for item in before if item not in after]
         joined = [item for item in after if item not in before]
         if len(left) == len(before) and joined and left:
             return ""  # another set altogether
         parts = (("removed", left), ("added", joined))
         return ", ".join(f"{verb} {', '.join(map(short, items))}" for verb, items in parts if items)
-    before, after = _sequence(old), _sequence(new)
+    before = _sequence(old)
+    after = _sequence(new)
     if before is None or after is None or len(before) == len(after):
         return ""  # of equally many items, the places matter
     return _edits([*map(short, before)], [*map(short, after)])
@@ -117,7 +121,8 @@ def _edits(before: list[str], after: list[str]) -> str:
     """The removals and insertions between two sequences; empty if an item moves or none stays."""
     # A common prefix is kept even if a longer match exists: a log is truncated at its end.
     kept = len([*takewhile(lambda pair: pair[0] == pair[1], zip(before, after, strict=False))])
-    before, after = before[kept:], after[kept:]
+    before = before[kept:]
+    after = after[kept:]
     removed: list[str] = []
     added: list[str] = []
     parts = []
@@ -132,7 +137,9 @@ def _edits(before: list[str], after: list[str]) -> str:
             parts.append(place)
     if {*removed} & {*added} or (removed and added and not kept):
         return ""
-    return ", ".join([f"removed {', '.join(removed)}"] * bool(removed) + parts)
+    if removed:
+        parts.insert(0, f"removed {', '.join(removed)}")
+    return ", ".join(parts)
 
 
 def _sequence(data: Any) -> list[Any] | None:

@@ -58,7 +58,8 @@ def _line(page: graphviz.Digraph, line: Line, picture: Picture) -> None:
         "style": line.dash,
     }
     if line.head:
-        (x, y), (from_x, from_y) = points[-1], points[-2]
+        x, y = points[-1]
+        from_x, from_y = points[-2]
         length = ((x - from_x) ** 2 + (y - from_y) ** 2) ** 0.5
         tip = f"e,{_place((x, y), picture)} "
         points[-1] = (x - HEAD * (x - from_x) / length, y - HEAD * (y - from_y) / length)

@@ -144,15 +144,18 @@ class _Artist(Canvas):
 
     def _operations(self) -> None:
         for operation, bar in zip(self.story.operations, self.layout.operations, strict=True):
-            start, end = bar.y - 3, self.layout.foot
+            start = bar.y - 3
+            end = self.layout.foot
             dash: Dash = "dotted"
             if operation.returned is not None:
-                end, dash = self.layout.rows[operation.returned].dot + 3, "solid"
+                end = self.layout.rows[operation.returned].dot + 3
+                dash = "solid"
                 self.lines.append(
                     Line("operation", ((bar.x - 7, end), (bar.x + 7, end)), PURPLE, 2)
                 )
             self.lines.append(Line("operation", ((bar.x, start), (bar.x, end)), PURPLE, 3, dash))
-            left, top = bar.x - tag_width(bar.lines) / 2, start - tag_height(bar.lines)
+            left = bar.x - tag_width(bar.lines) / 2
+            top = start - tag_height(bar.lines)
             self._tag(bar.lines, left, top, calm=True)
 
     def _lifelines(self) -> None:
@@ -182,7 +185,8 @@ class _Artist(Canvas):
 
     def hover(self, state: Span) -> Hover:
         """The lifeline tells all fields of the process for as long as they stay as they are."""
-        top, bottom = self._from(state.first), self._after(state.last)
+        top = self._from(state.first)
+        bottom = self._after(state.last)
         when = f"after step {state.first}" if state.first else "at the start"
         text = f"{printable(state.lane)} {when}\n{state.label}"
         x = self.layout.columns[state.lane].x - TEXT_OFFSET
@@ -274,7 +278,8 @@ class _Artist(Canvas):
     def _tip(self, lane: str, row: int, x: float) -> Point:
         """Where an arrow from `x` touches the dot, or the ring around it: on the upper edge, above
         the text."""
-        target, dot = self.layout.columns[lane].x, self.layout.rows[row].dot
+        target = self.layout.columns[lane].x
+        dot = self.layout.rows[row].dot
         ringed = lane in self.story.culprits and dot == self.layout.ring
         side, up = (6.5, 11.0) if ringed else (3.5, 5.5)
         return target + (side if x > target else -side), dot - up
@@ -338,7 +343,8 @@ class _Artist(Canvas):
 
     def _marks(self) -> None:
         for cell in (cell for cell in self.story.cells if cell.row in self.visible):
-            x, row = self.layout.columns[cell.lane].x, self.layout.rows[cell.row]
+            x = self.layout.columns[cell.lane].x
+            row = self.layout.rows[cell.row]
             y = row.dot if cell.row else self._top() + 8
             if cell.sent and cell.mark is not None:
                 self.lines.append(Line("stem", ((x, y), (x, row.bottom)), INK, 2.4))
@@ -356,7 +362,8 @@ class _Artist(Canvas):
                 y += tag_height(lines) + 4
 
     def _tag(self, lines: tuple[str, ...], left: float, y: float, calm: bool = False) -> None:
-        width, height = tag_width(lines), tag_height(lines)
+        width = tag_width(lines)
+        height = tag_height(lines)
         middle = (left + width / 2, y + height / 2)
         fill, stroke, color = (WHITE, GREY, CODE) if calm else (PALE_RED, RED, RED)
         self.shapes.append(Shape("tag", "box", *middle, width, height, fill, stroke))
@@ -366,7 +373,8 @@ class _Artist(Canvas):
 
     def _tag_left(self, banner: Banner, width: float) -> float:
         """A tag stands on its wall, or beside the message that it speaks of."""
-        low, high = MARGIN + GUTTER, self.layout.right - width
+        low = MARGIN + GUTTER
+        high = self.layout.right - width
         if banner.kind == "trap":
             # Right of the last lane no message flies.
             return high
@@ -399,7 +407,9 @@ class _Artist(Canvas):
         for (lane, number), block in self.layout.blocks.items():
             x = self.layout.columns[lane].x + TEXT_OFFSET
             y = self.layout.rows[number].text
-            for line in block if number in self.visible else ():
+            if number not in self.visible:
+                continue
+            for line in block:
                 if line.pill:
                     middle = (x + line.width / 2, y + line.height / 2)
                     size = (line.width, line.height - 1.5)

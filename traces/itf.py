@@ -227,7 +227,8 @@ def _trace(document: Node) -> Trace:
 
 
 def _read_operation(node: Node, last: int) -> ClientOperation:
-    called, returned = node.at("called").step(0, last), node.maybe("returned")
+    called = node.at("called").step(0, last)
+    returned = node.maybe("returned")
     end = None if returned is None else returned.step(called, last)
     return ClientOperation(node.at("node").string(), node.at("text").string(), called, end)
 
@@ -266,7 +267,8 @@ def _read_step(node: Node, index: int, lanes: tuple[str, ...]) -> Step:
         leads={key: value.string() for key, value in node.at("leads").mapping(lanes)},
         extra=node.at("extra").record(),
     )
-    choice, unseen = meta.maybe("choice"), meta.maybe("unseen")
+    choice = meta.maybe("choice")
+    unseen = meta.maybe("unseen")
     return Step(
         None if action is None else _read_action(action, lanes),
         state,
@@ -287,8 +289,10 @@ def _read_action(node: Node, lanes: tuple[str, ...]) -> Action:
         child = node.maybe(key)
         return None if child is None else child.name(lanes)
 
-    envelope, sends = node.maybe("envelope"), node.maybe("sends")
-    reads, pairs = node.maybe("reads"), node.maybe("pairs")
+    envelope = node.maybe("envelope")
+    sends = node.maybe("sends")
+    reads = node.maybe("reads")
+    pairs = node.maybe("pairs")
     note, label, abstract = map(node.maybe, ("note", "label", "action"))
     return Action(
         kind=node.at("kind").string(),

@@ -7,7 +7,8 @@ from splitbrain.traces.errors import TraceError
 from splitbrain.traces.plain import NOTHING
 from splitbrain.traces.trace import Trace
 
-SUFFIX, VERSION = ".jsonl", 1
+SUFFIX = ".jsonl"
+VERSION = 1
 
 
 def dump(trace: Trace, target: Path) -> bytes:

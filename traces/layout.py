@@ -294,7 +294,8 @@ def _rows(
     heights: dict[int, float] = {}
     for (_, row), block in blocks.items():
         heights[row] = max(heights.get(row, 0.0), sum(line.height for line in block))
-    rows, links = [], []
+    rows = []
+    links = []
     y += _QUIET_GAP
     for row in range(story.rows):
         start = y
@@ -311,7 +312,8 @@ def _rows(
         if row in heights:
             # Below a tag there is room for the ring around the dot.
             y += 6 if row in tags else 0
-            text, dot = y, y + 5
+            text = y
+            dot = y + 5
             y += max(heights[row], 12.0)
         y = max(y, dot + 2)
         rows.append(Row(start, dot, text, y))

@@ -22,7 +22,9 @@ from splitbrain.traces.picture import (
 )
 from splitbrain.traces.story import Story
 
-_SAMPLE, _SIZE, _ROW = 24.0, 8.5, 17.0
+_SAMPLE = 24.0
+_SIZE = 8.5
+_ROW = 17.0
 _MEANINGS = {
     "dot": "event, with its reason (brown) and changes (old → new)",
     "arrow": "message (→ sent to, ← received from)",
@@ -106,11 +108,13 @@ def _marks(story: Story) -> Iterator[str | None]:
 
 def draw_legend(canvas: Canvas, story: Story, y: float, width: float) -> float:
     """Draw the legend from `y` on, and return its lower edge."""
-    samples, x = Canvas(), MARGIN
+    samples = Canvas()
+    x = MARGIN
     for mark in used_marks(story):
         size = lettering.width(_MEANINGS[mark], _SIZE) + 1
         if x + _SAMPLE + 5 + size > MARGIN + width:
-            x, y = MARGIN, y + _ROW
+            x = MARGIN
+            y += _ROW
         _sample(samples, mark, x, y + 6)
         canvas.paragraph("legend", _MEANINGS[mark], (x + _SAMPLE + 5, y, size), _SIZE, SLATE)
         x += _SAMPLE + size + 16

@@ -3,8 +3,10 @@
 import re
 import textwrap
 
-#: Text between two commas, or in brackets, is broken only if it is longer than this.
-_WHOLE, _WHOLE_BRACKETS = 44, 24
+#: Text between two commas is broken only if it is longer than this.
+_WHOLE = 44
+#: Text in brackets is broken only if it is longer than this.
+_WHOLE_BRACKETS = 24
 #: A blank at which no line is broken.
 _FIRM = "\xa0"
 

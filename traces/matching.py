@@ -90,17 +90,21 @@ def _narrow(data: Any, text: str) -> Any:
 
 def _outline(text: str) -> str:
     """The text with everything inside brackets replaced by underscores."""
-    depth, characters = 0, []
+    depth = 0
+    characters = []
     for character in text:
-        depth = max(0, depth - (character in ")]}"))
+        if character in ")]}" and depth > 0:
+            depth -= 1
         characters.append("_" if depth else character)
-        depth += character in "([{"
+        if character in "([{":
+            depth += 1
     return "".join(characters)
 
 
 def _split(text: str, separator: str) -> list[str]:
     """Split at the separators outside brackets."""
-    parts, start = [], 0
+    parts = []
+    start = 0
     for part in _outline(text).split(separator):
         parts.append(text[start : start + len(part)])
         start += len(part) + len(separator)

@@ -21,7 +21,8 @@ def to_mermaid(trace: Trace) -> str:
     ids = {lane: f"p{number}" for number, lane in enumerate(content.lanes, 1)}
     everyone = f"Note over p1,p{len(ids)}: "
     lines = [f"participant {id} as {_text(lane)}" for lane, id in ids.items()]
-    claim, deciding = summary.headline(content), content.deciding()
+    claim = summary.headline(content)
+    deciding = content.deciding()
     expected = summary.expectation(content) if claim else ""
     lines.append(everyone + _text(claim, expected, content.title, *content.settings))
     for row in range(content.rows):
@@ -52,7 +53,7 @@ def _closing_notes(content: Story) -> Iterator[list[str]]:
         rows = (
             f"{row.name}: "
             + " | ".join(
-                f"{lane} = {cell.text or 'missing'}{mark * cell.marked}"
+                f"{lane} = {cell.text or 'missing'}{mark if cell.marked else ''}"
                 for lane, cell in zip(table.columns, row.cells, strict=True)
                 if cell.text or cell.marked
             )
@@ -64,7 +65,8 @@ def _closing_notes(content: Story) -> Iterator[list[str]]:
 def _step(content: Story, ids: Mapping[str, str], row: int) -> Iterator[str]:
     for flight in content.flights:
         if flight.ended == row and flight.fate != "again":
-            envelope, arrow = flight.envelope, "->>" if flight.fate == "delivered" else "--x"
+            envelope = flight.envelope
+            arrow = "->>" if flight.fate == "delivered" else "--x"
             text = _text(short(envelope.message), f"sent in step {flight.sent}")
             yield f"{ids[envelope.src]}{arrow}{ids[envelope.dst]}: {text}"
     for read in content.reads:

@@ -132,7 +132,8 @@ def differences(stored: State, now: State) -> list[str]:
         *stored.processes,
         *(lane for lane in now.processes if lane not in stored.processes),
     ]:
-        old, new = stored.processes.get(lane, {}), now.processes.get(lane, {})
+        old = stored.processes.get(lane, {})
+        new = now.processes.get(lane, {})
         if lane in stored.processes and lane in now.processes:
             old, new = _shared(old, new), _shared(new, old)
         lines += _fields(f"{lane}.", old, new)
@@ -144,7 +145,8 @@ def differences(stored: State, now: State) -> list[str]:
     if not _same_messages(stored.network, now.network):
         lines.append(f"network: stored {_envelopes(stored.network)}, now {_envelopes(now.network)}")
     for name in ("down", "paused", "blocked"):
-        old_names, new_names = getattr(stored, name), getattr(now, name)
+        old_names = getattr(stored, name)
+        new_names = getattr(now, name)
         if old_names != new_names:
             lines.append(f"{name}: stored {_names(old_names)}, now {_names(new_names)}")
     return lines

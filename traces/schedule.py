@@ -193,7 +193,8 @@ def _toml(head: Mapping[str, Any]) -> str:
 
 def read(path: Path | str) -> Schedule | Trace:
     """Read a file with a schedule, or with a trace in the Informal Trace Format, which is JSON."""
-    text, name = read_text(path), str(path)
+    text = read_text(path)
+    name = str(path)
     return itf.load(text, name) if text.lstrip()[:1] in ("{", "[") else load(text, name)
 
 

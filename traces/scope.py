@@ -79,7 +79,9 @@ def _faults(scope: Mapping[str, Any]) -> str:
     unlimited: list[str] = []
     for name, plural in _BUDGETS.items():
         # A budget is a number, or has the form `client=1,server=unlimited`.
-        for share in str(scope[name]).split(",") if scope.get(name) else ():
+        if not scope.get(name):
+            continue
+        for share in str(scope[name]).split(","):
             owner, _, number = share.rpartition("=")
             words = amount(number, plural) + (f" of {owner}" if owner else "")
             (unlimited if number == "unlimited" else limited).append(words)

@@ -26,7 +26,9 @@ def steps_list(told: Story, trace: Trace, width: int) -> Text:
 
     `>` marks the decisive steps, and `↻` those that repeat forever.
     """
-    digits, deciding, repeated = len(str(told.rows - 1)), told.deciding(), told.repeated()
+    digits = len(str(told.rows - 1))
+    deciding = told.deciding()
+    repeated = told.repeated()
     result = Text()
     for row in range(told.rows):
         lines = list(_step(told, row) if row else _start(told, trace))

@@ -172,7 +172,8 @@ class Story:
         if self.trap is None:
             return ""
         since = f"after step {self.trap.first}" if self.trap.first else "from the start"
-        rows, last = self.repeated(), self.rows - 1
+        rows = self.repeated()
+        last = self.rows - 1
         if self.trap.bounds:
             names = ", ".join(self.trap.bounds)
             return f"possibly unreachable {since}; the trace ends at the limit of {names}"
@@ -300,7 +301,8 @@ def _reads(trace: Trace) -> tuple[Read, ...]:
 def _banners(
     trace: Trace, lanes: tuple[str, ...], blocked: list[frozenset[Pair]]
 ) -> tuple[Banner, ...]:
-    banners, actions = [], with_senders(trace)
+    banners = []
+    actions = with_senders(trace)
     for row in range(len(trace.steps)):
         action = actions.get(row)
         if action and action.process is None and action.action:
@@ -359,7 +361,8 @@ def _cell(
 ) -> Cell | None:
     """ways: the messages that the lane sends. arrived: the message that it receives."""
     step = trace.steps[row]
-    before, after = trace.steps[row - 1].state if row else None, step.state
+    before = trace.steps[row - 1].state if row else None
+    after = step.state
     action = step.action if step.action and step.action.process == lane else None
     leads = after.leads.get(lane)
     begins = leads is not None and (before is None or before.leads.get(lane) != leads)
@@ -418,7 +421,8 @@ def _shown(every: tuple[str, ...], unseen: list[str]) -> tuple[str, ...]:
     prefixes = tuple(name + end for name in unseen for end in ":[")
     kept = [change for change in every if not change.startswith(prefixes)]
     omitted = len(every) - len(kept)
-    return (*kept, f"+ {omitted} {'more ' * bool(kept)}changes") if omitted > 1 else every
+    noun = "more changes" if kept else "changes"
+    return (*kept, f"+ {omitted} {noun}") if omitted > 1 else every
 
 
 def _title(action: Action) -> str:

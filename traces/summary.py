@@ -81,7 +81,8 @@ def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, st
             for way in story.flights:
                 if (way.ended, way.fate) == (row, "delivered"):
                     event = f"{actor.lane} receives {actor.title} from {way.envelope.src}"
-                    event += f", sent in step {way.sent}" * bool(way.sent)
+                    if way.sent:
+                        event += f", sent in step {way.sent}"
             event += f" ({actor.note})" if actor.note else ""
         reasons = [
             text if actor and lane == actor.lane else f"{lane} {text}"
@@ -100,9 +101,9 @@ def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, st
 def untested_faults(story: Story) -> str:
     """A remark on the faults that may be decisive too."""
     steps = story.explanation.untested
-    return f"Not determined whether the run needs {amount(len(steps), 'other faults')}." * bool(
-        steps
-    )
+    if not steps:
+        return ""
+    return f"Not determined whether the run needs {amount(len(steps), 'other faults')}."
 
 
 def final_table(story: Story) -> FinalTable | None:
@@ -115,7 +116,8 @@ def final_table(story: Story) -> FinalTable | None:
         if story.recovery.stage == SURVIVE:
             title = "State at the panic"
         return FinalTable(title, tuple(views), tuple(rows))
-    found, last = story.explanation, story.rows - 1
+    found = story.explanation
+    last = story.rows - 1
     if not found.rows:
         return None
     order = {lane: found.columns.index(lane) for lane in story.lanes if lane in found.columns}

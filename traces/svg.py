@@ -12,7 +12,8 @@ _MONO = "'DejaVu Sans Mono', 'Liberation Mono', Menlo, Consolas, monospace"
 
 def to_svg(picture: Picture) -> str:
     """The source of an SVG file."""
-    width, height = number(picture.width), number(picture.height)
+    width = number(picture.width)
+    height = number(picture.height)
     parts = [
         *([_element("title", {}, picture.title)] if picture.title else []),
         _element("rect", {"width": width, "height": height, "fill": "#ffffff"}),
@@ -34,7 +35,8 @@ def _element(tag: str, attributes: dict[str, str], text: str = "") -> str:
 def _line(line: Line) -> Iterator[str]:
     points = list(line.points)
     if line.head:
-        (x, y), (from_x, from_y) = points[-1], points[-2]
+        x, y = points[-1]
+        from_x, from_y = points[-2]
         length = ((x - from_x) ** 2 + (y - from_y) ** 2) ** 0.5
         along = ((x - from_x) / length, (y - from_y) / length)
         base = (x - HEAD * along[0], y - HEAD * along[1])

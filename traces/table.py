@@ -18,7 +18,8 @@ def steps_table(told: Story, trace: Trace) -> Table:
         guilty = lane in told.culprits
         table.add_column(Text(lane, style="bold red" if guilty else "bold"), overflow="fold")
     cells = {(cell.lane, cell.row): cell for cell in told.cells}
-    deciding, repeated = told.deciding(), told.repeated()
+    deciding = told.deciding()
+    repeated = told.repeated()
     for row in range(told.rows):
         number = Text(f"↻ {row}" if row in repeated else str(row))
         if row in deciding:

@@ -32,7 +32,8 @@ class Steps:
         self._trace = with_roles(trace)
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        told, width = story(self._trace), options.max_width
+        told = story(self._trace)
+        width = options.max_width
         if width - _ACTION >= _LEAST_COLUMN * len(told.lanes):
             yield steps_table(told, self._trace)
         else:
@@ -64,7 +65,8 @@ def _operations(told: Story) -> Iterator[Text]:
     if steps:
         yield Text("client operations:", style="bold")
     for operation in told.operations:
-        start, width = 3 * steps.index(operation.called), 3 * len(steps)
+        start = 3 * steps.index(operation.called)
+        width = 3 * len(steps)
         if operation.returned is None:
             bar = "[".ljust(width - start, ".")
         else:

@@ -20,7 +20,8 @@ def trap_lines(story: Story, layout: Layout) -> tuple[Line, ...]:
                 lines.append(Line("trap", ends, RED, 1.2, "dashed"))
     if repeated := story.repeated():
         # They may be the same step.
-        end, begin = layout.rows[-1].dot + 4, layout.rows[repeated[0]].dot - 4
+        end = layout.rows[-1].dot + 4
+        begin = layout.rows[repeated[0]].dot - 4
         aside = MARGIN - _ASIDE
         points = ((MARGIN, end), (aside, end), (aside, begin), (MARGIN, begin))
         lines.append(Line("loop", points, INK, 1.6, head=True))

@@ -14,7 +14,10 @@ from splitbrain.traces.characters import printable
 #: Background colours. Every cell also has its verdict as text.
 _FILLS = {"holds": "#c7ecd0", "violated": "#ffc1bd", "invalid": "#e6e6e6"}
 _OPEN = "#fff1b0"
-_CHARACTER, _PADDING, _ROW, _LINE = 8, 12, 30, 18
+_CHARACTER = 8
+_PADDING = 12
+_ROW = 30
+_LINE = 18
 
 
 @frozen
@@ -86,13 +89,16 @@ class Grid:
         root.attrib |= {"font-family": "monospace", "font-size": "13"}
         _element(root, "rect", width=width, height=height, fill="white")
         _element(root, "text", printable(self.model), x=_PADDING, y=20, font_weight="bold")
-        points, labels = iter(self.points), max(len(self.axes) - 1, 1)
+        points = iter(self.points)
+        labels = max(len(self.axes) - 1, 1)
         for number, row in enumerate(matrix):
             for column, text in enumerate(row):
-                x, y = _PADDING + sum(widths[:column]), (number + 1) * _ROW
+                x = _PADDING + sum(widths[:column])
+                y = (number + 1) * _ROW
                 cell = _element(root, "g")
                 if number and column >= labels:
-                    point, fill = next(points), _FILLS.get(text, _OPEN)
+                    point = next(points)
+                    fill = _FILLS.get(text, _OPEN)
                     _element(cell, "title", printable(point.property or point.reason or text))
                     _element(
                         cell, "rect", x=x, y=y, width=widths[column] - 2, height=_ROW - 2, fill=fill

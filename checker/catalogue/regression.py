@@ -107,8 +107,10 @@ def _bug(catalogue: Catalogue, row: Bug) -> dict[str, Any]:
     broken = _searched(check(plan_of_bug(catalogue.model, row)))
     control = _searched(check(plan_of_bug(catalogue.model, row, control=True)))
     found: dict[str, Any] = {}
-    wrong, trace = [], ""
-    (result,), (held,) = broken.results, control.results
+    wrong = []
+    trace = ""
+    (result,) = broken.results
+    (held,) = control.results
     if result.verdict is Verdict.VIOLATED and result.run is not None:
         found["depth"] = len(result.run) - 1
         trace = dump(record(broken, result))
@@ -140,17 +142,17 @@ def _stored(catalogue: Catalogue, row: Bug) -> tuple[str, ...]:
             f"no counterexample is stored at {path}: run splitbrain bless {catalogue.full_name(row)}",
         )
     try:
-        schedule, plan = read_trace(path), plan_of_bug(catalogue.model, row)
+        schedule = read_trace(path)
+        plan = plan_of_bug(catalogue.model, row)
         # A file may have moved since; its class has the same name.
         if schedule.model.rpartition(":")[2] != plan.model.name.rpartition(":")[2]:
             return (f"{path.name} is a trace of {schedule.model}, not of {plan.model.name}",)
         if isinstance(schedule, Schedule):
-            made, outcome = plan_of(schedule, plan.model), rerun(schedule, plan.model).outcome
+            made = plan_of(schedule, plan.model)
+            outcome = rerun(schedule, plan.model).outcome
         else:
-            made, outcome = (
-                recording.plan_of(schedule, plan.model),
-                recording.replayed(schedule, plan.model),
-            )
+            made = recording.plan_of(schedule, plan.model)
+            outcome = recording.replayed(schedule, plan.model)
     except (TraceError, UsageError) as error:
         return (f"{path.name}: {error}",)
     if not outcome.ok:

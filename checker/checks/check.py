@@ -46,8 +46,11 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     Raises UsageError or UnsoundError if the planner refuses the options, and UnsoundError if symmetry
     reduction was requested for an asymmetric model.
     """
-    schedule, begun = plan_searches(plan), monotonic() if begun is None else begun
-    waiting, dropped, reports = schedule.searches, schedule.dropped, list[Report]()
+    schedule = plan_searches(plan)
+    begun = monotonic() if begun is None else begun
+    waiting = schedule.searches
+    dropped = schedule.dropped
+    reports = list[Report]()
     while waiting and not (reports and _ends_check(reports[-1])):
         try:
             reports.append(_check(plan, waiting[0], progress, begun))
@@ -82,7 +85,8 @@ def _ends_check(report: Report) -> bool:
 
 
 def _task(plan: Plan, search: PlannedSearch, progress: Progress | None, begun: float) -> Task:
-    system, request = plan.system(), plan.request
+    system = plan.system()
+    request = plan.request
     spread = spread_of(plan.protocol) if EPOCH_SHIFT in search.reductions else None
     if spread:
         system.bound_spread(*spread)
@@ -107,12 +111,14 @@ def _check(plan: Plan, search: PlannedSearch, progress: Progress | None, begun: 
     """Run and confirm one search of a plan."""
     plan = search.narrow(plan)
     task = _task(plan, search, progress, begun)
-    system, kind = task.system, kind_of(plan)
+    system = task.system
+    kind = kind_of(plan)
     with task.watchdog:
         found = _search(plan, task)
         # A search may add properties, such as one for each panic.
         plan = attrs.evolve(plan, properties=found.monitor.properties)
-        searched, limits = monotonic(), system.model_cache.limits_reached()
+        searched = monotonic()
+        limits = system.model_cache.limits_reached()
         confirmed = confirm(plan, task, found)
         notes = (*confirm_subject(system, found, confirmed), *_fault_notes(system))
     notes += (*plan.notes, *found.exploration.notes)

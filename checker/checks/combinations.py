@@ -15,12 +15,16 @@ from splitbrain.search.request import (
     SYMMETRY,
 )
 
-BFS, DFS = "--search bfs", "--search dfs"
+BFS = "--search bfs"
+DFS = "--search dfs"
 WALKS = RANDOM, HUNT = "--search random", "--search hunt"
 STORED = CHECKPOINT, SPILL, CLUSTER = "--checkpoint", "--spill", "--cluster"
-#: The first is a subject without the capability `has_plain_states`.
-OPAQUE_STATES, EPOCH = "an implementation", "a model with Epoch"
-LIVENESS, RECOVERABILITY, REACHABILITY = "liveness", "recoverability", "reachability"
+#: A subject without the capability `has_plain_states`.
+OPAQUE_STATES = "an implementation"
+EPOCH = "a model with Epoch"
+LIVENESS = "liveness"
+RECOVERABILITY = "recoverability"
+REACHABILITY = "reachability"
 RECOVERY_PHASE = "--property recovers"
 REFINEMENT = "refinement"
 ACTIONS = "a property that reads actions"

@@ -19,8 +19,10 @@ from splitbrain.table.native.kernel import reload_kernels
 
 T = TypeVar("T")
 
-#: CPU seconds on drafts after which kernels are optimised: of one search, and of earlier processes.
-ONE_SEARCH, ALL_SEARCHES = 3.0, 12.0
+#: Kernels are optimised once one search has spent this many CPU seconds on drafts.
+ONE_SEARCH = 3.0
+#: Kernels are also optimised once earlier processes have spent this many CPU seconds on drafts.
+ALL_SEARCHES = 12.0
 #: A search with a shorter time limit never stops for the optimiser.
 LEAST_LIMIT = 30.0
 
@@ -76,14 +78,17 @@ def search_and_optimise(task: Task, search: Callable[[Task], T]) -> tuple[T, flo
     """
     if cache.compiled(task.code):
         return search(task), 0.0
-    begun, limit, waited = process_time(), task.request.limits.seconds, 0.0
+    begun = process_time()
+    limit = task.request.limits.seconds
+    waited = 0.0
     patience = 0.0 if is_optimisation_due() else ONE_SEARCH
     is_pending = limit is None or limit >= LEAST_LIMIT
 
     def progress(counts: Counts) -> None:
         nonlocal is_pending, waited
         if is_pending and process_time() - begun >= patience:
-            is_pending, now = False, monotonic()
+            is_pending = False
+            now = monotonic()
             # If the compiler fails, the drafts still work.
             with suppress(KernelError):
                 compile_missing(task, draft=False)

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 #: The states, or random steps, before the table engine takes over. Loading it takes about as long.
 SMALL = 200
 #: Seconds of searching before missing kernels are compiled in the background.
-PATIENCE = 0.3
+COMPILE_AFTER_SECONDS = 0.3
 #: Beyond this many states, a search without a time limit waits for the compiler.
 LARGE = 10_000
 
@@ -47,7 +47,8 @@ def search(task: Task) -> SearchResult:
     """Run a search. Raises TableLimitError if the table engine is required but cannot run it."""
     engine = task.request.engine
     either = engine == "auto" and task.request.checkpoints is None
-    budget, partitions = task.system.environment.budget, task.system.partitions
+    budget = task.system.environment.budget
+    partitions = task.system.partitions
     if engine == "reference" or (either and budget.partitions and not partitions.listable):
         return _reference(task)
     if either and fallback.is_active:
@@ -67,7 +68,8 @@ def search(task: Task) -> SearchResult:
     except KernelError as error:
         fallback.activate(error)
         found = _reference(task)
-    before, after = first.exploration, found.exploration
+    before = first.exploration
+    after = found.exploration
     if after.halted and after.counts.distinct < before.counts.distinct:
         # The second engine was stopped before it caught up with the first.
         stopped = attrs.evolve(before, stopped=after.stopped, seconds=after.seconds)
@@ -94,7 +96,8 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
     spent = monotonic() - begun - compiling
     try:
         found, waited = search_and_optimise(task, _tables)
-        spent, compiling = spent - waited, compiling + waited
+        spent -= waited
+        compiling += waited
     except TableLimitError:
         if not either:
             raise
@@ -154,7 +157,7 @@ def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
                     waits = counts.distinct > LARGE and task.request.limits.seconds is None
                     if wait_for(compilation, task) if waits else compilation.is_done():
                         raise _CompiledError
-                elif monotonic() - begun > PATIENCE:
+                elif monotonic() - begun > COMPILE_AFTER_SECONDS:
                     compilation = stack.enter_context(Compilation(task.code, draft))
             except KernelError as error:
                 # Continue this search on the reference engine.

@@ -13,7 +13,8 @@ from splitbrain.semantics.storage import memory
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 
-WALKS, STEPS = 3, 200
+WALKS = 3
+STEPS = 200
 #: Choose among only this many successors, because there may be millions of partitions.
 _CHOICES = 50
 #: The time limit. The result is only a hint, so it is omitted after that.
@@ -31,8 +32,9 @@ def growing(system: System) -> tuple[str, ...]:
             for timers_first in (False, True):
                 walk = _walk(system, Random(0), timers_first, watchdog)
                 names = _grown(walk)
-                for seed in range(1, WALKS) if names else ():
-                    names &= _grown(_walk(system, Random(seed), timers_first, watchdog))
+                if names:
+                    for seed in range(1, WALKS):
+                        names &= _grown(_walk(system, Random(seed), timers_first, watchdog))
                 if names:
                     return tuple(_advice(name, walk) for name in sorted(names))
     except (ModelError, MemoryError, Stopped):
@@ -43,7 +45,8 @@ def growing(system: System) -> tuple[str, ...]:
 
 def _walk(system: System, random: Random, timers_first: bool, watchdog: Watchdog) -> list[Move]:
     """A walk of full length, or else no steps."""
-    state, walk = next(iter(system.initial_states())), []
+    state = next(iter(system.initial_states()))
+    walk = []
     for _ in range(STEPS):
         if watchdog.stop_reason():
             return []

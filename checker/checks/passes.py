@@ -30,7 +30,8 @@ def search_in_passes(task: Task) -> SearchResult:
 
     Raises NotApplicableError if the search must be repeated without one of the reductions.
     """
-    system, reduce = task.system, task.reductions
+    system = task.system
+    reduce = task.reductions
     renamings = task.symmetry.renamings if task.symmetry else ()
     if DEAD_MESSAGES in reduce:
         removal = DeadMessages if system.spread is None else DeadEpochs
@@ -39,7 +40,8 @@ def search_in_passes(task: Task) -> SearchResult:
     seconds = compiling = 0.0
     for passes in range(1, MOST_PASSES + 1):
         found, explorer = _one_pass(task, loud)
-        seconds, compiling = seconds + found.exploration.seconds, compiling + found.compiling
+        seconds += found.exploration.seconds
+        compiling += found.compiling
         exploration = attrs.evolve(found.exploration, seconds=seconds)
         found = found._replace(exploration=exploration, compiling=compiling, passes=passes)
         try:
@@ -74,7 +76,9 @@ def _concluded(
     task: Task, found: SearchResult, explorer: DeferringExplorer | None
 ) -> SearchResult | None:
     """The result of a pass with its real runs; None if there must be another pass."""
-    exploration, monitor, dead = found.exploration, found.monitor, task.system.dead_messages
+    exploration = found.exploration
+    monitor = found.monitor
+    dead = task.system.dead_messages
     if task.progress is not None:
         task.progress(attrs.evolve(exploration.counts, phase="confirming the reductions"))
     routes: dict[str, Callable[[], Run]] = {}
@@ -121,7 +125,8 @@ def _unconfirmed(
     task: Task, found: SearchResult, routes: dict[str, Callable[[], Run]]
 ) -> Exploration:
     """After a limit ends a pass, keep only the runs that exist in the unreduced model."""
-    monitor, runs = found.monitor, {name: route() for name, route in routes.items()}
+    monitor = found.monitor
+    runs = {name: route() for name, route in routes.items()}
     for prop in task.properties:
         run = found.exploration.runs.get(prop.name)
         if run and prop.name not in runs and prop.kind != "at_rest":

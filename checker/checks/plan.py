@@ -67,7 +67,8 @@ class Plan:
         Early releases applied reductions whatever was observed.
         """
         own = observed_by((*self.properties, *bounds_of(self.protocol))) & ~Observes.PROGRESS
-        messages, stuttering = Observes.MESSAGES, Observes.STUTTERING
+        messages = Observes.MESSAGES
+        stuttering = Observes.STUTTERING
         candidates = own, own | messages, own | stuttering, messages | stuttering, Observes.NOTHING
         for observed in dict.fromkeys(candidates):
             yield System(self.protocol, self.environment, folds_of(self.properties), True, observed)

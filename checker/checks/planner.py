@@ -101,14 +101,15 @@ def plan_searches(
     options: those that the request does not show, such as "--from". unusable: the reductions that an
     earlier search had to give up, with the reasons.
     """
-    request, present, dropped = plan.request, _features(plan, options), dict(unusable or {})
+    request = plan.request
+    present = _features(plan, options)
+    dropped = dict(unusable or {})
     refuse(present)
     asked = request.reduce | ({EPOCH_SHIFT, DEAD_MESSAGES} if c.EPOCH in present else set())
-    wanted, undecidable = asked - dropped.keys(), dict[str, str]()
-    is_stored, groups = (
-        not present.isdisjoint(c.STORED),
-        dict[tuple[frozenset[str], bool], list[Property]](),
-    )
+    wanted = asked - dropped.keys()
+    undecidable = dict[str, str]()
+    is_stored = not present.isdisjoint(c.STORED)
+    groups = dict[tuple[frozenset[str], bool], list[Property]]()
     for prop in plan.properties:
         kind = _kind(prop)
         if why := _reason(c.UNDETERMINED, kind, present):
@@ -132,7 +133,7 @@ def plan_searches(
     searches = [
         PlannedSearch(tuple(groups[names, is_apart]), "bfs" if is_apart else request.search, names)
         for names, is_apart in sorted(groups, key=lambda key: (-len(key[0] & asked), key[1]))
-    ] or [PlannedSearch((), request.search, frozenset([SYMMETRY] * request.symmetry))]
+    ] or [PlannedSearch((), request.search, frozenset([SYMMETRY] if request.symmetry else []))]
     schedule = Schedule(searches, {}, undecidable)
     return schedule._replace(
         dropped={n: dropped[n] for n in sorted(dropped.keys() - schedule.applied)}
@@ -169,7 +170,8 @@ def refuse(present: Collection[str]) -> None:
 
 def options_of(request: SearchRequest) -> set[str]:
     """The features of a request, by their names in the rules."""
-    sharding, limits = request.sharding, request.limits
+    sharding = request.sharding
+    limits = request.limits
     given = {
         "--symmetry": request.symmetry,
         "--reduce": request.reduce,
@@ -242,7 +244,8 @@ def may_remove(plan: Plan, prop: Property) -> bool:
 
 def may_defer(plan: Plan, prop: Property) -> bool:
     """Whether deliveries and timeouts stay enabled, and the property sees only views."""
-    model, environment = type(plan.protocol), plan.environment
+    model = type(plan.protocol)
+    environment = plan.environment
     budgets = {name for name, times in environment.budget.plain().items() if times}
     joint = any(h.kind == "meet" or (h.kind == "poll" and not h.reply) for h in handlers(model))
     return (

@@ -21,7 +21,8 @@ def with_refinements(
     refinements = [prop for prop in task.properties if isinstance(prop, Refinement)]
     if not refinements:
         return run(plan, task)
-    monitor, runs = task.monitor(), dict[str, Run]()
+    monitor = task.monitor()
+    runs = dict[str, Run]()
     for state in task.system.initial_states():
         # The end of a stored run is not an initial state.
         if len(task.system.from_start(start := ((None, state),))) == 1:
@@ -30,7 +31,8 @@ def with_refinements(
         task = task.limited(attrs.evolve(task.request.limits, states=1, walks=1))
     # Cached tables do not record whether the mapped state has changed, and nor does a checkpoint.
     found = run(plan, task._replace(unsaved=None))
-    exploration, stopped = found.exploration, found.exploration.stopped
+    exploration = found.exploration
+    stopped = found.exploration.stopped
     found.monitor.decided |= monitor.decided
     if task.request.checkpoints and exploration.complete:
         open = [prop for prop in refinements if prop.name not in found.monitor.decided]
@@ -46,7 +48,8 @@ def with_refinements(
 
 
 def _find_changes(task: Task, monitor: Monitor) -> StopReason | None:
-    system, names = task.system, {prop.name for prop in monitor.properties}
+    system = task.system
+    names = {prop.name for prop in monitor.properties}
     for path, _ in breadth_first(
         system.initial_states(), lambda path: system.successors(path.state)
     ):

@@ -133,7 +133,8 @@ class Report:
 
         The rest omits a handler that the user has not written, unless the scope allows its fault.
         """
-        names, coverage = self.system.event_names.of_handlers, self.exploration.counts.coverage
+        names = self.system.event_names.of_handlers
+        coverage = self.exploration.counts.coverage
         excluded = {*self.system.subject.supplied_faults} - {*allowed_faults(self.system)}
         expected = dict.fromkeys(name for h, name in names.items() if h.kind not in excluded)
         fired = [name for name in dict.fromkeys(names.values()) if coverage[name]]
@@ -142,7 +143,8 @@ class Report:
     @property
     def missing(self) -> list[str]:
         """The handlers and faults that the scope allows but that never occurred."""
-        coverage, (fired, silent) = self.exploration.counts.coverage, self.handlers
+        coverage = self.exploration.counts.coverage
+        fired, silent = self.handlers
         # An event with an argument, such as `transfer(n1)`, need not occur with every value.
         families = {family_of(name) for name in fired}
         silent = [name for name in silent if family_of(name) not in families]
@@ -214,7 +216,8 @@ def merged(
 
     dropped, undecidable: why a reduction is not applied, and why a property cannot be decided.
     """
-    explorations, last = [report.exploration for report in reports], reports[-1]
+    explorations = [report.exploration for report in reports]
+    last = reports[-1]
     results = {
         result.property: attrs.evolve(result, system=report.system) if reports[1:] else result
         for report in reports

@@ -81,7 +81,8 @@ def _outcome(report: Report) -> str:
     if report.verdict is Verdict.VIOLATED:
         return f"{_subject(worst, 'fails', 'fail')} for"
     if report.verdict is Verdict.HOLDS:
-        return f"{'All ' * (len(worst) > _MOST_NAMED)}{_subject(worst, 'holds', 'hold')} for"
+        prefix = "All " if len(worst) > _MOST_NAMED else ""
+        return f"{prefix}{_subject(worst, 'holds', 'hold')} for"
     if report.verdict is Verdict.VACUOUS:
         subject = _subject(
             worst, "describes a situation that never arises", "describe situations that never arise"

@@ -37,7 +37,8 @@ def results_of(
     if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
         results = [_without_healing(result, system.environment.heal) for result in results]
     if exploration.failure is not None:
-        message, run = exploration.failure.message, exploration.failure.run
+        message = exploration.failure.message
+        run = exploration.failure.run
         results.append(
             Result(
                 NO_FAILURE,
@@ -76,7 +77,8 @@ def _result(prop: Property, confirmed: Confirmed, monitor: Monitor) -> Result:
     if verdict is Verdict.VIOLATED and run is None:
         # The search stopped before it reconstructed the run.
         verdict = Verdict.UNDETERMINED
-    reason, system = "", exploration.systems.get(prop.name)
+    reason = ""
+    system = exploration.systems.get(prop.name)
     match verdict:
         case Verdict.VIOLATED:
             reason = _reason(Monitor(system, (), system.folds) if system else monitor, prop, run)

@@ -19,7 +19,8 @@ def resumption(words: Sequence[str], policy: CheckpointPolicy, stopped: StopReas
     import shlex
 
     replaced = {"--checkpoint", "--resume", _LIMITS.get(stopped.kind)}
-    rest, value_follows = [], False
+    rest = []
+    value_follows = False
     for word in words:
         option, equals, _ = word.partition("=")
         if value_follows:

@@ -47,7 +47,8 @@ class LazyGroup(click.Group):
 
     def add_later(self, name: str, place: str, summary: str, apart: str = "") -> None:
         """Register `module:name` lazily. summary: its short help. apart: a heading to list it under."""
-        self._places[name], self._summaries[name] = place, summary
+        self._places[name] = place
+        self._summaries[name] = summary
         if apart:
             self._apart[name] = apart
 

@@ -117,7 +117,8 @@ def check_deployment(
         traced = [finding for finding in table.findings if finding.trace]
         error = next((f for f in traced if f.diagnostic.severity == "error"), None)
         shown = next(iter(traced), None) if output.files else error
-        pictures, data = Pictures(), {}
+        pictures = Pictures()
+        data = {}
         if output.files or output.json:
             report = _representative(table, shown, request)
             hosts = host_names(table.check, [*map(str, report.system.ids)])
@@ -142,7 +143,8 @@ def check_deployment(
 
 def _rerun_command(options: Mapping[str, Any], table_check: Check, finding: Finding) -> str:
     """The command for the search of a finding. It reads the same files, if they can select it."""
-    job, files = finding.cells[0].job, options["config"]
+    job = finding.cells[0].job
+    files = options["config"]
     assert job is not None
     if not all(os.path.isfile(name) or os.path.isdir(name) for name in files):
         return job.command
@@ -170,7 +172,8 @@ def _rerun_command(options: Mapping[str, Any], table_check: Check, finding: Find
 def _representative(table: FailureTable, shown: Finding | None, request: SearchRequest) -> Report:
     """Repeat the one search whose details `--out` and `--json` give."""
     same = [cell for cell in table.cells if cell.verdict == str(table.verdict)]
-    job = next((cell.job for cell in (shown.cells if shown else same) if cell.job), None)
+    candidates = shown.cells if shown else same
+    job = next((cell.job for cell in candidates if cell.job), None)
     if job is None:
         request = evolve(request, limits=evolve(request.limits, depth=0))
         return check(evolve(_bare_plan(table.check.model, {}), request=request))
@@ -187,7 +190,8 @@ def _json(
     judgement: Judgement, table: FailureTable, report: Report, pictures: Pictures
 ) -> dict[str, Any]:
     """Return the keys of one search, the real cluster's settings, and the table."""
-    selection, choices = _selection(table.check, _bare_plan), table.check.spec.unspecified
+    selection = _selection(table.check, _bare_plan)
+    choices = table.check.spec.unspecified
     data = summary(report, selection, pictures)
     for result in (result for case in table.cases for result in case.results):
         data["coverage"] = {**dict.fromkeys(result.coverage, 0), **data["coverage"]}

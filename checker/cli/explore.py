@@ -65,11 +65,13 @@ def explore(
     elif trace_model is not None:
         raise UsageError(f"--model applies to a trace, but {model} is not a .trace or .json file")
     else:
-        selected, first = choose(model, **options), (0,)
+        selected = choose(model, **options)
+        first = (0,)
         simulation = Simulation.from_plan(single_plan(selected))
         runs = Runs(simulation, _hosts(selected, simulation))
-    for warning in selected.configuration.warnings if selected.configuration else ():
-        click.echo(f"warning: {warning}", err=True)
+    if selected.configuration:
+        for warning in selected.configuration.warnings:
+            click.echo(f"warning: {warning}", err=True)
     # An error in the model's first state belongs in the terminal.
     runs.drawn(first)
     limits = Limits(memory=resident() + int(obtainable() * SHARE))
@@ -103,12 +105,15 @@ def _open_trace(
     if options["properties"] or options["all_properties"]:
         simulation = simulation.with_plan(selected.plan)
     runs = Runs(simulation, {})
-    path, stored, found = runs.path_of(simulation), read(file), runs.plan.model
+    path = runs.path_of(simulation)
+    stored = read(file)
+    found = runs.plan.model
     # A run alone does not show a trap, so the stored claim is kept if it is still true.
     if isinstance(stored, Schedule):
         trace, outcome = rerun(stored, found)
     else:
-        trace, outcome = upgraded(stored, found)[0], replayed(stored, found)
+        trace = upgraded(stored, found)[0]
+        outcome = replayed(stored, found)
     same = trace and (trace.knobs, trace.scope) == (runs.plan.knobs(), runs.plan.scope())
     if trace and same and outcome.claim:
         runs.claim(path, trace)
@@ -117,10 +122,8 @@ def _open_trace(
 
 def _hosts(selected: Selection, simulation: Simulation) -> dict[str, str]:
     """The names of the processes in the configuration files, if these name each one."""
-    names, ids = (
-        selected.configuration.hosts if selected.configuration else (),
-        simulation.processes,
-    )
+    names = selected.configuration.hosts if selected.configuration else ()
+    ids = simulation.processes
     distinct = len(ids) == len(names) == len({*names})
     return dict(zip(map(str, ids), names, strict=True)) if distinct else {}
 

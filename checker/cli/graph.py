@@ -76,7 +76,8 @@ def graph(
 
     made = state_graph(plan)
     write_whole(out, WRITERS[ending](made, ending))
-    states, transitions = len(made), made.number_of_edges()
+    states = len(made)
+    transitions = made.number_of_edges()
     if as_json:
         facts = {"states": states, "transitions": transitions, "file": out}
         print_json(0, {"command": "graph", **facts})
@@ -87,7 +88,8 @@ def graph(
 
 def _refuse_larger(plan: Plan, largest: int) -> None:
     """Raise UsageError above `largest` states. Counting is much faster than building the graph."""
-    system, request = plan.system(), plan.request
+    system = plan.system()
+    request = plan.request
     symmetry = Symmetry(system) if request.symmetry else None
     few = attrs.evolve(request.limits, states=largest + 1)
     # The reference engine starts at once, and is faster if a state has thousands of cuts.

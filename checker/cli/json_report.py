@@ -17,7 +17,8 @@ from splitbrain.search.livelock import COMING_TO_REST, Livelock, Unsought
 
 def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str, Any]:
     plan: Plan = report.plan
-    exploration, counts = report.exploration, report.exploration.counts
+    exploration = report.exploration
+    counts = report.exploration.counts
     fired, silent = report.handlers
     failure = exploration.failure
     return {

@@ -158,7 +158,8 @@ def choose(
     rules = given_rules(changes)
 
     def plan(found: Model, values: Mapping[str, Any]) -> Plan:
-        protocol, search = found.build(values), request or SearchRequest()
+        protocol = found.build(values)
+        search = request or SearchRequest()
         return requested_plan(found, protocol, search, rules, properties, all_properties, values)
 
     if config:

@@ -35,7 +35,8 @@ class Stream(io.FileIO):
 
 def guard_streams() -> None:
     """Make stdout and stderr streams that never fail."""
-    sys.stdout, sys.stderr = _guarded(sys.stdout, 1), _guarded(sys.stderr, 2)
+    sys.stdout = _guarded(sys.stdout, 1)
+    sys.stderr = _guarded(sys.stderr, 2)
 
 
 def _guarded(stream: TextIO | None, descriptor: int) -> TextIO:
@@ -68,7 +69,8 @@ class _MaskedStream(io.TextIOBase):
     """A text stream that masks secrets."""
 
     def __init__(self, stream: TextIO, redact: Callable[[str], str]) -> None:
-        self.stream, self.redact = stream, redact
+        self.stream = stream
+        self.redact = redact
 
     def write(self, text: str, /) -> int:
         self.stream.write(self.redact(text))

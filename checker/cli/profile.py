@@ -15,10 +15,14 @@ from splitbrain.host.signals import Timer, has_interval_timers
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.invoke import HandlerCall, call, place
 
-#: CPU seconds between two samples, and the number of lines in the report.
-INTERVAL, LINES = 0.004, 15
-#: The number of handlers whose fields are listed, and the number of fields for each.
-HANDLERS, FIELDS = 3, 6
+#: CPU seconds between two samples.
+INTERVAL = 0.004
+#: The number of lines in the report.
+LINES = 15
+#: The number of handlers whose fields are listed.
+HANDLERS = 3
+#: The number of fields that are listed for each handler.
+FIELDS = 6
 #: Time outside the model, by the innermost of these modules on the stack.
 _PHASES = {
     "importlib._bootstrap": "imports",
@@ -64,7 +68,8 @@ def profiled() -> Iterator[None]:
     def sample(frame: FrameType | None) -> None:
         nonlocal last
         # Signals wait while a kernel runs, so samples are weighted.
-        before, last = last, process_time()
+        before = last
+        last = process_time()
         owner = account(frame)
         seconds[getattr(owner, "__func__", owner)] += last - before
 

@@ -17,12 +17,16 @@ if TYPE_CHECKING:
     from rich.console import Console
     from rich.live import Live
 
-#: Seconds between plain lines, and refreshes per second of the live line.
-PLAIN, LIVE = 30.0, 10.0
+#: Seconds between plain lines.
+PLAIN = 30.0
+#: Refreshes per second of the live line.
+LIVE = 10.0
 #: Seconds after which a hint is printed.
 HINT = 5.0
-#: The window and sampling interval of the rate, in seconds.
-LATELY, APART = 10.0, 1.0
+#: The window over which the rate is measured, in seconds.
+LATELY = 10.0
+#: The sampling interval of the rate, in seconds.
+APART = 1.0
 #: A search alternates rapidly between these phases, so a change between them is not announced.
 SWIFT = ("searching", "filling tables")
 #: The width of the spinner.
@@ -54,7 +58,9 @@ class Ticker:
         self._memory = memory
         self._live: Live | None = None
         self._begun = self._last = self._phase_begun = self._deepened = clock()
-        self._counts, self._phase, self._depth = Counts(), SWIFT[0], 0
+        self._counts = Counts()
+        self._phase = SWIFT[0]
+        self._depth = 0
         self._moments: deque[Moment] = deque()
 
     def __enter__(self) -> "Ticker":
@@ -89,16 +95,19 @@ class Ticker:
     def tick(self, counts: Counts) -> None:
         """Record the counts. This is cheap enough to call at any rate."""
         now = self._clock()
-        changed, self._phase = counts.phase != self._phase, counts.phase
+        changed = counts.phase != self._phase
+        self._phase = counts.phase
         lasts = changed and counts.phase not in SWIFT
         if changed:
             self._phase_begun = now
         if counts.depth != self._depth:
-            self._depth, self._deepened = counts.depth, now
+            self._depth = counts.depth
+            self._deepened = now
         self._remember(counts, now)
         self._counts = counts
         if self._hint and now - self._begun >= HINT and counts.phase in SWIFT:
-            advice, self._hint = self._hint(), None
+            advice = self._hint()
+            self._hint = None
             if advice:
                 print(advice, file=sys.stderr, flush=True)
         if not self._live and (now - self._last >= PLAIN or (lasts and now - self._begun >= PLAIN)):
@@ -127,7 +136,9 @@ class Ticker:
 
     def _parts(self, number: Callable[[int], str]) -> list[tuple[int, str]]:
         """The parts of the line, each with a rank. The highest rank is dropped first."""
-        now, counts, phase = self._clock(), self._counts, self._phase
+        now = self._clock()
+        counts = self._counts
+        phase = self._phase
         if phase not in SWIFT:
             phase += _lasting(now - self._phase_begun)
         if self._phase == HUNTING:
@@ -141,7 +152,8 @@ class Ticker:
         if not counts.distinct or not self._moments:
             return [(0, phase)]
         then = self._moments[0]
-        new, generated = counts.distinct - then.distinct, counts.transitions - then.transitions
+        new = counts.distinct - then.distinct
+        generated = counts.transitions - then.transitions
         lately = round(new / (now - then.time)) if now > then.time else 0
         overall = round(counts.distinct / max(now - self._begun, 1e-9))
         left = f"{number(counts.frontier)} waiting"

@@ -129,12 +129,14 @@ def _facts(result: RowResult) -> dict[str, Any]:
 
 def _print(console: Console, result: RowResult, width: int) -> None:
     word = "[green]as expected    [/]" if result.ok else "[bold red]NOT AS EXPECTED[/]"
-    row, found = result.row, result.found
+    row = result.row
+    found = result.found
     what = ""
     if result.ok and isinstance(row, Scope):
         what = f"{row.verdict}, {counted(found['distinct'], 'state')}"
     elif result.ok and isinstance(row, Bug):
-        steps, states = counted(row.depth, "step"), counted(found["control_distinct"], "state")
+        steps = counted(row.depth, "step")
+        states = counted(found["control_distinct"], "state")
         what = f"{row.property} fails in {steps}; control holds, {states}"
     name = escape(result.name.ljust(width))
     line = f"{word}  [bold]{name}[/]  {result.seconds:6.1f} s  {what}"
@@ -162,7 +164,8 @@ def _reworded(stored: Path, text: str) -> bool:
     """Whether a stored trace, which still replays, reads differently from the current one."""
     if stored.suffix != ".trace":
         return True
-    old, new = load(read_text(stored)), load(text)
+    old = load(read_text(stored))
+    new = load(text)
     return (old.reason, old.steps) != (new.reason, new.steps)
 
 

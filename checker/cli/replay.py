@@ -57,7 +57,8 @@ def replay(
     if isinstance(stored, Schedule):
         run, outcome = rerun(stored, found)
     else:
-        run, outcome = stored, replayed(stored, found)
+        run = stored
+        outcome = replayed(stored, found)
         if outcome.claim:
             run, found = upgraded(run, found)
             run = evolve(run, reason=outcome.claim.reason, culprits=outcome.claim.culprits)

@@ -74,7 +74,8 @@ def reproduce(
         if bug is None or changes or skipped:
             raise UsageError("--control needs the name of a catalogued bug, and no --set or --skip")
         changes, skipped = control_of(example, bug)
-    job, console = prepare(example, changes, skipped), open_console()
+    job = prepare(example, changes, skipped)
+    console = open_console()
     changes = example.plan.model.values(changes)
     differences = [*(f"{k}={v}" for k, v in changes.items()), *(f"no step {n}" for n in skipped)]
     title = f"servers (control: {', '.join(differences)})" if job.control else "servers"

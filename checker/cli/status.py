@@ -33,7 +33,8 @@ class Status:
 
     def refresh(self) -> None:
         """Print the line if it is due."""
-        now, live = monotonic(), sys.stderr.isatty()
+        now = monotonic()
+        live = sys.stderr.isatty()
         if now - self._last >= (1 / LIVE if live else PLAIN):
             self._last = now
             line = printable(f"{now - self._begun:.0f} s: {self.text}")

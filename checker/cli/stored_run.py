@@ -34,13 +34,16 @@ def stored_run(
     if model is not None:
         found, settings = find_with_settings(model, settings)
     simulation = Simulation.from_trace(file, found)
-    found, protocol = simulation.plan.model, simulation.plan.protocol
-    given, rules = given_knobs(found, settings, nodes), given_rules(changes)
+    found = simulation.plan.model
+    protocol = simulation.plan.protocol
+    given = given_knobs(found, settings, nodes)
+    rules = given_rules(changes)
     trace = simulation.trace()
     if given or rules:
         stored = schedule.load(schedule.dump(trace))
         knobs = {**stored.knobs, **{knob: value for knob, (value, _) in given.items()}}
-        protocol, world = found.build(knobs), {**stored.world, **rules}
+        protocol = found.build(knobs)
+        world = {**stored.world, **rules}
         # Validates the options together with the rules that the file changes.
         usual = attrs.evolve(simulation.plan, environment=environment_with(protocol, {})).scope()
         requested_environment(

@@ -101,14 +101,16 @@ def _option(name: str) -> str | None:
 
 
 def _axes(over: Sequence[str], options: Mapping[str, Any]) -> dict[str, list[str]]:
-    model, axes = find(options["model"]), {}
+    model = find(options["model"])
+    axes = {}
     for name, text in split_assignments(over, "--over"):
         option = _option(name)
         if name in axes or (option and options[option] is not None):
             raise UsageError(f"{name} is given twice")
         axes[name] = list(dict.fromkeys(v for part in text.split(",") for v in _values(name, part)))
-        for value in () if option else axes[name]:
-            model.values({name: value})
+        if not option:
+            for value in axes[name]:
+                model.values({name: value})
     if math.prod(map(len, axes.values())) > MAX_POINTS:
         raise UsageError(f"the grid has more than {MAX_POINTS:,} points")
     return axes
@@ -167,7 +169,8 @@ def _run(
 
 def _checked(plan: Plan, progress: Progress) -> tuple[Plan, Report]:
     """Check a point. One that proves large begins again with --reduce, unless --max-states is given."""
-    request, reduced = plan.request, plan.searched(reduce=named_reductions(True))
+    request = plan.request
+    reduced = plan.searched(reduce=named_reductions(True))
     if request.limits.states or not further_reductions(plan):
         return plan, check(plan, progress)
     begun = monotonic()

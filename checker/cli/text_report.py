@@ -84,9 +84,11 @@ def print_report(
 
 def print_verdict(report: Report, selected: Selection, sweep: "Sweep | None") -> None:
     """Print the last line of a check. In a pipe it is not wrapped, so `tail -1` gets all of it."""
-    verdict, words = report.verdict, conclusion(report)
+    verdict = report.verdict
+    words = conclusion(report)
     if sweep and (sweep.choices or sweep.verdict is not verdict or sweep.shown.smaller):
-        verdict, shown = sweep.verdict, sweep.shown
+        verdict = sweep.verdict
+        shown = sweep.shown
         doubt = selected.reason(shown) if shown.case.doubt else ""
         reasons = sweep.answer(), doubt, shown.smaller.why if shown.smaller else ""
         if why := "; ".join(reason.rstrip(".") for reason in reasons if reason):
@@ -279,19 +281,21 @@ def _took(report: Report) -> str:
 
 def _print_reductions(console: Console, report: Report) -> None:
     several = report.searches[1:] or {*report.reductions} - {SYMMETRY}
-    for search in report.searches if report.plan.request.reduce or several else ():
-        line = f"reductions: {', '.join(search.reductions) or 'none applies'}"
-        if search.passes > 1:
-            line += f" ({search.passes} passes)"
-        if report.searches[1:]:
-            line += f"; {counted(search.distinct, 'state')} for {', '.join(search.properties)}"
-        console.print(line)
+    if report.plan.request.reduce or several:
+        for search in report.searches:
+            line = f"reductions: {', '.join(search.reductions) or 'none applies'}"
+            if search.passes > 1:
+                line += f" ({search.passes} passes)"
+            if report.searches[1:]:
+                line += f"; {counted(search.distinct, 'state')} for {', '.join(search.properties)}"
+            console.print(line)
     for name, why in report.dropped.items():
         console.print(f"not applied: {name}, because {escape(why)}")
 
 
 def _print_figures(console: Console, report: Report) -> None:
-    exploration, counts = report.exploration, report.exploration.counts
+    exploration = report.exploration
+    counts = report.exploration.counts
     orbits = report.reductions == [SYMMETRY]
     kind = "orbit" if orbits else "stored state" if report.reductions else "distinct state"
     figures = [counted(counts.distinct, kind), counted(counts.transitions, "transition")]
@@ -302,7 +306,8 @@ def _print_figures(console: Console, report: Report) -> None:
 
 
 def _print_search(console: Console, report: Report) -> None:
-    exploration, counts = report.exploration, report.exploration.counts
+    exploration = report.exploration
+    counts = report.exploration.counts
     how = "complete"
     if not exploration.complete:
         how = "ended early"

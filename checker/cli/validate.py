@@ -23,8 +23,10 @@ from splitbrain.traces.characters import printable
 from splitbrain.traces.render import render, writable
 
 EXIT = {"accepted": 0, "rejected": 12, "undetermined": 20}
-#: The most steps that are printed before a blocked line, and as possible there.
-LAST_STEPS, MOST_LISTED = 10, 20
+#: The maximum number of steps that are printed before a blocked line.
+LAST_STEPS = 10
+#: The maximum number of steps that are listed as possible at a blocked line.
+MOST_LISTED = 20
 #: The options of `check` that have no meaning here, with their values.
 _UNUSED: dict[str, Any] = {"config": (), "properties": (), "all_properties": False}
 
@@ -145,7 +147,6 @@ def _text(found: Validation, verdict: str) -> list[str]:
         text += (f"  {line.node} has {values}" for values in blocked.values[:MOST_LISTED])
         text.append("  possible steps:" if blocked.steps else "  no step is possible")
         text += (f"    {step}" for step in blocked.steps[:MOST_LISTED])
-        text += [f"    and {len(blocked.steps) - MOST_LISTED} more"] * (
-            len(blocked.steps) > MOST_LISTED
-        )
+        if len(blocked.steps) > MOST_LISTED:
+            text.append(f"    and {len(blocked.steps) - MOST_LISTED} more")
     return [*text, "", totals]

@@ -21,8 +21,10 @@ def translate(
     protocol: type[Protocol], values: Mapping[str, Any]
 ) -> tuple[list[str], dict[str, Any]]:
     """The variants and current knobs that are equivalent to these knobs. Raises UsageError."""
-    old, current = _old_knobs(protocol), {knob.name: knob for knob in knobs_of(protocol)}
-    variants, rest = [], dict(values)
+    old = _old_knobs(protocol)
+    current = {knob.name: knob for knob in knobs_of(protocol)}
+    variants = []
+    rest = dict(values)
     for name, replacements in _table(protocol).items():
         if name not in values or (name in current and values[name] not in list(replacements)):
             continue
@@ -56,11 +58,13 @@ def _table(protocol: type[Protocol]) -> dict[str, dict[Any, str]]:
 
 def _old_knobs(protocol: type[Protocol]) -> dict[str, Knob]:
     """The removed and narrowed knobs, with types that accept their old values."""
-    current, found = {knob.name: knob for knob in knobs_of(protocol)}, {}
+    current = {knob.name: knob for knob in knobs_of(protocol)}
+    found = {}
     for name, replacements in _table(protocol).items():
         default, *_ = values = tuple(replacements)
         if name in current:
-            default, values = current[name].default, (*get_args(current[name].type), *values)
+            default = current[name].default
+            values = (*get_args(current[name].type), *values)
         kind: Any = bool | None if default is None else type(default)
         if kind is str:
             kind = Literal[values]

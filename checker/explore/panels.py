@@ -56,13 +56,15 @@ class Status(NamedTuple):
 def choices(simulation: Simulation, names: Mapping[str, str], self_loops: bool) -> Choices:
     """The enabled steps by heading. self_loops: list those without effect too."""
     groups: dict[str, list[Choice]] = {heading: [] for heading in _HEADINGS}
-    ignored, cut_short = 0, False
+    ignored = 0
+    cut_short = False
     for number, step in enumerate(simulation.iter_enabled()):
         heading = _heading(step)
         if step.kind == "cut" and len(groups[heading]) == MOST_OFFERED:
             cut_short = True
             break
-        ignored += heading == NO_EFFECT
+        if heading == NO_EFFECT:
+            ignored += 1
         if heading != NO_EFFECT or self_loops:
             groups[heading].append(_choice(number, step, names))
     return Choices({name: group for name, group in groups.items() if group}, ignored, cut_short)
@@ -80,7 +82,8 @@ def _heading(step: Step) -> str:
 def _choice(number: int, step: Step, names: Mapping[str, str]) -> Choice:
     if step.kind == "heal":
         return Choice(number, "", "heal", "the network")
-    process, label = str(step.process or ""), step.label
+    process = str(step.process or "")
+    label = step.label
     name, _, rest = label.removeprefix(f"{process} ").partition(" ")
     return Choice(number, names.get(process, process), name, rename_text(rest, names))
 
@@ -96,7 +99,8 @@ def statuses(simulation: Simulation, names: Mapping[str, str], drawn: Story) -> 
 
     drawn: the whole run in the diagram, which may be a lasso that a search has found.
     """
-    first, violations = simulation.decided_at(), simulation.violations
+    first = simulation.decided_at()
+    violations = simulation.violations
     found = []
     if drawn.trap:
         look, text = ("open", "undetermined") if drawn.trap.bounds else ("violated", "violated")

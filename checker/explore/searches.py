@@ -23,8 +23,10 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.runs import Run
 from splitbrain.traces.trace import Trace
 
-#: The states of the first search, and the walks of the hunt that follows it.
-SMALL, WALKS = 10_000, 2_000
+#: The state limit of the first search.
+SMALL = 10_000
+#: The number of walks in the hunt that follows the first search.
+WALKS = 2_000
 
 
 @attrs.define
@@ -94,7 +96,8 @@ class Search:
         steps = len(self.found) - len(self.run)
         what = "The model fails" if failed else f"{result.property.name} is violated"
         why = f": {self.trace.reason}" if self.trace.reason else ""
-        return f"{what} after {steps} more step{'s' * (steps != 1)}{why}."
+        noun = "step" if steps == 1 else "steps"
+        return f"{what} after {steps} more {noun}{why}."
 
 
 class Searches:
@@ -148,5 +151,6 @@ class Searches:
         except KeyboardInterrupt:
             if not self._cancelling:
                 raise
-        self._running, self._cancelling = None, False
+        self._running = None
+        self._cancelling = False
         search.message = search.message or f"Cancelled after {search.counts.distinct:,} states."

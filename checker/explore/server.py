@@ -41,7 +41,10 @@ class ExplorerApp:
     def __init__(self, runs: Runs, first: Path, scope: str, limits: Limits) -> None:
         self.token = secrets.token_urlsafe(24)
         self.searches = Searches()
-        self._runs, self._first, self._scope, self._limits = runs, first, scope, limits
+        self._runs = runs
+        self._first = first
+        self._scope = scope
+        self._limits = limits
         self._nonce = secrets.token_urlsafe(16)
         self._lock = Lock()
         self._templates = templates("splitbrain.explore")
@@ -107,11 +110,14 @@ class ExplorerApp:
 
     def _view(self) -> ResponseReturnValue:
         """The diagram of a run, and the panels after its step `at`."""
-        path, runs = _path(), self._runs
+        path = _path()
+        runs = self._runs
         at = min(_number("at", len(path)), len(path) - 1)
         trace, diagram = runs.drawn(path)
         simulation = runs.at(path[: at + 1])
-        choices, statuses, error = panels.Choices({}), [], ""
+        choices = panels.Choices({})
+        statuses = []
+        error = ""
         try:
             statuses = panels.statuses(simulation, runs.names, diagram.story)
             choices = panels.choices(simulation, runs.names, "self-loops" in request.args)
@@ -139,14 +145,16 @@ class ExplorerApp:
 
     def _diagram(self) -> ResponseReturnValue:
         """The diagram of a run, around the rows from `first` to `last`."""
-        first, last = _number("first", 0) - SPARE_ROWS, _number("last", 0) + SPARE_ROWS
+        first = _number("first", 0) - SPARE_ROWS
+        last = _number("last", 0) + SPARE_ROWS
         picture = self._runs.drawn(_path())[1].picture(range(first, last + 1))
         return {"drawn": [first, last], "svg": to_svg(picture)}
 
     def _quiescent(self) -> ResponseReturnValue:
         """A run, extended by the steps that the cluster takes without faults or requests."""
         simulation = self._runs.at(_path())
-        before, timers = simulation.length, "timers" in request.args
+        before = simulation.length
+        timers = "timers" in request.args
         most = min(MOST_AT_ONCE, MOST_STEPS - before)
         try:
             simulation.run_until_quiescent(timers=timers, max_steps=most)
@@ -154,7 +162,8 @@ class ExplorerApp:
             message = f"Stopped: {error}."
         else:
             steps = simulation.length - before
-            message = f"Took {steps} step{'s' * (steps != 1)}. " if steps else ""
+            noun = "step" if steps == 1 else "steps"
+            message = f"Took {steps} {noun}. " if steps else ""
             if simulation.quiescent:
                 message += "The cluster is quiescent."
             elif timers:
@@ -175,7 +184,8 @@ class ExplorerApp:
 
     def _search(self) -> ResponseReturnValue:
         """Start a search for the properties that the end of a run does not violate yet."""
-        simulation, plan = self._runs.at(_path()), self._runs.plan
+        simulation = self._runs.at(_path())
+        plan = self._runs.plan
         violated = simulation.violations
         left = (p for p in plan.properties if p.kind != "reachable" and p.name not in violated)
         plan = attrs.evolve(plan.searched(limits=self._limits), properties=tuple(left))

@@ -85,9 +85,13 @@ def group_room(membership: Path = _MEMBERSHIP, groups: Path = _GROUPS) -> Iterat
     for line in lines:
         controllers, _, own = line.partition(":")[2].partition(":")
         if not controllers:
-            root, limit, used = groups, "memory.max", "memory.current"
+            root = groups
+            limit = "memory.max"
+            used = "memory.current"
         elif "memory" in controllers.split(","):
-            root, limit, used = groups / "memory", "memory.limit_in_bytes", "memory.usage_in_bytes"
+            root = groups / "memory"
+            limit = "memory.limit_in_bytes"
+            used = "memory.usage_in_bytes"
         else:
             continue
         # A group's limit also applies to its descendants. A container may see its own group as the

@@ -11,7 +11,9 @@ _CHUNK = 1 << 16
 
 class _PolledPipes:
     def __init__(self, input: int, output: int) -> None:
-        self._input, self._output, self._unsent = input, output, b""
+        self._input = input
+        self._output = output
+        self._unsent = b""
         os.set_blocking(input, False)
         self._poll = select.poll()
         self._poll.register(output, select.POLLIN)

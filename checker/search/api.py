@@ -18,12 +18,16 @@ Progress = Callable[["Counts"], None]
 Enough = Callable[[int], StopReason | None]
 
 
-#: The default number of random walks, and their maximum length.
-WALKS, WALK_DEPTH = 100, 100
+#: The default number of random walks.
+WALKS = 100
+#: The default maximum length of a random walk.
+WALK_DEPTH = 100
 #: The phase of a hunt, in `Counts`.
 HUNTING = "hunting"
-#: The default time limit of a hunt, and the number of its walks unless that is limited.
-HUNT_SECONDS, ENDLESS = 60.0, 2**62
+#: The default time limit of a hunt.
+HUNT_SECONDS = 60.0
+#: The number of a hunt's walks if the user does not limit it.
+ENDLESS = 2**62
 
 
 class TransitionSystem(Protocol):

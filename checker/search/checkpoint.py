@@ -72,6 +72,8 @@ class CheckpointPolicy:
             if isinstance(here, dict) and isinstance(there, dict):
                 names = {**there, **here}
                 name = next(name for name in names if there.get(name) != here.get(name))
-                what, there, here = f"{what}: {name}", there.get(name), here.get(name)
+                what = f"{what}: {name}"
+                there = there.get(name)
+                here = here.get(name)
             return f"its {what} is {there}, here it is {here}"
         return ""

@@ -41,13 +41,15 @@ class Explorer(ReferenceSearch):
         """enough: called with the number of states after each breadth-first level, and returns a
         reason to stop. goes_on: whether another engine takes over at the limit on states."""
         super().__init__(*args, **options)
-        self._enough, self._goes_on = enough, goes_on
+        self._enough = enough
+        self._goes_on = goes_on
         #: Returns the states that a breadth-first search has visited.
         self._explored: Callable[[], Explored] | None = None
         #: Steps that a breadth-first search need not execute, if the request enables sleep sets.
         self.sleep_sets: SleepSets | None = None
         if self.request.sleep_sets:
-            cluster, properties = cast(System, self.system), cast(Monitor, self.monitor).properties
+            cluster = cast(System, self.system)
+            properties = cast(Monitor, self.monitor).properties
             if may_sleep(cluster, properties, self.request):
                 self.sleep_sets = SleepSets(cluster)
 
@@ -60,10 +62,16 @@ class Explorer(ReferenceSearch):
         breadth_first = self.request.has_levels
         numbers: dict[Any, int] = {}
         states: list[Any] = []
-        parents, depths, expanded = array("q"), array("l"), bytearray()
+        parents = array("q")
+        depths = array("l")
+        expanded = bytearray()
         frontier: deque[int] = deque()
-        counts, limits = self.counts, self.request.limits
-        at, deepest, level, fully_expanded = -1, 0, -1, 0
+        counts = self.counts
+        limits = self.request.limits
+        at = -1
+        deepest = 0
+        level = -1
+        fully_expanded = 0
         sleep_sets = self.sleep_sets
         run_to = partial(trace_back, self.system.successors, self.key, states.__getitem__, parents)
         self._trail = lambda: run_to(at) if at >= 0 else ()
@@ -76,7 +84,8 @@ class Explorer(ReferenceSearch):
             at = numbers.setdefault(self.key(state), len(states))
             if at < len(states):
                 if limits.depth is not None and depth < depths[at]:
-                    parents[at], depths[at] = parent, depth
+                    parents[at] = parent
+                    depths[at] = depth
                     frontier.append(at)
                 return
             states.append(state)
@@ -95,7 +104,9 @@ class Explorer(ReferenceSearch):
         while frontier:
             at = frontier.popleft() if breadth_first else frontier.pop()
             # A state is counted only after its evaluation, which an error in the model aborts.
-            counts.distinct, counts.frontier, counts.depth = len(states), len(frontier), deepest
+            counts.distinct = len(states)
+            counts.frontier = len(frontier)
+            counts.depth = deepest
             # Stopping only between levels reports every property that fails at one depth.
             level_done = breadth_first and depths[at] > level
             if stopped := self.request.find_end(self.monitor, len(states), level_done=level_done):
@@ -107,7 +118,8 @@ class Explorer(ReferenceSearch):
             if limits.depth is not None and depths[at] >= limits.depth:
                 continue
             # A depth-first search expands a state again if it finds a shorter path to it.
-            state, first = states[at], not expanded[at]
+            state = states[at]
+            first = not expanded[at]
             expanded[at] = 1
             uncounted: list[Any] = []
             moves = self.system.successors(state)
@@ -120,7 +132,8 @@ class Explorer(ReferenceSearch):
                     self.request.find_end(self.monitor, len(states)) if has_many_moves else None
                 )
                 if stopped := stopped or self._look():
-                    counts.distinct, counts.depth = len(states), deepest
+                    counts.distinct = len(states)
+                    counts.depth = deepest
                     for action in uncounted:
                         self._count(action)
                     return stopped
@@ -140,7 +153,9 @@ class Explorer(ReferenceSearch):
             for action in uncounted:
                 self._count(action)
             fully_expanded = at + 1
-        counts.distinct, counts.frontier, counts.depth = len(states), 0, deepest
+        counts.distinct = len(states)
+        counts.frontier = 0
+        counts.depth = deepest
         # The remaining analyses need the whole graph.
         if not all(expanded):
             return StopReason("depth", limits.depth)
@@ -163,7 +178,9 @@ class Explorer(ReferenceSearch):
             return
         if self._goes_on and stopped and stopped.kind == "states":
             return
-        explored, system, monitor = self._explored(), cast(System, self.system), self.monitor
+        explored = self._explored()
+        system = cast(System, self.system)
+        monitor = self.monitor
 
         def find(prop: Property) -> Recovery:
             if prop.is_liveness:

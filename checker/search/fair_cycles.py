@@ -32,7 +32,10 @@ class PlainGraph:
     def __init__(
         self, system: System, monitor: Monitor, prop: Property, explored: Explored
     ) -> None:
-        self.system, self._monitor, self._prop, self._explored = system, monitor, prop, explored
+        self.system = system
+        self._monitor = monitor
+        self._prop = prop
+        self._explored = explored
         self.fairness = Fairness(system.model_cache)
         self.key = explored.key
         self._lacks = [monitor.value(prop, state) is not True for state in explored.states]
@@ -62,7 +65,8 @@ class PlainGraph:
     def find(self) -> Recovery:
         """Decide the property."""
         parents: dict[int, int | None] = dict.fromkeys(self._starts())
-        region, held = list(parents), []
+        region = list(parents)
+        held = []
         for at in region:
             if not self._expand(at):
                 held.append(at)
@@ -87,7 +91,8 @@ class PlainGraph:
         return Recovery(True, True, lasso=fair_lasso(self, self._prop, path))
 
     def _starts(self) -> Iterator[int]:
-        prop, explored = self._prop, self._explored
+        prop = self._prop
+        explored = self._explored
         initial = set(map(explored.find, self.system.initial_states()))
         for at, state in enumerate(explored.states):
             if self._lacks[at] and (prop.kind != "eventually" or at in initial):  # noqa: SIM102
@@ -96,7 +101,8 @@ class PlainGraph:
 
     def _expand(self, at: int) -> bool:
         """Record the edges of a state that can be in a cycle. Returns whether they are complete."""
-        system, state = self.system, self.state(at)
+        system = self.system
+        state = self.state(at)
         try:
             if not system.is_within(state):
                 return False

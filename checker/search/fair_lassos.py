@@ -93,7 +93,8 @@ def fair_lasso(graph: FairGraph, prop: Property, path: Sequence[int]) -> Lasso:
     cause = len(run) - 1
     for before, after in pairwise(path):
         run = _extended(graph, run, next(edge for edge in graph.edges(before) if edge[0] == after))
-    loop, cycle = len(run) - 1, _fair_cycle(graph, path[-1])
+    loop = len(run) - 1
+    cycle = _fair_cycle(graph, path[-1])
     for edge in cycle:
         run = _extended(graph, run, edge)
     span = graph.system.model_cache.shifts.state_span
@@ -103,7 +104,8 @@ def fair_lasso(graph: FairGraph, prop: Property, path: Sequence[int]) -> Lasso:
 
 
 def _extended(graph: FairGraph, run: Run, edge: Edge) -> Run:
-    (target, label), state = edge, run[-1][1]
+    target, label = edge
+    state = run[-1][1]
     key = graph.key(graph.state(target))
     moves = graph.system.successors(state)
     if label:
@@ -169,7 +171,8 @@ def objection(
 
     per_message: see `Fairness`. Stored lassos need not have it, because those of 0.3.0 do not.
     """
-    monitor, last = Monitor(system, [prop], system.folds), len(states) - 1
+    monitor = Monitor(system, [prop], system.folds)
+    last = len(states) - 1
     first = 0 if prop.kind == "eventually" else first
     if prop.about and monitor.value(prop.about, states[first]) is not True:
         return f"its cause is false after step {first}"
@@ -181,10 +184,8 @@ def objection(
     cycle = states[begin:]
     if not _repeats(system, cycle, shift):
         return f"the state after step {last} does not repeat that after step {begin}"
-    fairness, steps = (
-        Fairness(system.model_cache, per_message),
-        [fair_steps(system, s) for s in cycle],
-    )
+    fairness = Fairness(system.model_cache, per_message)
+    steps = [fair_steps(system, s) for s in cycle]
     taken = [
         label
         for each, after in zip(steps, cycle[1:], strict=False)
@@ -204,7 +205,8 @@ def owed_since(monitor: Monitor, prop: Property, states: Sequence[ClusterState])
         first -= 1
     if prop.kind == "eventually" and first:
         return None
-    lacking, cause = range(first, len(states)), prop.about
+    lacking = range(first, len(states))
+    cause = prop.about
     return next(
         (at for at in lacking if not cause or monitor.value(cause, states[at]) is True), None
     )

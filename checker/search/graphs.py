@@ -17,7 +17,8 @@ class Path(NamedTuple):
 
     def run(self) -> Run:
         """The run from the start of the path."""
-        steps, path = [(self.action, self.state)], self
+        steps = [(self.action, self.state)]
+        path = self
         while path.parent:
             path = path.parent
             steps.append((path.action, path.state))

@@ -9,7 +9,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 
 #: The maximum number of states to expand for the nearest quiescent state or shortest cycle.
-PATIENCE = 5_000
+MAX_EXPANDED_STATES = 5_000
 
 
 @attrs.frozen
@@ -69,7 +69,8 @@ def close(system: System, run: Run, *, restarts: bool = False) -> Lasso:
         state = moves[0][1]
         if state in places:
             begun = places[state] + 1
-            run, cycle = run[:begun], _near(system, state, restarts)[1] or run[begun:]
+            cycle = _near(system, state, restarts)[1] or run[begun:]
+            run = run[:begun]
         places[state] = len(run) - 1
     return Lasso((*run, *cycle), trapped, len(run) - 1)
 
@@ -85,7 +86,7 @@ def _near(system: System, start: ClusterState, restarts: bool) -> tuple[Run | No
         return found
 
     cycle: Run = ()
-    for path, _ in breadth_first([start], moves, limit=PATIENCE + 1):
+    for path, _ in breadth_first([start], moves, limit=MAX_EXPANDED_STATES + 1):
         if resting:
             break
         if path.state == start and not cycle:

@@ -30,7 +30,8 @@ def lift(system: System, run: Run, *, settled: bool = False) -> Run:
 
 def lift_lasso(system: System, lasso: Lasso) -> Lasso:
     """Like `lift`. The cycle must return to a state with the same dead messages."""
-    reduced, begin = lasso.run, len(lasso.run) - 1 if lasso.loop is None else lasso.loop
+    reduced = lasso.run
+    begin = len(lasso.run) - 1 if lasso.loop is None else lasso.loop
     run = lift(system, reduced[: lasso.trapped + 1])
     trapped = len(run) - 1
     run = _continued(system, run, reduced[lasso.trapped : begin + 1])

@@ -77,9 +77,11 @@ class Monitor:
     def sharing(self, properties: Iterable[Property]) -> "Monitor":
         """A new monitor of these properties, with the values that this one has memoised."""
         other = Monitor(self.system, properties, tuple(self._at))
-        other.values, other._combined = self.values, self._combined
+        other.values = self.values
+        other._combined = self._combined
         other.representatives = self.representatives
-        other.moved, other._specs = self.moved, self._specs
+        other.moved = self.moved
+        other._specs = self._specs
         return other
 
     def on_start(self, state: Any) -> list[str]:
@@ -137,7 +139,8 @@ class Monitor:
         """The names of the step properties that this transition violates."""
         if not self._steps:
             return []
-        old, new = self.system.views(before), self.system.views(after)
+        old = self.system.views(before)
+        new = self.system.views(after)
         same = old == new and same_items(old, new)
         found = {}
         for prop in self._steps:
@@ -259,7 +262,8 @@ class Monitor:
 
     def abstract_action(self, prop: Refinement, before: Any, after: Any) -> str:
         """The action of the specification that a step takes, or ""."""
-        actions, views = list[str](), map(self.system.views, (before, after))
+        actions = list[str]()
+        views = map(self.system.views, (before, after))
         self.function_of(prop)(
             *views, *self._histories(prop, before, after), on_action=actions.append
         )
@@ -283,7 +287,8 @@ class Monitor:
         arguments."""
         if not prop.is_local:
             return self.evaluate_instance(prop, *args)
-        representative, histories = self.representatives(prop.fields), args[prop.views :]
+        representative = self.representatives(prop.fields)
+        histories = args[prop.views :]
         clusters = [[*map(representative, views)] for views in args[: prop.views]]
         changed = tuple(map(is_not, *args[:2])) if prop.on_change else ()
         key = (prop, changed, *map(id, chain(*clusters, histories)))
@@ -297,7 +302,8 @@ class Monitor:
 
     def evaluate_instance(self, prop: Property, *args: Any) -> bool | str:
         """Like `evaluate`, for views that are already split and reduced to representatives."""
-        values, args = self.values.setdefault(prop, {}), Exact(args)
+        values = self.values.setdefault(prop, {})
+        args = Exact(args)
         value = values.get(args)
         if value is None:
             value = values[args] = self.ask(prop, *args)

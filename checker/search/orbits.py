@@ -25,7 +25,8 @@ class Orbits:
     """Computes a key that two states share if and only if one is a renaming of the other."""
 
     def __init__(self, system: System, groups: Sequence[Order]) -> None:
-        self._value, self._fifo = system.model_cache.value, system.network.kind == "fifo"
+        self._value = system.model_cache.value
+        self._fifo = system.network.kind == "fifo"
         self._group = {id: at for at, group in enumerate(groups) for id in group}
         self.members: Order = tuple(self._group)
         self._images: dict[Order, dict[int, int]] = {}
@@ -83,7 +84,8 @@ class Orbits:
         return classes
 
     def _image(self, parts: Parts, order: Order) -> Parts:
-        images, value = self._images.setdefault(order, {}), self._value
+        images = self._images.setdefault(order, {})
+        value = self._value
         for number in chain(*parts):
             if number not in images:
                 names = dict(zip(order, self.members, strict=True))
@@ -103,7 +105,8 @@ def _mixed(numbers: list[int]) -> int:
 def _arrangements(classes: list[list[Id]]) -> Iterator[Order]:
     """Every interleaving of these lists."""
     first, *others = classes
-    for rest in _arrangements(others) if others else [()]:
+    rests = _arrangements(others) if others else [()]
+    for rest in rests:
         for places in combinations(range(len(first) + len(rest)), len(first)):
             order = list(rest)
             for place, id in zip(places, first, strict=True):

@@ -97,7 +97,8 @@ class Explored:
 
 def find_recovery(goal: Goal, explored: Explored) -> Recovery:
     """Decide whether the goal always stays reachable."""
-    states, steps = explored.states, goal.system.unaided
+    states = explored.states
+    steps = goal.system.unaided
     asked = [at for at, state in enumerate(states) if goal.is_asked(state.world)]
     good = {at for at in asked if goal.is_met(states[at])}
     met = bool(good) or any(map(goal.is_met, states))
@@ -143,7 +144,9 @@ class BeyondBounds:
         return any(self._walk(state, walk) for walk in range(TRIES))
 
     def _walk(self, state: ClusterState, walk: int) -> bool:
-        system, restarts, draws = self._goal.system, self._goal.restarts, Draws(0, walk)
+        system = self._goal.system
+        restarts = self._goal.restarts
+        draws = Draws(0, walk)
         for _ in range(STEPS):
             try:
                 if self._goal.is_met(state):

@@ -68,7 +68,8 @@ class ReferenceSearch(ABC):
             stopped = run_until_stopped(self._search)
         except CallError:
             # Only functions of a cluster's model raise this.
-            system, monitor = cast(System, self.system), cast(Monitor, self.monitor)
+            system = cast(System, self.system)
+            monitor = cast(Monitor, self.monitor)
             failure = find_failure(system, monitor, self._trail())
             if failure is None:
                 raise

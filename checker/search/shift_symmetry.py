@@ -15,7 +15,8 @@ from splitbrain.spec.values import same
 
 def verify_shifts(system: System, monitor: Monitor) -> None:
     """Raise UnsoundError unless every call of the search commutes with raising all epochs."""
-    model, shifted = system.model_cache, system.model_cache.shifts.shifted
+    model = system.model_cache
+    shifted = system.model_cache.shifts.shifted
     evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
     for rounds in (1, FAR):
 

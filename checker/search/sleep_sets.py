@@ -73,7 +73,8 @@ class SleepSets:
     def sleeps(self, action: Action) -> bool:
         """Return whether a step need not be executed."""
         sleeps = unit_of(action) in self._here
-        self.slept += sleeps
+        if sleeps:
+            self.slept += 1
         return sleeps
 
     def execute(self, before: ClusterState, action: Action, number: int | None) -> None:

@@ -84,7 +84,8 @@ class Symmetry:
         self._verify_beginnings()
         if exhaustive and self.system.folds:
             self._verify_history_order()
-        system, most = self.system, None if exhaustive else SAMPLE
+        system = self.system
+        most = None if exhaustive else SAMPLE
         tables: list[dict[Any, Any]] = []
         for call in system.model_cache.calls:
             self._verify_call(call, most)
@@ -106,7 +107,8 @@ class Symmetry:
         return 2.0 ** floor(log2(sum(min(len(table), SAMPLE) for table in tables) / total))
 
     def _verify_beginnings(self) -> None:
-        system, generators = self.system, self.renamings
+        system = self.system
+        generators = self.renamings
         # If the model defines whole initial clusters, only those are verified.
         given = type(system.protocol).clusters is not Protocol.clusters
         starts = [] if given else [system.model_cache.beginnings.initial]
@@ -127,11 +129,12 @@ class Symmetry:
 
     def _verify_history_order(self) -> None:
         """Histories see the peers that a poll changes in the order of ids, which renaming permutes."""
-        model, view = self.system.model_cache, self.system.model_cache.view
+        model = self.system.model_cache
+        view = model.view
         for handler in model.of("poll"):
-            for _, replies, *_, effects in (
-                () if handler.reply else model.call_of(handler).results.values()
-            ):
+            if handler.reply:
+                continue
+            for _, replies, *_, effects in model.call_of(handler).results.values():
                 peers = dict(replies)
                 for effect in effects:
                     changes = [

@@ -18,7 +18,8 @@ class Walker(ReferenceSearch):
     def _search(self) -> StopReason:
         met: set[Any] = set()
         shown: set[Exact] = set()
-        counts, limits = self.counts, self.request.limits
+        counts = self.counts
+        limits = self.request.limits
         depth = WALK_DEPTH if limits.depth is None else limits.depth
         starts = list(self.system.initial_states())
         for walk in range(limits.walks):
@@ -33,7 +34,8 @@ class Walker(ReferenceSearch):
                     counts.distinct = len(met)
                     shown.update(map(Exact, enumerate(self.views(state))))
                     if len(shown) > counts.views:
-                        counts.views, counts.last_view = len(shown), walk + 1
+                        counts.views = len(shown)
+                        counts.last_view = walk + 1
                     for name in self.monitor.on_state(state):
                         self.runs[name] = tuple(run)
                 counts.depth = max(counts.depth, len(run) - 1)

@@ -46,8 +46,10 @@ class Beginnings:
         anonymous: frozenset[type],
     ) -> None:
         """anonymous: the message types whose sender is irrelevant."""
-        self._protocol, self._ids = protocol, ids
-        self._value, self._anonymous = value, anonymous
+        self._protocol = protocol
+        self._ids = ids
+        self._value = value
+        self._anonymous = anonymous
         self._initial = MemoisedCall("initial", partial(self._started, protocol.initial))
         self._boot = MemoisedCall("boot", partial(self._started, protocol.boot))
         self._clusters = MemoisedCall("clusters", self._begun)

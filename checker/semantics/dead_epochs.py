@@ -25,9 +25,12 @@ class DeadEpochs(DeadMessages):
         return known[id(start[0])]
 
     def _is_always_ignored(self, start: Pair) -> bool:
-        shifts, waiting, seen = self._model.shifts, [start], {tuple(map(id, start))}
+        shifts = self._model.shifts
+        waiting = [start]
+        seen = {tuple(map(id, start))}
         for local, envelope in waiting:
-            own, sent = shifts.span(local), shifts.span(envelope)
+            own = shifts.span(local)
+            sent = shifts.span(envelope)
             is_ancient = bool(own and sent and sent[1] < 0)
             if type(envelope.message) in self._pinned_classes:
                 return False
@@ -51,7 +54,8 @@ class DeadEpochs(DeadMessages):
     def _lowered(self, local: Any, envelope: Envelope) -> Pair:
         """The pair with the receiver's lowest round at 0, and the message's highest at -1 or above."""
         shifts = self._model.shifts
-        own, sent = shifts.span(local), shifts.span(envelope)
+        own = shifts.span(local)
+        sent = shifts.span(envelope)
         low = (own or sent or (0, 0))[0]
         gap = max(0, low - 1 - sent[1]) if sent else 0
         return shifts.shifted(local, -low), shifts.shifted(envelope, gap - low)

@@ -34,7 +34,9 @@ class DeadMessages:
         renamings: Sequence[Callable[[Any], Any]] = (),
     ) -> None:
         """renamings: the generators of the symmetry group, if the search uses one."""
-        self._model, self._environment, self._renamings = model, environment, renamings
+        self._model = model
+        self._environment = environment
+        self._renamings = renamings
         self._sees_progress = Observes.PROGRESS in observed
         self._place = {id: at for at, id in enumerate(model.ids)}
         self._successors: dict[int, dict[int, Any]] = defaultdict(dict)
@@ -61,7 +63,8 @@ class DeadMessages:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
         for before, after in self._new_transitions():
             self._add(before, after)
-        assumed, self._assumed = self._assumed.values(), {}
+        assumed = self._assumed.values()
+        self._assumed = {}
         self._dead.clear()
         return not all(self._is_dead(local, envelope) for local, envelope in assumed)
 
@@ -83,7 +86,8 @@ class DeadMessages:
             elif not dead:
                 at: int | None = id(state)
                 while at is not None:
-                    known[at], at = False, parents[at]
+                    known[at] = False
+                    at = parents[at]
                 return False
         known.update(dict.fromkeys(parents, True))
         return True

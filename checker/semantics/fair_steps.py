@@ -35,7 +35,8 @@ def label_of(
     system: System, kind: str, name: str, process: Id | None, subject: Any, local: Any
 ) -> Label:
     """The label of a step. subject: the envelope, or the peer of a report. local: before the step."""
-    model, key = system.model_cache, system.event_names.key(kind, name)
+    model = system.model_cache
+    key = system.event_names.key(kind, name)
     if kind not in FAIR_KINDS:
         return Label(key, None, process)
     if kind in NAMED:
@@ -66,8 +67,11 @@ def fair_steps(system: System, state: ClusterState) -> FairSteps:
     """Classify the steps of a state."""
 
     def label(action: Action) -> Label:
-        kind, name, process = action.kind, action.name, action.process
-        local, subject = state.locals[system.ids.index(process)], action.envelope or action.peer
+        kind = action.kind
+        name = action.name
+        process = action.process
+        local = state.locals[system.ids.index(process)]
+        subject = action.envelope or action.peer
         return label_of(system, kind, name, process, subject, local)
 
     moves = [(label(move[0]), move) for move in system.unaided(state)]
@@ -103,7 +107,8 @@ class Fairness:
 
         Raises ModelError for a condition that the model cannot have.
         """
-        self._model, self._per_message = model, per_message
+        self._model = model
+        self._per_message = per_message
         self._handlers = [handler for handler in model.table if handler.kind in FAIR_KINDS]
         self._declared = self._validated(call(model.protocol.fairness))
         self.is_strong = [condition.is_strong for condition in self._declared]
@@ -127,7 +132,8 @@ class Fairness:
         )
         if declared or handler.fairness == "none":
             return declared
-        name, shared = f"{handler.name} of {label.process}", tuple[int, ...]()
+        name = f"{handler.name} of {label.process}"
+        shared = tuple[int, ...]()
         if label.envelope is not None:
             shared = self.conditions(label._replace(envelope=None))
             if not self._per_message:

@@ -374,7 +374,9 @@ class ModelCache:
                 f"{type(self.protocol).__name__}: {wrong.pop()} is a shared component and a node:"
                 " rename one of them"
             )
-        for handler in handlers(type(self.protocol)) if self.components else ():
+        if not self.components:
+            return
+        for handler in handlers(type(self.protocol)):
             own = bool(self._component_classes & {*handler.roles})
             if handler.kind != "timeout" and own != (handler.kind in ("expire", "drift")):
                 raise ModelError(
@@ -420,7 +422,8 @@ class ModelCache:
 
     def _unhandled(self, local: Any, envelope: Envelope) -> CallError:
         """The error for a message without a handler."""
-        name, role = type(envelope.message).__name__, type(memory(local)).__name__
+        name = type(envelope.message).__name__
+        role = type(memory(local)).__name__
         sent = f"{type(self.protocol).__name__} sends {name} from {envelope.src} to {envelope.dst}"
         for event, handler, _ in self._takers:
             if event is type(envelope.message):

@@ -31,22 +31,24 @@ class Histories:
     def begun(self, locals_: tuple[Any, ...]) -> tuple[Any, ...]:
         """The histories of an initial state, after folding in each process's view."""
         history = tuple(self._model_cache.value(fold.initial) for fold in self.folds)
-        for local in locals_ if history else ():
-            view = self._model_cache.view(local)
-            if view is not UNSEEN:
-                history = tuple(
-                    update(None, representative(view), seen)
-                    for (update, representative, _), seen in zip(
-                        self._updates, history, strict=True
+        if history:
+            for local in locals_:
+                view = self._model_cache.view(local)
+                if view is not UNSEEN:
+                    history = tuple(
+                        update(None, representative(view), seen)
+                        for (update, representative, _), seen in zip(
+                            self._updates, history, strict=True
+                        )
                     )
-                )
         return history
 
     def after(self, history: tuple[Any, ...], before: Any, after: Any) -> tuple[Any, ...]:
         """The histories after the view of one process has changed."""
         updated = []
         for (update, representative, skips), seen in zip(self._updates, history, strict=True):
-            old, new = representative(before), representative(after)
+            old = representative(before)
+            new = representative(after)
             updated.append(seen if skips and old is new else update(old, new, seen))
         return tuple(updated)
 

@@ -21,7 +21,8 @@ def detector_link(table: Sequence[Handler]) -> Link | None:
 
 def unanswered_meetings(table: Sequence[Handler]) -> dict[Handler, Handler]:
     """Map the handler of each joint step with a lost reply to that of the complete step."""
-    taken, found = {h.name for h in table if h.kind in NAMED}, {}
+    taken = {h.name for h in table if h.kind in NAMED}
+    found = {}
     for h in table:
         if h.kind == "meet" and not (h.reply or h.link):
             name = f"{h.name}_unanswered"

@@ -32,7 +32,8 @@ class MemoisedCall:
         self.compute = compute
         self.results: dict[tuple[int, ...], tuple[Any, ...]] = {}
         self.sampled: list[tuple[Any, ...]] = []
-        self._every, self._passed = 1, 0
+        self._every = 1
+        self._passed = 0
 
     def __call__(self, *args: Any) -> Any:
         """Return the memoised result. Arguments are interned, so their `id()` identifies them."""

@@ -49,8 +49,9 @@ class Partitions(Sequence[frozenset[Pair]]):
         others = [frozenset({(a, b), (b, a)}) for a, b in combinations(ids, 2) if crossed]
         others += [frozenset({pair}) for pair in self._pairs if "one-way" in shapes]
         for shape, blocks in _AROUND_ONE.items():
-            for id in ids if shape in shapes else ():
-                others.append(frozenset(pair for pair in self._pairs if blocks(id, pair)))
+            if shape in shapes:
+                for id in ids:
+                    others.append(frozenset(pair for pair in self._pairs if blocks(id, pair)))
         self._others = [*dict.fromkeys(filter(None, others))]
 
     @property
@@ -83,7 +84,8 @@ class Partitions(Sequence[frozenset[Pair]]):
 
     def within(self, blocked: frozenset[Pair]) -> list[int]:
         """The indices of the partitions that block only these pairs, in order."""
-        n, found = len(self._ids), []
+        n = len(self._ids)
+        found = []
         if self._sides:
             # A side is cut off if and only if it consists of whole groups. The first process's
             # group is always on the other side.
@@ -179,7 +181,8 @@ class Remaining(Sequence[frozenset[Pair]]):
 
     def __getitem__(self, at: Any) -> Any:
         for number in self._left_out:
-            at += number <= at
+            if number <= at:
+                at += 1
         return self._partitions[at]
 
 
@@ -199,7 +202,8 @@ def _combination(n: int, size: int, at: int) -> tuple[int, ...]:
 
 def _rank(n: int, chosen: set[int]) -> int:
     """The index of this combination in `itertools.combinations`."""
-    rank, left = 0, len(chosen)
+    rank = 0
+    left = len(chosen)
     for number in range(max(chosen)):
         if number in chosen:
             left -= 1

@@ -73,9 +73,11 @@ class Steps:
 
     def deliveries(self, state: ClusterState, only: Envelope | None = None) -> Iterator[Move]:
         """Deliveries of messages. only: one message that may arrive next."""
-        world, locals_ = state.world, state.locals
+        world = state.world
+        locals_ = state.locals
         calm = not (world.blocked or world.down or world.paused)
-        for envelope in (only,) if only else self._network.deliverable(state.flight):
+        envelopes = (only,) if only else self._network.deliverable(state.flight)
+        for envelope in envelopes:
             dst = envelope.dst
             # A partition applies at delivery, not at sending.
             if not calm and ((envelope.src, dst) in world.blocked or not world.steps(dst)):
@@ -91,7 +93,8 @@ class Steps:
                     yield action, self._after(state, dst, effect, flight, world)
 
     def _deliver(self, local: Any, envelope: Envelope, *shared: Any) -> tuple[Step, ...]:
-        name, reads = type(envelope.message).__name__, _read(shared)
+        name = type(envelope.message).__name__
+        reads = _read(shared)
         return tuple(
             (_action("deliver", name, local.id, effect, envelope=envelope, reads=reads), effect)
             for effect in self._model_cache.deliver(local, envelope, *shared)
@@ -195,13 +198,17 @@ class Steps:
         world: World,
         only: Only = None,
     ) -> Iterator[Move]:
-        for id, reported in [each for each in peers if only == (kind, each[0])] if only else peers:
+        if only:
+            peers = [each for each in peers if only == (kind, each[0])]
+        for id, reported in peers:
             local = state.locals[self._index[id]]
             shared = self._joining(state, id, self._shares(kind, local))
-            for peer in reported if shared is not None else ():
-                for effect in self._model_cache.report(kind, local, peer, *(shared or ())):
+            if shared is None:
+                continue
+            for peer in reported:
+                for effect in self._model_cache.report(kind, local, peer, *shared):
                     if self._no_ops or effect.changes(local):
-                        reads = _read(shared or ())
+                        reads = _read(shared)
                         action = _action(kind, kind, id, effect, peer=peer, reads=reads)
                         yield action, self._after(state, id, effect, state.flight, world)
 
@@ -248,9 +255,10 @@ class Steps:
                 continue
             local = state.locals[self._index[id]]
             shared = self._joining(state, id, self._shares("restart", local), after)
-            for effect in self._model_cache.restart(local, *shared) if shared is not None else ():
-                action = _action("restart", "restart", id, effect, reads=_read(shared or ()))
-                yield action, self._after(state, id, effect, state.flight, after)
+            if shared is not None:
+                for effect in self._model_cache.restart(local, *shared):
+                    action = _action("restart", "restart", id, effect, reads=_read(shared))
+                    yield action, self._after(state, id, effect, state.flight, after)
 
     def harms(self, state: ClusterState, only: Only = None) -> Iterator[Move]:
         """Faults of processes and their disks."""
@@ -266,14 +274,17 @@ class Steps:
 
     def losses(self, state: ClusterState, spends_drops: bool) -> Iterator[Move]:
         """Messages that are lost or duplicated. spends_drops: whether a loss is a step of its own."""
-        world, budget = state.world, state.world.budget
+        world = state.world
+        budget = state.world.budget
         befalling: list[tuple[str, World, Callable[[Flight, Envelope], Flight]]] = []
         if budget.drops and spends_drops:
             befalling.append(("drop", self._spending(world, "drops"), self._network.lost))
         if budget.duplicates:
             left = self._spending(world, "duplicates")
             befalling.append(("duplicate", left, self._network.duplicated))
-        for envelope in self._network.deliverable(state.flight) if befalling else ():
+        if not befalling:
+            return
+        for envelope in self._network.deliverable(state.flight):
             for kind, left, befall in befalling:
                 flight = befall(state.flight, envelope)
                 action = Action(kind, kind, envelope=envelope, by_world=True)
@@ -329,7 +340,8 @@ class Steps:
     def _after(
         self, state: ClusterState, id: Id, effect: Effect, flight: Flight, world: World
     ) -> ClusterState:
-        locals_, history = state.locals, state.history
+        locals_ = state.locals
+        history = state.history
         for changed, local in ((id, effect.local), *effect.others):
             at = self._index[changed]
             before = locals_[at]

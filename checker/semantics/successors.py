@@ -15,7 +15,10 @@ class Successors(Sequence[T], Generic[T]):
     def __init__(
         self, first: list[T], many: Sequence[Any], make: Callable[[Any], T], last: list[T]
     ) -> None:
-        self._first, self._many, self._make, self._last = first, many, make, last
+        self._first = first
+        self._many = many
+        self._make = make
+        self._last = last
 
     def __len__(self) -> int:
         return len(self._first) + len(self._many) + len(self._last)

@@ -202,7 +202,8 @@ class System:
         They may be self-loops. subject: the process, or a message that may arrive next.
         limited: whether limits and synchronous timing can hold a timeout back.
         """
-        steps, only = self._steps, (name, subject)
+        steps = self._steps
+        only = (name, subject)
         if self.bounds and not self.is_within(state):
             return []
         if isinstance(subject, Envelope):
@@ -364,7 +365,8 @@ class System:
 
     def is_within_bound(self, bound: Property, *seen: Any) -> bool:
         """Evaluate a state constraint, with memoisation."""
-        said, seen = self.bounds_said[bound], Exact(seen)
+        said = self.bounds_said[bound]
+        seen = Exact(seen)
         within = said.get(seen)
         if within is None:
             within = said[seen] = self.ask_bound(bound, *seen)
@@ -388,7 +390,8 @@ class System:
 
     def views(self, state: ClusterState) -> tuple[Any, ...]:
         """The views of all nodes in the order of `ids`, followed by those of visible components."""
-        down, view = state.world.down, self.model_cache.view
+        down = state.world.down
+        view = self.model_cache.view
         if not down:
             views = [view(local) for local in state.locals]
         else:
@@ -421,7 +424,8 @@ def _leaving(state: ClusterState, moves: Iterable[Move]) -> list[Move]:
 
 def _action_of(change: Change) -> tuple[Action, World]:
     """The action of a fault-model step, and the next fault state."""
-    kind, pairs = change.kind, tuple(sorted(change.pairs))
+    kind = change.kind
+    pairs = tuple(sorted(change.pairs))
     return Action(kind, kind, change.process, pairs=pairs, by_world=True), change.after
 
 

@@ -21,10 +21,14 @@ from splitbrain.semantics.stop_reason import StopReason
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-#: The seconds between checks of time and memory, and between ticks of the timer.
-PATIENCE, TICK = 0.1, 0.2
-#: The grace period of a search, and the time after which a slow function of the model is reported.
-GRACE, LONG = 0.5, 5.0
+#: The interval between checks of time and memory.
+POLL_INTERVAL_SECONDS = 0.1
+#: The seconds between ticks of the timer.
+TICK = 0.2
+#: The grace period of a search, in seconds.
+GRACE = 0.5
+#: The seconds after which a slow function of the model is reported.
+LONG = 5.0
 
 #: The functions that call functions of a model.
 _callers: set[CodeType] = set()
@@ -65,7 +69,8 @@ class Watchdog:
     ) -> None:
         """seconds, memory: the limits. begun: the `monotonic` start time; by default, now."""
         self._begun = monotonic() if begun is None else begun
-        self._seconds, self._memory = seconds, memory
+        self._seconds = seconds
+        self._memory = memory
         #: Whether a signal has arrived.
         self.interrupted = False
         self._reason: StopReason | None = None
@@ -100,7 +105,7 @@ class Watchdog:
         now = monotonic()
         if self.interrupted:
             self._reason = StopReason("interrupted")
-        elif now - self._looked >= PATIENCE:
+        elif now - self._looked >= POLL_INTERVAL_SECONDS:
             self._looked = now
             if self._seconds is not None and now - self._begun > self._seconds:
                 self._reason = StopReason("time", self._seconds)
@@ -139,10 +144,13 @@ class Watchdog:
         """Find out which function of the model is running."""
         inner = None
         while frame is not None and frame.f_code not in _callers:
-            inner, frame = frame, frame.f_back
+            inner = frame
+            frame = frame.f_back
         running = None if frame is None else inner
         if running is not self._running:
-            self._running, self._since, self._announced = running, now, False
+            self._running = running
+            self._since = now
+            self._announced = False
         elif running is not None and now - self._since >= LONG and not self._announced:
             self._announced = True
             # Python's own stream may be in the middle of a line.

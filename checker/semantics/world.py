@@ -51,7 +51,8 @@ class World:
 
     def answers(self, asker: Id, peer: Id, link: Link | None = None) -> bool:
         """Whether `asker` can take a step with `peer` that needs this link (default: both ways)."""
-        sends, hears = (asker, peer) not in self.blocked, (peer, asker) not in self.blocked
+        sends = (asker, peer) not in self.blocked
+        hears = (peer, asker) not in self.blocked
         if link == "unanswered":
             return self.steps(peer) and sends and not hears
         return self.steps(peer) and hears and (sends or link == "incoming")
@@ -74,7 +75,8 @@ class World:
 
     def dead(self) -> frozenset[Id]:
         """The processes that can never restart."""
-        restarts, down = self.budget.restarts, self.down
+        restarts = self.budget.restarts
+        down = self.down
         if self.rollout.phase == "stopped":
             down -= {self.rollout.current}
         if not restarts or isinstance(restarts, int):
@@ -110,7 +112,9 @@ class World:
     def befalling(self, kind: str, ids: Iterable[Id]) -> Iterator[tuple[Id, "World"]]:
         """Yield each of these processes whose budget allows this fault, with the budget spent."""
         times = getattr(self.budget, kind)
-        for id in ids if times else ():
+        if not times:
+            return
+        for id in ids:
             name = process_share(times, id)
             if name is not None:
                 yield id, self.spending(kind, 1, name)
@@ -151,7 +155,8 @@ class World:
     def _rollout_steps(
         self, ids: Sequence[Id], hooked: Collection[Id]
     ) -> Iterator[tuple[str, Id, "World"]]:
-        world, rollout = self, self.rollout
+        world = self
+        rollout = self.rollout
         if id := rollout.process("terminating"):
             yield "stop", id, self.without(id)
         elif (id := rollout.process("starting")) and self.steps(id):

@@ -17,7 +17,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 NAMES = ("e1", "e2", "e3")
-PATIENCE = 120
+ELECTION_WAIT_SECONDS = 120
 
 
 def free_urls(count):
@@ -30,7 +30,7 @@ def free_urls(count):
 
 def wait_for_leader(servers, logs, above):
     """The first leader of a term above this one that all running servers know, and its term."""
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + ELECTION_WAIT_SECONDS
     while time.monotonic() < deadline:
         for name, server in servers.items():
             if server.poll() is not None:

@@ -30,7 +30,7 @@ from pathlib import Path
 from splitbrain.checks import compiling, engines
 from splitbrain.table.native import kernel_cache
 kernel_cache.folders = lambda: (Path(__file__).parent,)
-compiling.ONE_SEARCH, engines.PATIENCE, engines.LARGE = {}, 0, 0
+compiling.ONE_SEARCH, engines.COMPILE_AFTER_SECONDS, engines.LARGE = {}, 0, 0
 """
 
 
@@ -49,7 +49,7 @@ def drafts(monkeypatch):
     monkeypatch.setattr(cache, "earlier_seconds_on_drafts", lambda: 0.0)
     monkeypatch.setattr(cache, "add_seconds_on_drafts", MagicMock())
     monkeypatch.setattr(compiling, "ONE_SEARCH", 3600)
-    monkeypatch.setattr("splitbrain.table.search.clock.PATIENCE", -1)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", -1)
     return started
 
 

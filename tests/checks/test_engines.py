@@ -99,7 +99,7 @@ def test_a_search_goes_on_while_its_code_is_compiled(
     monkeypatch: pytest.MonkeyPatch, looks: int, engine: str
 ) -> None:
     started = Compiling(looks)
-    monkeypatch.setattr(engines, "PATIENCE", 0)
+    monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 0)
     monkeypatch.setattr("splitbrain.table.native.cache.compiled", lambda *_: started.looks < 0)
     monkeypatch.setattr("splitbrain.table.native.cache.Compilation", started)
     found = check(plan())
@@ -113,7 +113,7 @@ def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], python: str
 ) -> None:
     """The system may start no more processes, or end the one that compiles."""
-    monkeypatch.setattr(engines, "PATIENCE", 0)
+    monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 0)
     monkeypatch.setattr("splitbrain.table.native.cache.compiled", lambda *_: False)
     monkeypatch.setattr("sys.executable", python)
     found = check(plan())
@@ -123,7 +123,7 @@ def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
 
 def test_a_short_search_compiles_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     started = Compiling(0)
-    monkeypatch.setattr(engines, "PATIENCE", 3600)
+    monkeypatch.setattr(engines, "COMPILE_AFTER_SECONDS", 3600)
     monkeypatch.setattr("splitbrain.table.native.cache.compiled", lambda *_: False)
     monkeypatch.setattr("splitbrain.table.native.cache.Compilation", started)
     assert check(plan()).engine == "reference" and not started.asked
@@ -213,7 +213,7 @@ def test_a_first_run_says_that_it_compiles(
     phases = []
     monkeypatch.setattr("splitbrain.table.native.cache.compiled", lambda *_: False)
     monkeypatch.setattr("splitbrain.table.native.cache.Compilation", Compiling(2))
-    monkeypatch.setattr("splitbrain.table.search.clock.PATIENCE", -1)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", -1)
     check(
         plan(limits=Limits(states=20), engine="table"), lambda counts: phases.append(counts.phase)
     )

@@ -226,7 +226,7 @@ def test_both_engines_tell_that_something_is_violated(
     engine: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     found = []
-    monkeypatch.setattr("splitbrain.table.search.clock.PATIENCE", 0)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
     for quorum in ("majority", "off"):
         model = find("bully")
         protocol = model.build({"quorum": quorum})

@@ -124,7 +124,7 @@ def test_a_full_disk_keeps_the_last_level(command, tmp_path, early, kind):
 
 def test_tables_that_outgrow_memory_keep_the_last_level(command, tmp_path, early):
     def grow(coordinator, patch):
-        patch.setattr("splitbrain.semantics.watchdog.PATIENCE", 0)
+        patch.setattr("splitbrain.semantics.watchdog.POLL_INTERVAL_SECONDS", 0)
         patch.setattr("splitbrain.semantics.watchdog.resident", lambda: 1 << 60)
 
     with at_level(6, grow):
@@ -186,7 +186,7 @@ def test_an_interrupt_keeps_only_a_requested_checkpoint(command, tmp_path, early
 
 def test_progress_counts_the_states_on_disk(command, tmp_path, early, monkeypatch):
     seen = []
-    monkeypatch.setattr("splitbrain.table.search.clock.PATIENCE", 0)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
     monkeypatch.setattr(
         "splitbrain.cli.progress.Ticker.tick", lambda _, counts: seen.append(counts.distinct)
     )

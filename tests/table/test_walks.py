@@ -238,7 +238,7 @@ def test_an_interrupt_keeps_the_results(monkeypatch: pytest.MonkeyPatch) -> None
 
 def test_progress_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(walking, "TIMES", 1000)
-    monkeypatch.setattr("splitbrain.table.search.clock.PATIENCE", 0.0)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0.0)
     seen = []
 
     def report(counts: Counts) -> None:

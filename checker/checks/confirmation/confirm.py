@@ -87,7 +87,8 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
             exhaustive = exploration.complete or stuck
             trusted = exhaustive and plan.request.trusts_catalogue
             trusted = trusted and is_verified(task.system, plan.properties, task.reductions)
-            confirmed.symmetry_checked, confirmed.rests_on_catalogue = 0.0, trusted
+            confirmed.symmetry_checked = 0.0
+            confirmed.rests_on_catalogue = trusted
             confirmed.symmetry_checked = task.symmetry.verify(
                 found.monitor, exhaustive and not trusted
             )

@@ -19,7 +19,8 @@ class Canonical:
     """Maps all renamings of a state to one of them."""
 
     def __init__(self, cells: Cells, symmetry: Symmetry) -> None:
-        self._cells, self._symmetry = cells, symmetry
+        self._cells = cells
+        self._symmetry = symmetry
         #: For each member: its process index, its group, and its index in the group.
         self._members = [
             (cells.system.ids.index(id), group, at)
@@ -47,10 +48,12 @@ class Canonical:
         for p, rank in enumerate(sorted(ranks)):
             if ranks[p] != rank:
                 q = ranks.index(rank, p)
-                state, ranks[p], ranks[q] = self.exchanged(state, p, q), rank, ranks[p]
+                state = self.exchanged(state, p, q)
+                ranks[p], ranks[q] = rank, ranks[p]
                 path += ((p, q),)
         ties = [p for p in range(len(ranks) - 1) if ranks[p] == ranks[p + 1]]
-        paths, waiting = {state: path}, [state]
+        paths = {state: path}
+        waiting = [state]
         for state in waiting:
             for p in ties:
                 if (image := self.exchanged(state, p, p + 1)) not in paths:
@@ -60,8 +63,10 @@ class Canonical:
 
     def exchanged_leg(self, leg: Leg, p: int, q: int) -> Leg:
         """A leg after two members have exchanged their names."""
-        a, b = self._members[p][0], self._members[q][0]
-        images, cells = self._tables[p, q][0], self._cells.cells
+        a = self._members[p][0]
+        b = self._members[q][0]
+        images = self._tables[p, q][0]
+        cells = self._cells.cells
         # A cell is only a pair of numbers, so it can carry the messages too.
         sent = cells[images[cells.number((cells[leg.cell][0], leg.sent))]][1]
         return Leg({a: b, b: a}.get(leg.process, leg.process), images[leg.cell], sent)
@@ -70,7 +75,8 @@ class Canonical:
         """A state after two members have exchanged their names."""
         cells, worlds, histories = self._tables[p, q]
         images = list(map(cells.__getitem__, state.cells))
-        a, b = self._members[p][0], self._members[q][0]
+        a = self._members[p][0]
+        b = self._members[q][0]
         images[a], images[b] = images[b], images[a]
         return State(tuple(images), worlds[state.world], histories[state.history])
 
@@ -83,7 +89,8 @@ class Canonical:
         return self._signed_local[local] + sum(map(self._signed_message.__getitem__, bits(inbox)))
 
     def _make_tables(self, pair: tuple[int, int]) -> tuple[Table, Table, Table]:
-        (_, group, p), (_, _, q) = self._members[pair[0]], self._members[pair[1]]
+        _, group, p = self._members[pair[0]]
+        _, _, q = self._members[pair[1]]
         locals_, messages, worlds, histories = (
             self._exchange(kind, group, p, q) for kind in ("local", "message", "world", "history")
         )

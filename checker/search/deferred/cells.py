@@ -119,5 +119,6 @@ class Cells:
     def encode(self, state: ClusterState) -> State:
         """The numbers of a state."""
         cells = [self.cell[self.locals.number(local), 0] for local in state.locals]
-        world, history = self.worlds.number(state.world), self.histories.number(state.history)
+        world = self.worlds.number(state.world)
+        history = self.histories.number(state.history)
         return self.state(cells, self.mask(state.flight), world, history)

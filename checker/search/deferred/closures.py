@@ -47,7 +47,8 @@ class Closures:
     """Memoised by cell and history, which many states share."""
 
     def __init__(self, cells: Cells, steps: LocalSteps) -> None:
-        self._cells, self._steps = cells, steps
+        self._cells = cells
+        self._steps = steps
         #: Pairs of a sender's index and a message.
         self.offered = Numbering[tuple[int, int]]()
         self.closure = cache(self._closure)
@@ -69,14 +70,17 @@ class Closures:
 
     def _closure(self, cell: int, history: int) -> Closure:
         start, inbox = self._cells.cells[cell]
-        found, waiting = {start: [0]}, [(start, 0)]
+        found = {start: [0]}
+        waiting = [(start, 0)]
         for local, sent in waiting:
-            for step in self._own(local, inbox, history) if sent in found[local] else ():
-                if step.volume != LOUD:
-                    more, known = sent | step.sends, found.setdefault(step.local, [])
-                    if all(more & ~each for each in known):
-                        known[:] = [*(each for each in known if each & ~more), more]
-                        waiting.append((step.local, more))
+            if sent in found[local]:
+                for step in self._own(local, inbox, history):
+                    if step.volume != LOUD:
+                        more = sent | step.sends
+                        known = found.setdefault(step.local, [])
+                        if all(more & ~each for each in known):
+                            known[:] = [*(each for each in known if each & ~more), more]
+                            waiting.append((step.local, more))
             _limit(waiting)
         return found
 
@@ -110,9 +114,11 @@ class Closures:
         return [(self._cells.cell[local, inbox], sent) for local, sent in _earliest(nodes, covers)]
 
     def _make_reach(self, cell: int, history: int, offers: Offers) -> Reach:
-        steps, inbox = self._steps, self._cells.cells[cell][1]
+        steps = self._steps
+        inbox = self._cells.cells[cell][1]
         #: For each message, its offers: the offer, all of its sender, and their maximal sets.
-        sources, messages = defaultdict(list), 0
+        sources = defaultdict(list)
+        messages = 0
         for sets in offers:
             of_sender = reduce(or_, sets)
             for offer in bits(of_sender):
@@ -149,7 +155,8 @@ class Closures:
         number of local states that its deferred steps reach."""
         start, inbox = self._cells.cells[cell]
         reach = self._reach(cell, history, offers) if up else Reach({start: [(0, 0)]}, [], {})
-        exits, decided = list(reach.exits), dict(reach.broken)
+        exits = list(reach.exits)
+        decided = dict(reach.broken)
         for local, pairs in reach.nodes.items():
             events = self._steps.events(local, world, history, answers)
             exits += [(step, *pair) for step in events for pair in pairs]
@@ -210,9 +217,10 @@ def _earliest(items: Sequence[T], covers: Callable[[T, T], bool]) -> list[T]:
             rest = [each for each in kept if not covers(item, each)]
             replaced |= len(rest) < len(kept)
             kept = [*rest, item]
-    for item in items if replaced else ():
-        if item not in kept and not any(covers(each, item) for each in kept):
-            kept.append(item)
+    if replaced:
+        for item in items:
+            if item not in kept and not any(covers(each, item) for each in kept):
+                kept.append(item)
     return kept
 
 

@@ -24,7 +24,8 @@ class Expansion:
     """findings: the first `Finding` for each property or vacuity condition."""
 
     def __init__(self, cells: Cells, monitor: Monitor, loud: LoudChanges) -> None:
-        self._cells, self._monitor = cells, monitor
+        self._cells = cells
+        self._monitor = monitor
         self.steps = LocalSteps(cells, monitor, loud)
         self._closures = Closures(cells, self.steps)
         self.findings: dict[Property, Finding] = {}
@@ -41,7 +42,8 @@ class Expansion:
 
     def successors(self, state: State) -> Iterator[tuple[State, list[Leg]]]:
         """Each successor, with the legs that lead there. The last one takes the loud step."""
-        cells, closures = self._cells, self._closures
+        cells = self._cells
+        closures = self._closures
         numbers, world, history = state
         self._examine(state)
         running = [at for at, up in enumerate(self._up(world)) if up]
@@ -67,7 +69,8 @@ class Expansion:
                 last = Leg(actor, cells.cell[end.local, cells.cells[cell][1]], end.sent)
                 for legs in self._supplies(state, end.needed):
                     legs.append(last)
-                    following, sent = list(numbers), 0
+                    following = list(numbers)
+                    sent = 0
                     for leg in legs:
                         following[leg.process] = leg.cell
                         sent |= leg.sent
@@ -98,7 +101,8 @@ class Expansion:
             if prop in self.findings:
                 continue
             places = range(len(column))
-            for group in combinations(places, 2) if prop.over == "pair" else [places]:
+            groups = combinations(places, 2) if prop.over == "pair" else [places]
+            for group in groups:
                 key = prop, state.history if prop.folds else -1, *[column[at][0] for at in group]
                 if key not in self._examined:
                     self._examined.add(key)
@@ -141,6 +145,9 @@ class Expansion:
         before = tuple(map(self.steps.view, locals_, self._up(state.world)))
         view = self.steps.view(end.local, self._up(end.world)[actor])
         after = (*before[:actor], view, *before[actor + 1 :])
-        for prop in self.steps.joint_steps if view is not before[actor] else ():
-            if prop not in self.findings and self.steps.decides(prop, state.history, before, after):
-                self.findings[prop] = Finding(next(self._supplies(state, end.needed)), actor)
+        if view is not before[actor]:
+            for prop in self.steps.joint_steps:
+                if prop not in self.findings and self.steps.decides(
+                    prop, state.history, before, after
+                ):
+                    self.findings[prop] = Finding(next(self._supplies(state, end.needed)), actor)

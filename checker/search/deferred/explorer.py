@@ -46,7 +46,9 @@ class DeferringExplorer:
         loud: LoudChanges,
     ) -> None:
         """loud: the changes that earlier passes found to be loud. `refine` adds to it."""
-        self._system, self._monitor, self._request = system, monitor, request
+        self._system = system
+        self._monitor = monitor
+        self._request = request
         self._renamings = symmetry.renamings if symmetry else ()
         self._cells = Cells(system)
         orbits = self._orbits = Canonical(self._cells, symmetry) if symmetry else None
@@ -73,14 +75,17 @@ class DeferringExplorer:
     def _exhaust(
         self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
     ) -> StopReason | None:
-        counts, parents, canonical = self.counts, self._parents, self._canonical
+        counts = self.counts
+        parents = self._parents
+        canonical = self._canonical
         for initial in self._system.initial_states():
             parents[canonical[self._cells.encode(initial)]] = None
         level = list(parents)
         while True:
             following: list[State] = []
             for at, state in enumerate(level):
-                counts.distinct, counts.frontier = len(parents), len(level) - at + len(following)
+                counts.distinct = len(parents)
+                counts.frontier = len(level) - at + len(following)
                 stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
@@ -89,7 +94,8 @@ class DeferringExplorer:
                 if progress and not at % 64:
                     progress(counts)
                 for after in dict.fromkeys(each for each, _ in self._expansion.successors(state)):
-                    counts.transitions += after != state
+                    if after != state:
+                        counts.transitions += 1
                     if (key := canonical[after]) not in parents:
                         parents[key] = state
                         following.append(key)
@@ -98,7 +104,8 @@ class DeferringExplorer:
             if not following:
                 counts.frontier = 0
                 return None
-            level, counts.depth = following, counts.depth + 1
+            level = following
+            counts.depth += 1
             if enough and (stopped := enough(len(parents))):
                 return stopped
 
@@ -132,7 +139,8 @@ class DeferringExplorer:
         line = [self._deciding[prop]]
         while (parent := self._parents[line[-1]]) is not None:
             line.append(parent)
-        start, hops = line[-1], list[tuple[Leg, State]]()
+        start = line[-1]
+        hops = list[tuple[Leg, State]]()
         for state, key in pairwise(reversed(line)):
             moves = self._expansion.successors(state)
             after, legs = next(move for move in moves if self._canonical[move[0]] == key)
@@ -172,7 +180,8 @@ class DeferringExplorer:
         return same_items(state.locals, locals_) and not any(inbox & ~sent for _, inbox in contents)
 
     def _ends_leg(self, leg: Leg, end: State, before: ClusterState | None, move: Move) -> bool:
-        cells, state = self._cells, move[1]
+        cells = self._cells
+        state = move[1]
         sent = map(cells.messages.__getitem__, bits(leg.sent))
         return (
             state.locals[leg.process] is cells.locals[cells.cells[leg.cell][0]]
@@ -191,7 +200,8 @@ class DeferringExplorer:
         self, start: ClusterState, process: int, is_end: Callable[[Any, Any], bool]
     ) -> list[Move]:
         """The shortest sequence of one process's steps whose last move satisfies `is_end`."""
-        id, successors = self._system.ids[process], self._system.successors
+        id = self._system.ids[process]
+        successors = self._system.successors
         for path, _ in breadth_first(
             [start], lambda path: (move for move in successors(path.state) if move[0].process == id)
         ):

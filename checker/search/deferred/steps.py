@@ -34,8 +34,11 @@ class LocalSteps:
     """Tabulates the model. Without partitions and pauses, only crashes affect connectivity."""
 
     def __init__(self, cells: Cells, monitor: Monitor, loud: LoudChanges) -> None:
-        self._cells, self._monitor, self._loud = cells, monitor, loud
-        self._system, self._model = cells.system, cells.system.model_cache
+        self._cells = cells
+        self._monitor = monitor
+        self._loud = loud
+        self._system = cells.system
+        self._model = cells.system.model_cache
         asked = dict.fromkeys(p for prop in monitor.properties for p in (prop, prop.about) if p)
         steps, states = ([p for p in asked if (p.kind == "step") == is_step] for is_step in (1, 0))
         self._own_steps = [p for p in steps if p.over == "process"]
@@ -96,7 +99,8 @@ class LocalSteps:
         return [self._step(local, effect, history) for effect in self._deliveries[local, message]]
 
     def _timers(self, local: int, history: int) -> list[Step]:
-        model, state = self._model, self._cells.locals[local]
+        model = self._model
+        state = self._cells.locals[local]
         return [
             self._step(local, effect, history)
             for handler in model.of("timeout")
@@ -124,14 +128,17 @@ class LocalSteps:
         self, before: int, was_up: bool, after: int, up: bool, history: int
     ) -> tuple[int, int, tuple[Property, ...]]:
         """The next history, the volume if nothing is sent, and the broken properties."""
-        old, new = self.view(before, was_up), self.view(after, up)
-        following, broken = history, []
+        old = self.view(before, was_up)
+        new = self.view(after, up)
+        following = history
+        broken = []
         if old is not new:
             following = self._cells.histories.number(self._remember(history, old, new))
             broken = [p for p in self._own_steps if self.decides(p, history, (old,), (new,))]
         volume = LOUD
         if was_up and up and following == history and (id(old), id(new)) not in self._loud:
-            (read, seen), (read_after, seen_after) = self._shown(before), self._shown(after)
+            read, seen = self._shown(before)
+            read_after, seen_after = self._shown(after)
             if read == read_after:
                 volume = SILENT if seen == seen_after else QUIET
                 if old is not new:
@@ -140,7 +147,8 @@ class LocalSteps:
 
     def _show(self, local: int) -> tuple[list[int], list[int]]:
         """The inputs from a local state to peers and joint step properties, and to other joint ones."""
-        view, projected = self.view(local), self._monitor.representatives
+        view = self.view(local)
+        projected = self._monitor.representatives
         read = [id(projected(prop.triggers)(view)) for prop in self.joint_steps]
         seen = [id(projected(prop.fields)(view)) for prop in self.joint_states]
         return [self.replies[local], *read], seen
@@ -154,8 +162,10 @@ class LocalSteps:
 
     def _events(self, local: int, world: int, history: int, answers: Answers) -> list[Step]:
         """Polls, detector reports, requests, restarts and faults, all of which are loud."""
-        cells, found = self._cells, []
-        state, now = cells.locals[local], cells.worlds[world]
+        cells = self._cells
+        found = []
+        state = cells.locals[local]
+        now = cells.worlds[world]
         for name, effects, later in self._enabled(state, now, answers):
             for effect in effects:
                 if later != now or effect.changes(state):
@@ -163,18 +173,19 @@ class LocalSteps:
                     after = cells.locals.number(effect.local)
                     ends = local, now.steps(state.id), after, later.steps(state.id)
                     following, _, broken = self._classified(*ends, history)
-                    sends, number = cells.mask(effect.sends), cells.worlds.number(later)
+                    sends = cells.mask(effect.sends)
+                    number = cells.worlds.number(later)
                     found.append(Step(after, sends, number, following, LOUD, broken))
         return found
 
     def _enabled(
         self, state: Any, world: World, answers: Answers
     ) -> Iterator[tuple[str, Sequence[Effect], World]]:
-        model, ids = self._model, self._system.ids
-        for name, effects, later in (
-            self._own(state, world, answers) if world.steps(state.id) else ()
-        ):
-            yield name, [effect for effect in effects if effect.changes(state)], later
+        model = self._model
+        ids = self._system.ids
+        if world.steps(state.id):
+            for name, effects, later in self._own(state, world, answers):
+                yield name, [effect for effect in effects if effect.changes(state)], later
         for id, later in world.restarts(ids):
             if id == state.id:
                 yield "restart", model.restart(state), later
@@ -185,21 +196,25 @@ class LocalSteps:
     def _own(
         self, state: Any, world: World, answers: Answers
     ) -> Iterator[tuple[str, Sequence[Effect], World]]:
-        model, ids = self._model, self._system.ids
+        model = self._model
+        ids = self._system.ids
         for at, handler in enumerate(self._polls):
             if model.guard(handler, state) and model.within_limit(handler, state):
                 replies = [(ids[peer], self._replies[number][at]) for peer, number in answers]
                 heard = tuple(reply for reply in replies if reply[1] is not None)
                 yield self._keys[handler], model.poll(handler, state, heard), world
-        for peer in ids if self._system.environment.detector != "none" else ():
-            if peer != state.id:
-                kind = "trust" if world.steps(peer) else "suspect"
-                yield kind, model.report(kind, state, peer), world
-                if kind == "trust" and world.budget.suspicions:
-                    later = world.spending("suspicions")
-                    yield "suspect", model.report("suspect", state, peer), later
-        for handler in model.of("request") if world.budget.requests else ():
-            yield self._keys[handler], model.local_event(handler, state), world.spending("requests")
+        if self._system.environment.detector != "none":
+            for peer in ids:
+                if peer != state.id:
+                    kind = "trust" if world.steps(peer) else "suspect"
+                    yield kind, model.report(kind, state, peer), world
+                    if kind == "trust" and world.budget.suspicions:
+                        later = world.spending("suspicions")
+                        yield "suspect", model.report("suspect", state, peer), later
+        if world.budget.requests:
+            for handler in model.of("request"):
+                effects = model.local_event(handler, state)
+                yield self._keys[handler], effects, world.spending("requests")
 
     def refine(
         self, changes: Iterable[tuple[int, int]], renamings: Sequence[Callable[[Any], Any]]

@@ -89,15 +89,19 @@ class Workspace:
         limits = context.request.limits
         self.limits = attrs.evolve(limits, states=min(limits.states or MOST_STATES, MOST_STATES))
         self.request = attrs.evolve(context.request, limits=self.limits)
-        self.system, self.monitor, self.symmetry = context.system, context.monitor, context.symmetry
-        self.capacities, self.counts = context.capacities, counts
+        self.system = context.system
+        self.monitor = context.monitor
+        self.symmetry = context.symmetry
+        self.capacities = context.capacities
+        self.counts = counts
         property_tables = self._begin_tables()
         self.tables = property_tables.tables
         #: Whether a breadth-first search may use sleep sets.
         self.steps_may_sleep = self.request.sleep_sets is not False and may_sleep(
             self.system, self.monitor.properties, self.request
         )
-        layout, workers = self.tables.layout, self.request.workers
+        layout = self.tables.layout
+        workers = self.request.workers
         self.pool = WorkerPool(workers)
         self.store = StateStore(
             layout, self.pool, keeps_rows=keeps_rows, numbered=numbered, memory=self.limits.memory,
@@ -196,7 +200,8 @@ class Workspace:
         if not self.system.bounds:
             return 0
         bounded = at = 0
-        worker, rows = self.workers[0], self.store.rows
+        worker = self.workers[0]
+        rows = self.store.rows
         while at < self.store.size:
             bounded += count_outside(
                 self.tables.storage.arrays, worker.scratch, rows, at, self.store.size
@@ -244,7 +249,8 @@ def run_search(
     `prepare` runs first. `finish` takes the stop reason, or None if complete, and returns the final
     one.
     """
-    workspace, failure = search.workspace, None
+    workspace = search.workspace
+    failure = None
     try:
         prepare(workspace)
         stopped = finish(search.exhaust())

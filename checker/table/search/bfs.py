@@ -40,7 +40,8 @@ class BreadthFirst:
         workspace.misses.row_holders.append(self.expansion)
         self._chunk_evaluation = ChunkEvaluation(workspace, self.expansion)
         self._enough = context.enough
-        self._counts, self._store = counts, workspace.store
+        self._counts = counts
+        self._store = workspace.store
         self.head = self.level = self.level_end = 0
         self._checkpoint: Checkpoint | None = None
         #: How many states there were before the chunk that is being expanded.
@@ -110,7 +111,8 @@ class BreadthFirst:
             )
 
     def _go_on(self) -> StopReason | None:
-        workspace, store = self.workspace, self._store
+        workspace = self.workspace
+        store = self._store
         while self.head < store.size:
             self._committed = store.size
             if self._checkpoint is not None:
@@ -149,11 +151,13 @@ class BreadthFirst:
 
     def _needed(self) -> int:
         """About half the expansions that reach the limit on states: those beyond it are wasted."""
-        size, limit = self._store.size, self.workspace.limits.states or 0
+        size = self._store.size
+        limit = self.workspace.limits.states or 0
         return max((limit - size) * self.head // (2 * size), 0) + LAST_CHUNK
 
     def _enter_initial(self) -> None:
-        workspace, expansion = self.workspace, self.expansion
+        workspace = self.workspace
+        expansion = self.expansion
         for number, state in enumerate(workspace.system.initial_states()):
             workspace.write_initial_state(number, state, expansion.buffers)
             part = expansion.initial_part()
@@ -167,7 +171,9 @@ class BreadthFirst:
 
     def _expand_chunk(self, count: int) -> None:
         """Expand up to `count` states, evaluate the properties and commit the results."""
-        workspace, evaluation, first = self.workspace, self.workspace.evaluation, self.head
+        workspace = self.workspace
+        evaluation = self.workspace.evaluation
+        first = self.head
         parts = self.expansion.expand(first, count)
         count = sum(part.count for part in parts)
         if not count:
@@ -175,7 +181,8 @@ class BreadthFirst:
                 self.expansion.retry(first)
             return
         self.expansion.insert(parts)
-        cut, limit = Cut(first, count), workspace.limits.states
+        cut = Cut(first, count)
+        limit = workspace.limits.states
         if limit is not None and self._store.size >= limit:
             cut.count = bisect_left(self.expansion.sizes, limit, 0, count) + 1
         self._chunk_evaluation.evaluate_states(parts, cut)
@@ -191,7 +198,8 @@ class BreadthFirst:
 
     def _commit(self, parts: list[Part], cut: Cut) -> None:
         """Update the counts, and advance `head` to the cut."""
-        expansion, coverage = self.expansion, self.workspace.coverage.flat
+        expansion = self.expansion
+        coverage = self.workspace.coverage.flat
         if cut.count < sum(part.count for part in parts):
             del parts[1:]
             states = expansion.states(cut.first, cut.count)

@@ -52,7 +52,8 @@ class WorkerBuffers:
         )
 
     def _made(self, successors: int, words: int, members: int) -> dict[str, Any]:
-        rows, actions = Block("int64", successors, words), Block("int32", successors)
+        rows = Block("int64", successors, words)
+        actions = Block("int32", successors)
         return {
             "recent": Block("int64", self._capacities.recent if members else 1, 2 * words),
             "successors": Successors(rows=rows, actions=actions, units=Block("int64", 0, 2)),
@@ -102,7 +103,8 @@ class WorkerBuffers:
 
     def read_misses(self) -> list[Miss]:
         """Return the misses that this has not returned before. The worker may be recording more."""
-        begin, self._read = self._read, miss_count(self.status)
+        begin = self._read
+        self._read = miss_count(self.status)
         return self._misses(begin, self._read)
 
     def _misses(self, begin: int, end: int) -> list[Miss]:
@@ -119,9 +121,11 @@ class SuccessorBuffers:
     def __init__(
         self, capacity: int, words: int, pool: WorkerPool, *, symmetry: bool, sleep_sets: bool
     ) -> None:
-        self._pool, self._symmetry = pool, symmetry
+        self._pool = pool
+        self._symmetry = symmetry
         self.used = 0
-        rows, actions = Block("int64", capacity, words), Block("int32", capacity)
+        rows = Block("int64", capacity, words)
+        actions = Block("int32", capacity)
         units = Block("int64", capacity if sleep_sets else 0, 2)
         self.successors = Successors(rows=rows, actions=actions, units=units)
         self._hold(rows, Block("int64", capacity))

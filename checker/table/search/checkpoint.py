@@ -51,7 +51,8 @@ class Checkpoint:
     """The checkpoint that a search writes or resumes from. It must be closed."""
 
     def __init__(self, workspace: Workspace, policy: CheckpointPolicy) -> None:
-        self._workspace, self._policy = workspace, policy
+        self._workspace = workspace
+        self._policy = policy
         self._chain = Chain(policy.directory)
         self._parts: list[Part] = []
         self._moment: Moment | None = None
@@ -138,7 +139,8 @@ class Checkpoint:
 
     def note(self, place: Mapping[str, int]) -> None:
         """Record a consistent point for `save`, which may later be called in the middle of a chunk."""
-        workspace, tables = self._workspace, self._workspace.tables
+        workspace = self._workspace
+        tables = self._workspace.tables
         self._moment = Moment(
             place, self._size(), len(tables.log), len(workspace.evaluation.events),
             workspace.counts.transitions, workspace.counts.depth, workspace.coverage.flat.tolist(),
@@ -151,7 +153,9 @@ class Checkpoint:
     def save(self) -> None:
         """Write everything new up to the last `note`. Raises OSError."""
         self._saved = monotonic()
-        workspace, moment, store = self._workspace, self._moment, self._workspace.store
+        workspace = self._workspace
+        moment = self._moment
+        store = self._workspace.store
         # An interrupted move of the store has lost states.
         if moment is None or not store.whole:
             return
@@ -183,7 +187,8 @@ class Checkpoint:
     def _append(self, meta: Mapping[str, Any], log: Block, begin: int, end: int) -> None:
         """Write a part with the states [begin, end)."""
         store = self._workspace.store
-        rows, parents = store.rows.part(begin, end), store.parents.part(begin, end)
+        rows = store.rows.part(begin, end)
+        parents = store.parents.part(begin, end)
         self._chain.append(meta, {"rows": rows, "parents": parents, "log": log})
 
     def load(self) -> dict[str, int]:
@@ -193,7 +198,8 @@ class Checkpoint:
             return self._restore(self._parts)
 
     def _restore(self, parts: list[Part]) -> dict[str, int]:
-        workspace, meta = self._workspace, parts[-1].meta
+        workspace = self._workspace
+        meta = parts[-1].meta
         tables = workspace.tables
         log = array("q")
         for part in parts:
@@ -243,7 +249,8 @@ class Checkpoint:
 
     def _confirm(self, at: int, fields: list[int] | None, action: int) -> None:
         """Repeat the decision on a state, or on its step to the state with these fields."""
-        evaluation, layout = self._workspace.evaluation, self._workspace.tables.layout
+        evaluation = self._workspace.evaluation
+        layout = self._workspace.tables.layout
         if fields is None:
             evaluation.confirm_state(at)
         else:
@@ -253,9 +260,11 @@ class Checkpoint:
         """All rows and parents, and how many there are."""
         size = sum(part.length("rows") for part in parts)
         rows = Block("int64", max(size, self._workspace.capacities.states), layout.words)
-        parents, begin = Block("int32", len(rows)), 0
+        parents = Block("int32", len(rows))
+        begin = 0
         for part in parts:
-            own, end = _layout(part.meta["bits"]), begin + part.length("rows")
+            own = _layout(part.meta["bits"])
+            end = begin + part.length("rows")
             read = part.numbers("rows")
             if len(own.bits) != len(layout.bits) or read.shape[1:] != (own.words,):
                 raise ValueError("rows")
@@ -272,8 +281,10 @@ class Checkpoint:
         # Imported lazily, because only resuming needs it.
         import numpy as np
 
-        words, before = array_of(rows), array_of(parents)
-        places, counts = layout.places, self._workspace.tables.interners.counts()
+        words = array_of(rows)
+        before = array_of(parents)
+        places = layout.places
+        counts = self._workspace.tables.interners.counts()
         fields = zip(places.word.flat, places.shift.flat, places.mask.flat, strict=True)
         for (word, shift, mask), count in zip(fields, counts, strict=True):
             if len(words) and int((words[:, word] >> shift & mask).max()) >= max(count, 1):
@@ -283,7 +294,8 @@ class Checkpoint:
 
     def _enter(self) -> None:
         """Rebuild the visited set. Replaying the log has filled the rename tables."""
-        workspace, store = self._workspace, self._workspace.store
+        workspace = self._workspace
+        store = self._workspace.store
         if not workspace.symmetry:
             store.insert_keys(store.rows)
             return
@@ -293,7 +305,8 @@ class Checkpoint:
 
     def _replay(self, log: "array[int]") -> None:
         """Resolve all misses of a log again, in the same order."""
-        workspace, numbers = self._workspace, iter(log)
+        workspace = self._workspace
+        numbers = iter(log)
         initial = list(workspace.system.initial_states())
         for entry in zip(numbers, numbers, numbers, numbers, numbers, strict=True):
             # An unreachable participant has the local state -1.

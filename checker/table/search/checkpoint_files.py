@@ -25,8 +25,10 @@ from splitbrain.traces.versions import version_problem
 
 VERSION = 1
 FORMAT = f"splitbrain checkpoint {VERSION}"
-#: Bytes of a digest, and how many bytes are read at once.
-DIGEST, PIECE = 32, 1 << 20
+#: The size of a digest, in bytes.
+DIGEST = 32
+#: The number of bytes that are read at once.
+PIECE = 1 << 20
 #: The arrays of a file, and their kinds.
 KINDS = {"rows": "int64", "parents": "int32", "log": "int64"}
 
@@ -64,7 +66,8 @@ class Chain:
     def __init__(self, directory: Path) -> None:
         """Raises UsageError if another process holds the lock."""
         self._directory = directory
-        self._count, self._last = 0, ""
+        self._count = 0
+        self._last = ""
         self._lock = ExitStack()
         try:
             self._lock.enter_context(locked(directory))
@@ -85,7 +88,8 @@ class Chain:
             parts.append(_read(CheckpointPolicy.part(self._directory, number)))
             if parts[-1].meta["after"] != (parts[-2].digest if number else ""):
                 raise parts[-1].damaged("it does not match the preceding file")
-        self._count, self._last = len(parts), parts[-1].digest
+        self._count = len(parts)
+        self._last = parts[-1].digest
         return parts
 
     def append(self, meta: Mapping[str, Any], arrays: Mapping[str, Block]) -> None:
@@ -105,7 +109,8 @@ class Chain:
             aside.replace(file)
         finally:
             aside.unlink(missing_ok=True)
-        self._count, self._last = self._count + 1, digest
+        self._count += 1
+        self._last = digest
         sync_directory(self._directory)
 
     def _remove_left_over(self) -> None:
@@ -169,7 +174,8 @@ def _read(file: Path) -> Part:
         meta = json.loads(line)
         if (meta["format"], meta["order"]) != (FORMAT, sys.byteorder):
             raise _damaged(file, f"it is a {meta['format']!r} of a {meta['order']}-endian machine")
-        places, at = {}, len(line)
+        places = {}
+        at = len(line)
         for name, kind in KINDS.items():
             shape = tuple(meta["arrays"][name])
             size = WIDTHS[kind]

@@ -31,9 +31,12 @@ class ChunkEvaluation:
     """Evaluates a chunk, and truncates it at the state that ends the search."""
 
     def __init__(self, workspace: Workspace, expansion: ChunkExpansion) -> None:
-        self._expansion, self._pool = expansion, workspace.pool
-        self._tables, self._store = workspace.tables, workspace.store
-        self._evaluation, self._retries = workspace.evaluation, workspace.retries
+        self._expansion = expansion
+        self._pool = workspace.pool
+        self._tables = workspace.tables
+        self._store = workspace.store
+        self._evaluation = workspace.evaluation
+        self._retries = workspace.retries
         self._clock = workspace.clock
 
     def _screen(
@@ -48,7 +51,8 @@ class ChunkEvaluation:
             begin=begin, end=end, block=BLOCK, taken=Block("int64", 1),
             stops=Block("int64", len(begins)), open_properties=self._evaluation.open_properties,
         )  # fmt: skip
-        tables, rows = self._tables.storage.arrays, self._store.rows
+        tables = self._tables.storage.arrays
+        rows = self._store.rows
         self._pool.run(kernel, [(tables, w.scratch, job, rows, *arguments) for w in workers])
         spans: list[tuple[int, int]] = []
         for first, stop in zip(begins, job.stops.flat, strict=True):
@@ -83,7 +87,8 @@ class ChunkEvaluation:
                         cut.decided = place
                     at += 1
             except ModelError as error:
-                cut.count, cut.failure = place + 1, error
+                cut.count = place + 1
+                cut.failure = error
                 return False
             if evaluation.decided:
                 cut.count = min(cut.count, cut.decided + 1)
@@ -95,7 +100,8 @@ class ChunkEvaluation:
         if not self._evaluation.open_properties.flat[evaluate.STEPS]:
             return
         expansion = self._expansion
-        states, successors = expansion.states(cut.first, cut.count), expansion.buffers.successors
+        states = expansion.states(cut.first, cut.count)
+        successors = expansion.buffers.successors
         for span in self._screen(screen_transitions, 0, cut.count, states, successors):
             if not self._evaluate_part(expansion.part(parts[0].worker, cut.first, *span), cut):
                 return
@@ -112,9 +118,11 @@ class ChunkEvaluation:
 
     def _evaluate_part(self, part: Part, cut: Cut) -> bool:
         """Evaluate the transitions of a part. Returns whether to continue."""
-        offset, done = part.first - cut.first, 0
+        offset = part.first - cut.first
+        done = 0
         while done < (count := min(part.count, cut.count - offset)):
-            worker, successors = part.worker, self._expansion.buffers.successors
+            worker = part.worker
+            successors = self._expansion.buffers.successors
             answer = evaluate.evaluate_transitions(
                 self._tables.storage.arrays, worker.scratch, self._store.rows,
                 part.states(done, count), successors, self._evaluation.open_properties,
@@ -136,7 +144,8 @@ class ChunkEvaluation:
                 else:
                     self.fill_steps(part, done)
             except ModelError as error:
-                cut.count, cut.failure = place + 1, error
+                cut.count = place + 1
+                cut.failure = error
                 return False
             if self._evaluation.decided:
                 cut.count = cut.decided + 1

@@ -8,7 +8,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Watchdog
 
 #: Seconds between two reports.
-PATIENCE = 0.1
+REPORT_INTERVAL_SECONDS = 0.1
 
 
 class SearchClock:
@@ -17,7 +17,9 @@ class SearchClock:
     def __init__(
         self, watchdog: Watchdog, report: Progress | None, counts: Callable[[], Counts]
     ) -> None:
-        self._watchdog, self._report, self._counts = watchdog, report, counts
+        self._watchdog = watchdog
+        self._report = report
+        self._counts = counts
         self._begun = monotonic()
         self._reported = 0.0
 
@@ -35,8 +37,8 @@ class SearchClock:
         return self._watchdog.stop_reason()
 
     def report(self) -> None:
-        """Report progress, at most once in PATIENCE seconds."""
-        if monotonic() - self._reported >= PATIENCE:
+        """Report progress, at most once in REPORT_INTERVAL_SECONDS."""
+        if monotonic() - self._reported >= REPORT_INTERVAL_SECONDS:
             self._reported = monotonic()
             if self._report is not None:
                 self._report(self._counts())

@@ -23,8 +23,10 @@ class DepthFirst:
             self, context, counts, numbered=True, counters=d.PLACES
         )
         workspace.misses.row_holders.append(self)
-        self._counts, self._store = counts, workspace.store
-        self._evaluation, self._worker = workspace.evaluation, workspace.workers[0]
+        self._counts = counts
+        self._store = workspace.store
+        self._evaluation = workspace.evaluation
+        self._worker = workspace.workers[0]
         self._status = self._worker.status
         states = len(self._store.rows)
         self._depths = Block("int32", states)
@@ -52,8 +54,10 @@ class DepthFirst:
         return self._status.flat[d.WAITING]
 
     def update_counts(self) -> None:
-        status, counts = self._status.flat, self._counts
-        counts.transitions, counts.depth = status[d.TRANSITIONS], status[d.DEPTH]
+        status = self._status.flat
+        counts = self._counts
+        counts.transitions = status[d.TRANSITIONS]
+        counts.depth = status[d.DEPTH]
         # The frontier excludes the current state.
         counts.frontier = max(self._waiting - 1, 0)
 
@@ -68,14 +72,16 @@ class DepthFirst:
     @property
     def _evaluates(self) -> bool:
         """Whether the kernel is evaluating new states rather than expanding one."""
-        status, open_ = self._status.flat, self._evaluation.open_properties.flat
+        status = self._status.flat
+        open_ = self._evaluation.open_properties.flat
         watching = open_[evaluate.NOW] | open_[evaluate.RESTING]
         return bool(watching) and status[d.WATCHED] < status[d.SIZE]
 
     def exhaust(self) -> StopReason | None:
         """Run the search. Returns the reason for stopping, or None if it is complete."""
         self._enter_initial()
-        workspace, status = self.workspace, self._status.flat
+        workspace = self.workspace
+        status = self._status.flat
         while True:
             answer = self._descend()
             self._store.size = status[d.SIZE]
@@ -107,7 +113,8 @@ class DepthFirst:
 
     def _resolve(self) -> None:
         """Resolve the misses of an expansion or a quiescence test."""
-        misses, evaluates = self._worker.take_misses(), self._evaluates
+        misses = self._worker.take_misses()
+        evaluates = self._evaluates
         if not evaluates:
             self.workspace.misses.resolve_all(misses)
         elif not self.workspace.misses.resolve_rest(misses):
@@ -145,7 +152,8 @@ class DepthFirst:
 
     def _respond_to_step(self) -> None:
         """Confirm a violation by a step of the top state, or tabulate its step properties."""
-        status, rows = self._status.flat, self._buffers.rows
+        status = self._status.flat
+        rows = self._buffers.rows
         actions = self._buffers.successors.actions.flat
         at = self._stack.flat[self._waiting - 1]
         if status[d.AT] == evaluate.BREAKS:

@@ -35,10 +35,15 @@ class PropertyEvaluation:
         misses: MissResolver,
         retries: RetryGuard,
     ) -> None:
-        self._request, self._monitor, self._store = request, monitor, store
-        self.tables, self._tables = tables, tables.tables
+        self._request = request
+        self._monitor = monitor
+        self._store = store
+        self.tables = tables
+        self._tables = tables.tables
         misses.row_holders.append(tables.groups)
-        self._run_finder, self._misses, self._retries = run_finder, misses, retries
+        self._run_finder = run_finder
+        self._misses = misses
+        self._retries = retries
         #: How much the monitor had decided when `_open` was computed.
         self._progress: tuple[int, ...] = ()
         self._open = Block("int64", 0)
@@ -134,7 +139,8 @@ class PropertyEvaluation:
             at = worker.found.flat[0]
             if answer == evaluate.NOTHING:
                 return True
-            at += self.respond(answer, worker, at, end)
+            if self.respond(answer, worker, at, end):
+                at += 1
         return False
 
     def confirm_state(self, at: int) -> None:
@@ -148,7 +154,8 @@ class PropertyEvaluation:
     def confirm_transition(self, at: int, row: Sequence[int], action: int) -> None:
         """Have the monitor confirm a transition that the tables flag."""
         origin = self._store.rows.row(at)
-        before, after = self._tables.decode(origin), self._tables.decode(row)
+        before = self._tables.decode(origin)
+        after = self._tables.decode(row)
         self.tables.note_decisive(origin, row, action)
         self.confirm(
             self._monitor.on_step,

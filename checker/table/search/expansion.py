@@ -19,7 +19,8 @@ from splitbrain.table.tabulate.tables import Miss
 
 #: The range of states per worker in a chunk. Early chunks are small because they have many misses;
 #: later ones are large because workers synchronise after each.
-LEAST, MOST = 64, 1 << 15
+LEAST = 64
+MOST = 1 << 15
 #: Chunks shrink if one takes more seconds than this, because kernels do not check limits.
 SLOW = 1.0
 #: The most states that a worker claims at once. Neighbouring states benefit from its caches.
@@ -55,9 +56,12 @@ class ChunkExpansion:
     """Expands a chunk into `buffers`, and inserts the successors into the visited set."""
 
     def __init__(self, workspace: Workspace) -> None:
-        self._workspace, self._pool = workspace, workspace.pool
-        self._store, self._tables = workspace.store, workspace.tables
-        self._misses, self._capacities = workspace.misses, workspace.capacities
+        self._workspace = workspace
+        self._pool = workspace.pool
+        self._store = workspace.store
+        self._tables = workspace.tables
+        self._misses = workspace.misses
+        self._capacities = workspace.capacities
         #: States per worker in the next chunk.
         self._pace = LEAST
         #: The desired size of the successor buffers.
@@ -72,7 +76,8 @@ class ChunkExpansion:
         self._make_buffers()
 
     def _make_buffers(self) -> None:
-        workers, words = self._pool.workers, self._tables.layout.words
+        workers = self._pool.workers
+        words = self._tables.layout.words
         symmetry = self._workspace.symmetry is not None
         self.buffers = SuccessorBuffers(
             self._capacity, words, self._pool, symmetry=symmetry, sleep_sets=self.sleep_sets.enabled
@@ -111,7 +116,8 @@ class ChunkExpansion:
 
     def expand(self, first: int, count: int) -> list[Part]:
         """Expand up to `count` states. The parts are empty if the search must stop or retry."""
-        workers, resolved = self.active_workers(count), set[Miss]()
+        workers = self.active_workers(count)
+        resolved = set[Miss]()
         self.buffers.used = 0
         self._restart(workers)
         while True:
@@ -211,7 +217,8 @@ class ChunkExpansion:
         def work() -> int:
             if not others:
                 return int(b.expand_block(*arguments[0], here.top, count))
-            top, blocks = here.top, 1
+            top = here.top
+            blocks = 1
             while taken[0] < count and not here.is_blocked:
                 before = len(resolved)
                 if self._workspace.clock.stop_reason():
@@ -282,9 +289,11 @@ class ChunkExpansion:
     def initial_part(self) -> Part:
         """A part whose only successor is the initial state in row 0 of the buffers."""
         self.buffers.keys.hashes.flat[0] = key_hash(self.buffers.keys.rows, 0)
-        self._begins.flat[0], self._ends.flat[0] = 0, 1
+        self._begins.flat[0] = 0
+        self._ends.flat[0] = 1
         worker = self._workspace.workers[0]
-        worker.begin, worker.top = 0, 1
+        worker.begin = 0
+        worker.top = 1
         return self.part(worker, -1, 0, 1)
 
     def insert(self, parts: list[Part]) -> None:

@@ -20,8 +20,10 @@ from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.bfs import BreadthFirst
 from splitbrain.table.search.indexed import SPAN, IndexedStates
 
-#: Edges are numbered in 32 bits, and labels in 16.
-MOST_EDGES, MOST_LABELS = 2**31 - 1, 2**15
+#: Edges are numbered in 32 bits.
+MOST_EDGES = 2**31 - 1
+#: Labels are numbered in 16 bits.
+MOST_LABELS = 2**15
 
 
 class CycleSearch(IndexedStates):
@@ -30,9 +32,11 @@ class CycleSearch(IndexedStates):
     def __init__(self, search: BreadthFirst, prop: Property, is_complete: bool) -> None:
         super().__init__(search)
         workspace = self._workspace
-        self._prop, self.system = prop, workspace.system
+        self._prop = prop
+        self.system = workspace.system
         self.fairness = Fairness(self.system.model_cache)
-        self.key, self.run_to = workspace.run_finder.key, workspace.run_finder.run_to
+        self.key = workspace.run_finder.key
+        self.run_to = workspace.run_finder.run_to
         has_limits = any(handler.limit for handler in self.system.model_cache.table)
         # Memory that is never touched costs nothing.
         room = min(workspace.counts.transitions + self._size, MOST_EDGES)
@@ -57,7 +61,8 @@ class CycleSearch(IndexedStates):
 
     def edges(self, at: int) -> Sequence[Edge]:
         """See `FairGraph`."""
-        graph, labels = self._graph, self._labels
+        graph = self._graph
+        labels = self._labels
         edges = slice(graph.begins.flat[at], graph.begins.flat[at + 1])
         named = [None if x < 0 else labels[x] for x in graph.labels.flat[edges]]
         return list(zip(graph.targets.flat[edges], named, strict=True))
@@ -85,7 +90,10 @@ class CycleSearch(IndexedStates):
         if not fits:
             return Recovery(stopped=StopReason("memory"))
         del self._met
-        graph, stacks, conditions, passes = self._graph, self._stacks, self._conditions(), 1
+        graph = self._graph
+        stacks = self._stacks
+        conditions = self._conditions()
+        passes = 1
         k.walk_region(graph, stacks, 0)
         while k.decompose(graph, conditions, stacks, passes):
             self._look()
@@ -104,7 +112,8 @@ class CycleSearch(IndexedStates):
         return bytes(self._graph.marks.flat).translate(has).find(1)
 
     def _mark(self) -> None:
-        workspace, prop = self._workspace, self._prop
+        workspace = self._workspace
+        prop = self._prop
         cause = 1 << HALF + workspace.monitor.properties.index(prop) if prop.about else 0
         kinds = prop.kind == "eventually", prop.kind == "eventually_always"
         bits = Block.from_values("int64", (workspace.evaluation.bit_of(prop), cause, *kinds), 1, 4)
@@ -117,10 +126,12 @@ class CycleSearch(IndexedStates):
 
     def _write_edges(self) -> bool:
         """Returns whether they fit."""
-        worker, at = self._workspace.workers[0], 0
+        worker = self._workspace.workers[0]
+        at = 0
         while at < self._size:
             self._look()
-            end, keys = min(at + SPAN, self._size), self._keys(worker)
+            end = min(at + SPAN, self._size)
+            keys = self._keys(worker)
             answer = k.write_edges(
                 self._tables, worker.scratch, self._met, keys, self._graph, at, end
             )

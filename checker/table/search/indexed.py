@@ -19,7 +19,8 @@ from splitbrain.table.search.workers import split
 #: States per worker between two checks of the limits.
 SPAN = 1 << 16
 #: The ratio of index slots to states.
-PLACES, STATES = 20, 13
+PLACES = 20
+STATES = 13
 #: The bits of an entry of the index that the number of a state and its tag share.
 ENTRY_BITS = 31
 
@@ -29,7 +30,8 @@ class IndexedStates:
 
     def __init__(self, search: BreadthFirst) -> None:
         workspace = self._workspace = search.workspace
-        self._size, self._expanded = workspace.store.size, search.head
+        self._size = workspace.store.size
+        self._expanded = search.head
         workspace.store.drop_visited()
         self._met: r.Met
         self._index(Block("int8", self._size), 0)
@@ -40,8 +42,10 @@ class IndexedStates:
 
     def _index(self, marks: Block, restarts: int) -> None:
         """Build the index for the current layout."""
-        workspace, size = self._workspace, self._size
-        layout, rows = workspace.tables.layout, workspace.store.rows
+        workspace = self._workspace
+        size = self._size
+        layout = workspace.tables.layout
+        rows = workspace.store.rows
         keys = Block("int64", size, layout.words) if workspace.symmetry else rows
         numbers = Block("int32", size * PLACES // STATES + 1)
         tags = (1 << ENTRY_BITS) - (1 << size.bit_length())
@@ -88,7 +92,8 @@ class IndexedStates:
 
     def _resolve(self) -> bool:
         """Resolve the workers' misses and overflows. Returns whether there were any."""
-        full, needs = False, []
+        full = False
+        needs = []
         for worker in self._workspace.workers:
             if worker.status.flat[FULL] == r.LOST:
                 raise SplitbrainError("internal error: a successor is missing from the visited set")
@@ -128,7 +133,8 @@ class IndexedStates:
                     if done:
                         del left[worker]
                     else:
-                        left[worker] = at + resolve(worker, at), left[worker][1]
+                        following = at + 1 if resolve(worker, at) else at
+                        left[worker] = following, left[worker][1]
                         # The rows may have been repacked.
                         self._met = self._met.replace(rows=workspace.store.rows)
         self._fit()

@@ -15,7 +15,8 @@ from splitbrain.table.search.base import TableSearch, Workspace
 from splitbrain.table.search.bfs import BreadthFirst
 
 #: The analysis is skipped beyond these numbers of states and stored edges.
-MOST_STATES, MOST_LINKS = 1_000_000, 1 << 25
+MOST_STATES = 1_000_000
+MOST_LINKS = 1 << 25
 #: How many states get their numbers in one call.
 SPAN = 1 << 14
 
@@ -23,7 +24,8 @@ SPAN = 1 << 14
 def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
     """After a complete breadth-first search, find the states that cannot reach quiescence."""
     assert isinstance(search, BreadthFirst)
-    workspace, expansion = search.workspace, search.expansion
+    workspace = search.workspace
+    expansion = search.expansion
     store = workspace.store
     if store.size > MOST_STATES:
         return Unsought(StopReason("states", MOST_STATES))
@@ -32,7 +34,8 @@ def find_livelock(search: TableSearch) -> Livelock | Unsought | None:
         slots=store.slots, numbers=Block("int32", len(store.slots)), share=share
     )
     _number(workspace, visited)
-    free, latest = Block("int8", store.size), Block("int32", store.size)
+    free = Block("int8", store.size)
+    latest = Block("int32", store.size)
     latest.flat.cast("B")[:] = b"\xff" * (4 * store.size)
     links = Block("int32", MOST_LINKS, 2)
     marks = escapes.Escapes(free=free, held=_held(workspace), latest=latest, links=links)
@@ -69,7 +72,8 @@ def _number(workspace: Workspace, visited: escapes.NumberedKeys) -> None:
 
 def _held(workspace: Workspace) -> Block:
     """For each local state of each process, whether only a limit disables one of its steps."""
-    tables, model_cache = workspace.tables, workspace.system.model_cache
+    tables = workspace.tables
+    model_cache = workspace.system.model_cache
     tables.number_all()
     room = tables.storage.arena.sizes["l"]
     held = Block("int8", tables.interners.n, room)

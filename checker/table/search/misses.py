@@ -35,7 +35,10 @@ class MissResolver:
         retries: RetryGuard,
     ) -> None:
         self.row_holders = row_holders
-        self._tables, self._clock, self._counts, self._retries = tables, clock, counts, retries
+        self._tables = tables
+        self._clock = clock
+        self._counts = counts
+        self._retries = retries
 
     def flush(self) -> None:
         """Write resolved entries and repack if necessary. Required before kernels run again."""

@@ -16,7 +16,8 @@ from splitbrain.table.search.recovery import RecoverySearch
 def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
     """Give the results to the monitor: see `judge`."""
     assert isinstance(search, BreadthFirst)
-    workspace, recovery = search.workspace, cache(lambda: RecoverySearch(search))
+    workspace = search.workspace
+    recovery = cache(lambda: RecoverySearch(search))
 
     def find(prop: Property) -> Recovery:
         if not prop.is_liveness:
@@ -37,7 +38,8 @@ def judge_tables(search: TableSearch, stopped: StopReason | None) -> None:
 def _decoded(search: BreadthFirst) -> Explored:
     """The stored states as Python objects."""
     workspace = search.workspace
-    store, runs = workspace.store, workspace.run_finder
+    store = workspace.store
+    runs = workspace.run_finder
     states = [workspace.tables.decode(store.rows.row(at)) for at in range(store.size)]
     numbers = {runs.key(state): at for at, state in enumerate(states)}
     return Explored(states, search.head, numbers, runs.key, runs.run_to)

@@ -27,11 +27,14 @@ class RandomWalks:
             self, context, counts, keeps_rows=False, counters=w.PLACES
         )
         workspace.misses.row_holders.append(self)
-        self._counts, self._store = counts, workspace.store
-        self._tables, self._evaluation = workspace.tables, workspace.evaluation
+        self._counts = counts
+        self._store = workspace.store
+        self._tables = workspace.tables
+        self._evaluation = workspace.evaluation
         self._worker = workspace.workers[0]
         self._status = self._worker.status
-        limits, self._seed = workspace.limits, workspace.request.seed
+        limits = workspace.limits
+        self._seed = workspace.request.seed
         self._depth = WALK_DEPTH if limits.depth is None else limits.depth
         self._draws = Block.from_values("uint64", (self._seed % WORD, 0))
         most = -1 if limits.states is None else limits.states
@@ -67,9 +70,12 @@ class RandomWalks:
         self._pack_initial()
 
     def update_counts(self) -> None:
-        status, counts = self._status.flat, self._counts
-        counts.transitions, counts.depth = status[w.TRANSITIONS], status[w.DEPTH]
-        counts.walks, counts.views = status[w.WALK], status[w.VIEWS]
+        status = self._status.flat
+        counts = self._counts
+        counts.transitions = status[w.TRANSITIONS]
+        counts.depth = status[w.DEPTH]
+        counts.walks = status[w.WALK]
+        counts.views = status[w.VIEWS]
         counts.last_view = status[w.LAST_VIEW]
 
     def trail(self) -> Run:
@@ -79,7 +85,9 @@ class RandomWalks:
 
     def exhaust(self) -> StopReason | None:
         """Run the remaining walks, and return the reason for stopping."""
-        workspace, status, worker = self.workspace, self._status.flat, self._worker
+        workspace = self.workspace
+        status = self._status.flat
+        worker = self._worker
         while True:
             answer = self._walk()
             self._store.size = status[w.SIZE]
@@ -112,7 +120,8 @@ class RandomWalks:
 
     def _resolve(self) -> None:
         """Resolve the misses of a step or a quiescence test."""
-        misses, status = self._worker.take_misses(), self._status.flat
+        misses = self._worker.take_misses()
+        status = self._status.flat
         if status[w.DOING] != w.LOOK:
             self.workspace.misses.resolve_all(misses)
         elif not self.workspace.misses.resolve_rest(misses):
@@ -134,7 +143,8 @@ class RandomWalks:
             room = self.workspace.capacities.grown(len(self._shown), views)
             self._shown = self._shown.copy_to(Block("int8", room, self._tables.interners.n))
         self._bounds.flat[w.ALL_DECIDED] = self._evaluation.decided
-        tables, open_ = self._tables.storage.arrays, self._evaluation.open_properties
+        tables = self._tables.storage.arrays
+        open_ = self._evaluation.open_properties
         return w.walk(tables, self._worker.scratch, self.record(), open_)  # type: ignore[no-any-return]
 
     def record(self) -> w.Walk:
@@ -150,12 +160,14 @@ class RandomWalks:
             "coverage": self.workspace.coverage,
         }
         if fields != self._fields:
-            self._fields, self._record = fields, w.Walk(**fields)
+            self._record = w.Walk(**fields)
+            self._fields = fields
         return self._record
 
     def _step(self) -> tuple[Sequence[int], int]:
         """The successor at which the kernel stopped, and its action."""
-        k, successors = self._worker.found.flat[1], self._worker.scratch.successors
+        k = self._worker.found.flat[1]
+        successors = self._worker.scratch.successors
         return successors.rows.row(k), successors.actions.flat[k]
 
     def _confirm_state(self) -> None:
@@ -173,7 +185,8 @@ class RandomWalks:
 
     def _repeat(self, steps: int, row: Sequence[int]) -> Run:
         """Replay the current walk on the `System`, and check that `steps` steps lead to `row`."""
-        system, walk = self.workspace.system, self._status.flat[w.WALK]
+        system = self.workspace.system
+        walk = self._status.flat[w.WALK]
         draws = Draws(self._seed, walk - 1)
         state = self._initial[draws.below(len(self._initial))]
         run: list[tuple[Any, Any]] = [(None, state)]

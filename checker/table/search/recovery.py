@@ -21,9 +21,12 @@ BLOCK = 256
 WORDS_PER_LINK = 2
 #: After PASSES full passes, a sweep that marks under 1/SHARE of its states makes the next store all
 #: links. That takes more memory, and is rarely needed.
-PASSES, SHARE = 2, 4
+PASSES = 2
+SHARE = 4
 #: The initial size, growth factor and maximum size of a batch of walks beyond the bounds.
-FIRST, GROWTH, MOST = 1, 4, 1 << 14
+FIRST = 1
+GROWTH = 4
+MOST = 1 << 14
 #: The number of unevaluated states that a worker can report at once.
 UNSEEN = 256
 
@@ -113,7 +116,8 @@ class RecoverySearch(IndexedStates):
 
     def _spread(self, mark: int) -> None:
         """Mark all states from which some run leads to one with this mark."""
-        total, room = 0, self._size * self._layout.words // WORDS_PER_LINK
+        total = 0
+        room = self._size * self._layout.words // WORDS_PER_LINK
         while True:
             sweeps = self._sweep(mark, room)
             looked, marked, links = (sum(s.tally.flat[x] for s in sweeps) for x in range(3))
@@ -129,7 +133,8 @@ class RecoverySearch(IndexedStates):
 
     def _sweep(self, mark: int, room: int) -> list[r.Sweep]:
         """Mark states from which one step leads to a marked one. room: for the links of each worker."""
-        workspace, workers = self._workspace, self._workspace.workers
+        workspace = self._workspace
+        workers = self._workspace.workers
         sweeps = [
             r.Sweep(
                 mark=mark, waiting=Block("int64", BLOCK, 3), tally=Block("int64", 3),
@@ -139,7 +144,8 @@ class RecoverySearch(IndexedStates):
         ]  # fmt: skip
         end = self._size
         while end:
-            count, taken = min(end, SPAN * len(workers)), Block("int64", 1)
+            count = min(end, SPAN * len(workers))
+            taken = Block("int64", 1)
             calls = [
                 (
                     self._tables,
@@ -161,18 +167,23 @@ class RecoverySearch(IndexedStates):
 
     def _follow(self, mark: int, sweeps: list[r.Sweep]) -> None:
         """Spread a mark along the links of a sweep."""
-        links, end = sweeps[0].links, sweeps[0].tally.flat[2]
+        links = sweeps[0].links
+        end = sweeps[0].tally.flat[2]
         for sweep in sweeps[1:]:
-            begin, end = end, end + sweep.tally.flat[2]
+            begin = end
+            end += sweep.tally.flat[2]
             sweep.links.part(0, end - begin).copy_to(links.part(begin, end))
-        latest, stack = Block("int32", self._size), Block("int32", self._size)
+        latest = Block("int32", self._size)
+        stack = Block("int32", self._size)
         r.follow_links(self._met.marks, mark, links.part(0, end), latest, stack)
 
     def _decide_doubtful(self, goal: Goal, known: Recovery) -> Recovery:
         """Walk beyond the bounds from the states in which a bound may block the goal."""
-        workspace, states = self._workspace, Block("int32", self._size)
+        workspace = self._workspace
+        states = Block("int32", self._size)
         states = states.part(0, b.list_last_doubtful(self._met.marks, states))
-        begin, many = 0, FIRST
+        begin = 0
+        many = FIRST
         while begin < len(states):
             end = min(begin + many, len(states))
             lost = self._first_lost(goal, states.part(begin, end))
@@ -181,13 +192,16 @@ class RecoverySearch(IndexedStates):
                 bounds = BeyondBounds(goal).bounds(state)
                 return attrs.evolve(known, suspect=workspace.run_finder.run_to(lost), bounds=bounds)
             # Failing states cost the most walks, so batches grow only after a success.
-            begin, many = end, min(GROWTH * many, MOST)
+            begin = end
+            many = min(GROWTH * many, MOST)
         return known
 
     def _first_lost(self, goal: Goal, states: Block) -> int | None:
         """The first of these states from which no walk beyond the bounds leads to the goal."""
-        workspace, workers = self._workspace, self._workspace.workers
-        bit, outcomes = workspace.evaluation.bit_of(goal.prop), Block("int8", len(states))
+        workspace = self._workspace
+        workers = self._workspace.workers
+        bit = workspace.evaluation.bit_of(goal.prop)
+        outcomes = Block("int8", len(states))
         pieces = split(0, len(states), len(workers))
         while b.OPEN in bytes(outcomes.flat):
             words = workspace.tables.layout.words
@@ -226,7 +240,8 @@ class RecoverySearch(IndexedStates):
         self, goal: Goal, states: Block, outcomes: Block, open_: int, ends: tuple[int, int]
     ) -> None:
         """Run the undecided attempts on the reference engine."""
-        workspace, beyond = self._workspace, BeyondBounds(goal)
+        workspace = self._workspace
+        beyond = BeyondBounds(goal)
         for x, at in enumerate(states.flat):
             if outcomes.flat[x] == open_:
                 state = workspace.tables.decode(workspace.store.rows.row(at))

@@ -12,7 +12,8 @@ SPAN = 1024
 
 def find_rest(workspace: Workspace) -> StopReason | None:
     """Scan backwards, because runs end in late states. Returns the reason if stopped early."""
-    worker, end = workspace.workers[0], workspace.store.size
+    worker = workspace.workers[0]
+    end = workspace.store.size
     while end:
         begin = max(end - SPAN, 0)
         if not workspace.evaluation.evaluate_rest(worker, begin, end):

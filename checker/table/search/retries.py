@@ -10,7 +10,8 @@ class RetryGuard:
 
     def __init__(self, search: str, sizes: Callable[[], tuple[int, ...]]) -> None:
         """search: its name. sizes: progress counters, starting with states and visited-set slots."""
-        self._search, self._sizes = search, sizes
+        self._search = search
+        self._sizes = sizes
         self._before: tuple[int, ...] = ()
         self._wanted: set[tuple[int, ...]] = set()
 

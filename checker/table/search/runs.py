@@ -16,7 +16,8 @@ class RunFinder:
     ) -> None:
         self._successors = system.successors
         self.key = symmetry.key if symmetry else lambda state: state
-        self._tables, self._store = tables, store
+        self._tables = tables
+        self._store = store
         #: Returns the rows on the path to a state, if the store does not hold its ancestors.
         self.lineage: Callable[[int], list[list[int]]] | None = None
 
@@ -27,12 +28,15 @@ class RunFinder:
         breaks: Callable[[Any, Any, Any], bool] | None = None,
     ) -> Run:
         """The run to state `at`, and optionally to its successor `beyond`. See `trace_back`."""
-        store, decode = self._store, self._tables.decode
+        store = self._store
+        decode = self._tables.decode
         row: Callable[[int], list[int]] = store.rows.row
         parents: Sequence[int] = store.parents.flat
         if self.lineage:
             rows = self.lineage(at)
-            row, parents, at = rows.__getitem__, range(-1, len(rows)), len(rows) - 1
+            row = rows.__getitem__
+            parents = range(-1, len(rows))
+            at = len(rows) - 1
         return trace_back(
             self._successors, self.key, lambda at: decode(row(at)), parents, at, beyond, breaks
         )

@@ -8,14 +8,18 @@ from splitbrain.table.kernels.records import Shard
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.workers import WorkerPool, split
 
-#: Maximum load factors in tenths: normally, and in the unlikely case that a whole chunk is new.
-FULL_TENTHS, BRIM_TENTHS = 7, 9
+#: The normal maximum load factor, in tenths.
+FULL_TENTHS = 7
+#: The maximum load factor in the unlikely case that a whole chunk is new.
+BRIM_TENTHS = 9
 #: Shard sizes above which keys spread evenly enough that no shard fills up at those load factors.
-SAFE, EVEN = 1 << 10, 1 << 14
+SAFE = 1 << 10
+EVEN = 1 << 14
 #: Visited sets with at least this many slots grow more slowly, and are moved in pieces.
 LARGE = 1 << 20
 #: To reach the expected size, a visited set may grow by up to LEAP times, to at most LEAP_SLOTS slots.
-LEAP, LEAP_SLOTS = 8, 1 << 24
+LEAP = 8
+LEAP_SLOTS = 1 << 24
 #: The most slots in a cache line. Shards are aligned to it.
 LINE = 8
 #: In how many pieces a large array is moved.
@@ -52,8 +56,11 @@ class StateStore:
         self.whole = True
         #: The number of states that the search will probably reach; 0 if that is unknown.
         self.expected = 0
-        self._pool, self._capacities, self._memory = pool, capacities, memory
-        self._keeps_rows, self._numbered = keeps_rows, numbered
+        self._pool = pool
+        self._capacities = capacities
+        self._memory = memory
+        self._keeps_rows = keeps_rows
+        self._numbered = numbered
         self.rows = Block("int64", capacities.states if keeps_rows else 0, layout.words)
         self.parents = Block("int32", len(self.rows))
         lines = max(capacities.places // pool.workers // LINE, 1)
@@ -130,9 +137,11 @@ class StateStore:
         if self._keeps_rows and states > len(self.rows):
             room = self._capacities.grown(len(self.rows), states, 4)
             # Allocate both before moving anything, because allocation may fail.
-            rows, parents = Block("int64", room, self.rows.shape[1]), Block("int32", room)
+            rows = Block("int64", room, self.rows.shape[1])
+            parents = Block("int32", room)
             self.whole = False
-            self.rows, self.parents = move(self.rows, rows), move(self.parents, parents)
+            self.rows = move(self.rows, rows)
+            self.parents = move(self.parents, parents)
             self.whole = True
         if places > len(self.slots):
             self._grow(places)
@@ -149,7 +158,8 @@ class StateStore:
 
     def _grow(self, places: int) -> None:
         """Rehash into a larger set, releasing the old one in pieces to limit peak memory."""
-        old, before = self._shard(0, len(self.slots)), self.ranges()
+        old = self._shard(0, len(self.slots))
+        before = self.ranges()
         self._clear_slots(places, self.slots.shape[1])
         after = self.shards()
         # A small set is faster to move in one piece.
@@ -170,7 +180,8 @@ class StateStore:
             self.rows = repacked(self.rows, self.size, old, new, self._pool)
         self.layout = new
         self.whole = True
-        places, numbers = len(self.slots), self.numbers
+        places = len(self.slots)
+        numbers = self.numbers
         count = v.compact(self._shard(0, places))
         self.slots.release(count, places)
         keys = repacked(self.slots.part(0, count), count, old, new, self._pool)
@@ -193,7 +204,9 @@ class StateStore:
 
     def restore(self, rows: Block, parents: Block, size: int) -> None:
         """Adopt the first `size` of these states. Call `insert_keys` next."""
-        self.rows, self.parents, self.size = rows, parents, size
+        self.rows = rows
+        self.parents = parents
+        self.size = size
         self._clear_slots(self._places_for(), rows.shape[1])
 
     def insert_keys(self, keys: Block) -> None:

@@ -33,8 +33,12 @@ TABLES = ".tables"
 LEAST = 1_000
 #: The number of leading states whose property results are completed before saving.
 FIRST = 1 << 14
-#: The byte limits for one file and for all files, and the lifetime of an unread file in days.
-LARGEST, MOST, LAST = 1 << 26, 1 << 28, 30
+#: The size limit of one file, in bytes.
+LARGEST = 1 << 26
+#: The size limit of all files together, in bytes.
+MOST = 1 << 28
+#: The lifetime of an unread file, in days.
+LAST = 30
 _SEPARATOR = b"\0"
 #: The parts of the engine that affect the content of tables.
 _ROOMS = ("errors.py", "search", "semantics", "spec", "table")
@@ -98,7 +102,8 @@ def remove_old(place: Path) -> None:
         if file.suffix in (TABLES, PART):
             with suppress(OSError):
                 files.append((file.stat().st_mtime, file.stat().st_size, file))
-    total, now = 0, time.time()
+    total = 0
+    now = time.time()
     for changed, size, file in sorted(files, reverse=True):
         total += size
         # Another process may still be writing a partial file.

@@ -3,10 +3,14 @@
 from splitbrain.host.memory import resident
 
 #: The number of shards on disk, each of which is an open file.
-MIN_SHARDS, MAX_SHARDS, SHARDS_PER_THREAD = 16, 128, 8
+MIN_SHARDS = 16
+MAX_SHARDS = 128
+SHARDS_PER_THREAD = 8
 #: Successors per task. On disk a task should fit the processor's cache; on a cluster it must outweigh
 #: the cost of remote calls.
-MIN_TASK, DISK_TASK, CLUSTER_TASK = 1 << 12, 1 << 18, 1 << 20
+MIN_TASK = 1 << 12
+DISK_TASK = 1 << 18
+CLUSTER_TASK = 1 << 20
 #: Bytes of the limit for each successor in a chunk of the in-memory search.
 BYTES_PER_CHUNK_SLOT = 2048
 

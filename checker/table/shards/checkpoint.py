@@ -90,7 +90,8 @@ class PagedCheckpoint(Checkpoint):
         store = separately(File.create(self.directory).append)
         for part in parts:
             for span in spans(part.length("rows"), PAGE_SIZE):
-                rows, parents = part.numbers("rows", span), part.numbers("parents", span)
+                rows = part.numbers("rows", span)
+                parents = part.numbers("parents", span)
                 pages.extend(write_pages(store, rows, parents, tuple(part.meta["bits"]), PAGE_SIZE))
 
     def _confirm(self, at: int, fields: list[int] | None, action: int) -> None:
@@ -102,7 +103,8 @@ class PagedCheckpoint(Checkpoint):
 
 
 def _extents(page: Page) -> tuple[Extent, Extent]:
-    rows, parents = page.rows.handle, page.parents
+    rows = page.rows.handle
+    parents = page.parents
     assert isinstance(rows, Extent) and isinstance(parents, Extent)
     return rows, parents
 

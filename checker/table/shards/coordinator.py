@@ -58,7 +58,8 @@ def deal(tasks: Sequence[Task], threads: Sequence[int]) -> list[list[Task | None
     for number, task in enumerate(tasks):
         for page in task:
             shares[number, page.host] += page.count
-    left, seats = dict(enumerate(tasks)), [list[Task | None]() for _ in threads]
+    left = dict(enumerate(tasks))
+    seats = [list[Task | None]() for _ in threads]
     for (number, host), _ in shares.most_common():
         if number in left and host < len(threads) and len(seats[host]) < threads[host]:
             seats[host].append(left.pop(number))
@@ -90,7 +91,8 @@ class Coordinator:
 
     def run(self) -> StopReason | None:
         """Start hosts and search to the end. May be called again after HostLostError."""
-        place, pages = self.place, self.search.pages
+        place = self.place
+        pages = self.search.pages
         self.note()
         self._restore()
         while place.head < pages.size:
@@ -99,7 +101,8 @@ class Coordinator:
             if place.head == place.level_end:
                 if self.enough and (stopped := self.enough(pages.size)):
                     return stopped
-                place.level, place.level_end = place.level + 1, pages.size
+                place.level += 1
+                place.level_end = pages.size
             if place.level == self.request.limits.depth:
                 place.head = pages.size
                 return StopReason("depth", place.level)
@@ -116,7 +119,8 @@ class Coordinator:
         return max(1, int(self.task_size / self._branching))
 
     def _find_end(self) -> StopReason | None:
-        search, level_done = self.search, self.place.head in (0, self.place.level_end)
+        search = self.search
+        level_done = self.place.head in (0, self.place.level_end)
         monitor = search.workspace.monitor
         return self.request.find_end(monitor, search.pages.size, level_done=level_done)
 
@@ -149,7 +153,9 @@ class Coordinator:
         return self._call(method, [(inbox,) for inbox in inboxes])
 
     def _expand_round(self) -> list[Wave]:
-        place, end, room = self.place, self.place.level_end, self.round_size()
+        place = self.place
+        end = self.place.level_end
+        room = self.round_size()
         if limit := self.request.limits.states:
             # Work beyond the limit is wasted, but each further round reads all shards.
             room = min(room, 3 * (limit - self.search.pages.size) // 2)
@@ -161,7 +167,8 @@ class Coordinator:
                 end = failing
                 continue
             waves.append(wave)
-            states, results = sum(map(_size, wave.tasks)), wave.results.values()
+            states = sum(map(_size, wave.tasks))
+            results = wave.results.values()
             place.pending += states
             room -= sum(result.candidates for result in results)
             successors = sum(result.successors for result in results)
@@ -170,7 +177,8 @@ class Coordinator:
 
     def _expand(self, wave: Wave) -> int | None:
         """Expand all tasks, or return the first state on which the model fails."""
-        tried, filled = set[Miss](), -1
+        tried = set[Miss]()
+        filled = -1
         while blocked := self._attempt(wave):
             if misses := [miss for task in blocked for miss in task.misses if miss not in tried]:
                 tried.update(misses)
@@ -230,7 +238,9 @@ class Coordinator:
 
     def _apply(self, task: Task, wave: Wave, new: Committed) -> None:
         """Let a task take effect. It is replayed if the search may end within it."""
-        search, limit, size = self.search, self.request.limits.states, self.search.pages.size
+        search = self.search
+        limit = self.request.limits.states
+        size = self.search.pages.size
         if task[0].first in wave.decisive or (limit and size + _size(new.pages) >= limit):
             finding = Finding.DECISION
         else:

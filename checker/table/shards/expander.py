@@ -61,8 +61,11 @@ class Expander:
     def __init__(
         self, bits: Bits, worker: WorkerBuffers, *, symmetry: bool, sleep_sets: bool
     ) -> None:
-        self._bits, self._words, self._worker = bits, layout_of(bits).words, worker
-        self._symmetry, self._sleep_sets = symmetry, sleep_sets
+        self._bits = bits
+        self._words = layout_of(bits).words
+        self._worker = worker
+        self._symmetry = symmetry
+        self._sleep_sets = sleep_sets
         #: The first and the end of the states of a blocked task.
         self._span: tuple[int, int] | None = None
         self._allocate(1)
@@ -75,9 +78,11 @@ class Expander:
 
     def expand(self, task: Task, snapshot: Snapshot, capacity: int) -> Blocked | None:
         """Generate successors, with room for `capacity` at first. A blocked task is continued."""
-        span, worker = (task[0].first, task[-1].first + task[-1].count), self._worker
+        span = (task[0].first, task[-1].first + task[-1].count)
+        worker = self._worker
         if span != self._span:
-            self._span, self._rows = span, read_rows(task, self._bits)
+            self._rows = read_rows(task, self._bits)
+            self._span = span
             self._units = read_units(task) if self._sleep_sets else Block("int64", 0, 2)
             self._restart(capacity)
         self._run(snapshot)
@@ -97,13 +102,16 @@ class Expander:
         if capacity > len(self._buffers):
             self._allocate(capacity)
         count = len(self._rows)
-        begins, ends = Block("int64", count), Block("int64", count)
+        begins = Block("int64", count)
+        ends = Block("int64", count)
         ends.flat.cast("B")[:] = b"\xff" * ends.flat.nbytes
         self._states = Expansions(first=0, count=count, begins=begins, ends=ends)
-        self._worker.top, self._worker.slept = 0, Block("int64", 0)
+        self._worker.top = 0
+        self._worker.slept = Block("int64", 0)
 
     def _run(self, snapshot: Snapshot) -> None:
-        worker, buffers = self._worker, self._buffers
+        worker = self._worker
+        buffers = self._buffers
         worker.clear()
         worker.slept = worker.slept.copy_to(Block("int64", snapshot.actions))
         chunk = bfs.Chunk(
@@ -117,12 +125,15 @@ class Expander:
 
     def collect(self, snapshot: Snapshot) -> tuple[Expanded, bfs.States, Block]:
         """The summary of the expanded task, its candidates in order, and their keys."""
-        buffers, top = self._buffers, self._worker.top
+        buffers = self._buffers
+        top = self._worker.top
         is_new = self._is_new.part(0, top)
         recent = Block("int64", min(1 << top.bit_length(), RECENT))
         count = flag_candidates(buffers.keys, self._states, recent, is_new)
-        parents, units = recycled("int32", count), recycled("int64", count * self._sleep_sets, 2)
-        sizes, actions = Block("int64", len(self._rows)), Block("int64", snapshot.actions)
+        parents = recycled("int32", count)
+        units = recycled("int64", count if self._sleep_sets else 0, 2)
+        sizes = Block("int64", len(self._rows))
+        actions = Block("int64", snapshot.actions)
 
         def select(rows: Block) -> bfs.States:
             out = bfs.States(
@@ -152,7 +163,8 @@ class Expander:
 
     def suspect_states(self, rows: Block, snapshot: Snapshot) -> Rows | None:
         """The states that may decide a property, or for which the tables lack its value."""
-        worker, open_ = self._worker, snapshot.open_properties
+        worker = self._worker
+        open_ = snapshot.open_properties
 
         def find(at: int) -> int:
             worker.clear()
@@ -162,7 +174,9 @@ class Expander:
         return self._suspects(rows, find) if any(open_.flat) else None
 
     def _suspect_steps(self, snapshot: Snapshot) -> Rows | None:
-        worker, open_, states = self._worker, snapshot.open_properties, self._states
+        worker = self._worker
+        open_ = snapshot.open_properties
+        states = self._states
 
         def find(at: int) -> int:
             begins, ends = (block.part(at, states.count) for block in (states.begins, states.ends))

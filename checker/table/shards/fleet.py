@@ -38,7 +38,10 @@ class LocalFleet:
         self, settings: Settings, shards: Sequence[int], threads: int, poll: Callable[[], object]
     ) -> None:
         """shards: their number on each host. poll: see `Host`."""
-        self._settings, self._shards, self._threads, self._poll = settings, shards, threads, poll
+        self._settings = settings
+        self._shards = shards
+        self._threads = threads
+        self._poll = poll
         self._hosts: list[Host] = []
 
     def start(self) -> list[int]:

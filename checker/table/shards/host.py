@@ -97,9 +97,13 @@ class Host:
     ) -> None:
         """shards: their number on each host. index: of this host. share: makes a value readable by
         other hosts. poll: is called between units of work, and may raise."""
-        self._settings, self._share, self._poll = settings, share, poll
+        self._settings = settings
+        self._share = share
+        self._poll = poll
         self._ranges = list(pairwise((0, *accumulate(shards))))
-        self._index, self._own, self._threads = index, shards[index], threads
+        self._index = index
+        self._own = shards[index]
+        self._threads = threads
         self._pool = ThreadPoolExecutor(threads)
         self._file: File | None = None
         self._bits: Bits = ()
@@ -116,7 +120,9 @@ class Host:
 
     def update(self, snapshot: Snapshot) -> None:
         """Adopt the coordinator's tables. Required before any phase."""
-        self._snapshot, settings, bits = snapshot, self._settings, snapshot.bits
+        self._snapshot = snapshot
+        settings = self._settings
+        bits = snapshot.bits
         if bits != self._bits:
             self._bits = bits
             self._expanders = [self._expander() for _ in range(self._threads)]
@@ -127,7 +133,8 @@ class Host:
         ]
 
     def _expander(self) -> Expander:
-        settings, bits = self._settings, self._bits
+        settings = self._settings
+        bits = self._bits
         worker = WorkerBuffers(
             len(bits), layout_of(bits).words, settings.members, 3, settings.capacities,
             bounded=settings.bounded,
@@ -138,7 +145,8 @@ class Host:
         scratch = self._settings.scratch
         self._hold: Store = ScratchFile(scratch).append if scratch else Held
         self._hold_units: Store = ScratchFile(scratch).append if scratch else self._share_rows
-        self._candidates, self._flags = {}, []
+        self._candidates = {}
+        self._flags = []
 
     def _share_rows(self, rows: Block) -> Handle:
         return together(self._share)([rows])[0]
@@ -237,7 +245,9 @@ class Host:
         return results
 
     def _commit(self, task_states: int, expander: Expander, task: Task) -> Committed:
-        first, bits, settings = task[0].first, self._bits, self._settings
+        first = task[0].first
+        bits = self._bits
+        settings = self._settings
         held = self._candidates.pop(first)
         states = States(
             rows=held.rows.read(bits), parents=held.parents.read(), units=held.units.read()
@@ -264,7 +274,8 @@ class Host:
 
     def restore(self, inbox: Inbox) -> None:
         """Insert the keys from `scatter`."""
-        bits, batches = self._bits, [keys for p in self._receive(inbox) for keys in p.values()]
+        bits = self._bits
+        batches = [keys for p in self._receive(inbox) for keys in p.values()]
         self._map(
             lambda shard, keys: shard.restore(joined([batch.read(bits) for batch in keys]), bits),
             self._shards,

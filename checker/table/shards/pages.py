@@ -47,7 +47,8 @@ class Page:
 
     def clipped(self, begin: int, end: int) -> "Page":
         """The part of the page within these state numbers."""
-        begin, end = max(begin, self.first), min(end, self.first + self.count)
+        begin = max(begin, self.first)
+        end = min(end, self.first + self.count)
         skip = self.skip + begin - self.first
         return attrs.evolve(self, first=begin, count=end - begin, skip=skip)
 
@@ -105,7 +106,8 @@ class PageLog:
     def _indices(self, begin: int, end: int) -> range:
         if begin >= end:
             return range(0)
-        pages, first = self._pages, attrgetter("first")
+        pages = self._pages
+        first = attrgetter("first")
         return range(bisect_right(pages, begin, key=first) - 1, bisect_left(pages, end, key=first))
 
     def between(self, begin: int, end: int) -> list[Page]:

@@ -110,7 +110,8 @@ class HostActor:
         if snapshots := [self._replica.apply(change.read()) for change in changes]:
             self._host.update(snapshots[-1])
         result = getattr(self._host, method)(*arguments)
-        outbox, self._outbox = self._outbox, []
+        outbox = self._outbox
+        self._outbox = []
         for handle, value in outbox[room:]:
             handle.reference = ray.put(value)
         values = [value for _, value in outbox[:room]] + [None] * (room - len(outbox))
@@ -122,7 +123,9 @@ class RayFleet:
 
     def __init__(self, settings: Settings, poll: Callable[[], object], *, embedded: bool) -> None:
         """poll: is called while waiting for hosts, and may raise."""
-        self._settings, self._poll, self._embedded = settings, poll, embedded
+        self._settings = settings
+        self._poll = poll
+        self._embedded = embedded
         self._actors: list[Any] = []
 
     def share(self, value: Any) -> Handle:
@@ -138,7 +141,8 @@ class RayFleet:
         if not self._embedded:
             self._verify(nodes)
         per_node = EMBEDDED_HOSTS if self._embedded else 1
-        actor, threads = ray.remote(HostActor), []
+        actor = ray.remote(HostActor)
+        threads = []
         for node in nodes:
             for begin, end in split(0, int(node["Resources"]["CPU"]), per_node):
                 if cpus := end - begin:
@@ -166,7 +170,8 @@ class RayFleet:
             digest = sha256(b"".join(file.read_bytes() for file in sorted(files))).hexdigest()
             return digest, directory is None or any(directory.glob("states.*"))
 
-        task, (expected, _) = ray.remote(inspect), inspect()
+        task = ray.remote(inspect)
+        expected, _ = inspect()
         replies = self._gather([_on(node, task, 0).remote() for node in nodes])
         for node, (digest, is_shared) in zip(nodes, replies, strict=True):
             where = f"Ray node {node['NodeManagerAddress']}"

@@ -74,7 +74,8 @@ class ShardedSearch(WindowedSearch):
 
     def conclude(self, exploration: Exploration) -> Exploration:
         """Add the size of pages and shards, and the analyses that a detached search omits."""
-        monitor, reason = self.workspace.monitor, StopReason("sharded")
+        monitor = self.workspace.monitor
+        reason = StopReason("sharded")
         if exploration.complete:
             monitor.recoveries |= {p.name: Recovery(stopped=reason) for p in monitor.recoverable}
         states = sum(page.size for page in self.pages.between(0, self.pages.size))
@@ -88,7 +89,8 @@ class ShardedSearch(WindowedSearch):
         if not self.is_detached:
             super().update_counts()
             return
-        counts, place = self._counts, self._place
+        counts = self._counts
+        place = self._place
         counts.distinct = self.pages.size
         counts.frontier = max(counts.distinct - place.head - place.pending - 1, 0)
 
@@ -119,7 +121,8 @@ class ShardedSearch(WindowedSearch):
                 return StopReason("cluster", during=f"{error}{advice}")
 
     def _expand_chunk(self, count: int) -> None:
-        store, sharding = self._store, self._sharding
+        store = self._store
+        sharding = self._sharding
         threshold = sharding.threshold or (
             MOST_STATES // 2 if sharding.spill else CLUSTER_THRESHOLD
         )
@@ -131,7 +134,8 @@ class ShardedSearch(WindowedSearch):
             raise _HandoverError from error
 
     def _leave_memory(self, stack: ExitStack, *, resume: bool) -> Coordinator:
-        sharding, store = self._sharding, self._store
+        sharding = self._sharding
+        store = self._store
         if sharding.spill and not self._checkpoint:
             self._temporary = Path(mkdtemp(prefix="splitbrain-", dir=sharding.spill))
             if sharding.fallback:
@@ -173,7 +177,8 @@ class ShardedSearch(WindowedSearch):
                 self._evaluate_all(0)
 
     def _settings(self) -> Settings:
-        workspace, sharding = self.workspace, self._sharding
+        workspace = self.workspace
+        sharding = self._sharding
         durable = self._checkpoint.directory if self._checkpoint else self._temporary
         most = DISK_TASK if sharding.spill else CLUSTER_TASK
         return Settings(
@@ -188,7 +193,8 @@ class ShardedSearch(WindowedSearch):
         )
 
     def _open_fleet(self, stack: ExitStack, settings: Settings) -> Fleet:
-        sharding, workers = self._sharding, self._request.workers
+        sharding = self._sharding
+        workers = self._request.workers
         if sharding.cluster:
             from splitbrain.table.shards.ray_session import ray_session
 
@@ -245,7 +251,8 @@ class ShardedSearch(WindowedSearch):
 
     def _finish(self) -> StopReason | None:
         """After a complete search, find a quiescent state and count the states beyond the bounds."""
-        workspace, bounded = self.workspace, 0
+        workspace = self.workspace
+        bounded = 0
         for _ in self._windows():
             if not (
                 workspace.system.bounds or any(workspace.evaluation.tables.open_bits_of_rest())
@@ -262,7 +269,8 @@ class ShardedSearch(WindowedSearch):
         checkpoint = self._checkpoint
         if not (checkpoint and checkpoint.exists()):
             return ""
-        temporary, self._temporary = self._temporary, None
+        temporary = self._temporary
+        self._temporary = None
         resume = f"continue with --resume {quote(str(checkpoint.directory))}"
         damaged = checkpoint.first_damaged_part() if verify else None
         if damaged is None:

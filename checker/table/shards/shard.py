@@ -28,7 +28,8 @@ PIECE = 1 << 15
 
 def route(keys: Block, bits: Bits, shards: int) -> tuple[list[Block], Block]:
     """Split keys by shard, keeping their order. Also returns each key's index in the result."""
-    out, places = recycled("int64", *keys.shape), recycled("int32", len(keys))
+    out = recycled("int64", *keys.shape)
+    places = recycled("int32", len(keys))
     ends = Block("int64", shards)
     k.sort_by_shard(keys, _routes(bits), out, places, ends)
     return [out.part(begin, end) for begin, end in pairwise((0, *ends.flat))], places
@@ -64,7 +65,8 @@ class KeySet:
 
     def add(self, rows: Block) -> Block:
         """Insert keys in order. Returns a flag for each: whether it was new."""
-        is_new, store = Block("int8", len(rows)), self.store
+        is_new = Block("int8", len(rows))
+        store = self.store
         homes = Block("int64", min(len(rows), PIECE))
         for begin, end in spans(len(rows), PIECE):
             store.make_room(end - begin)
@@ -119,7 +121,8 @@ class DiskShard:
     """
 
     def __init__(self, bits: Bits, directory: Path) -> None:
-        self._bits, self._file = bits, ScratchFile(directory)
+        self._bits = bits
+        self._file = ScratchFile(directory)
         self._extents: list[Extent] = []
 
     @property
@@ -130,14 +133,16 @@ class DiskShard:
     def insert(self, batches: Sequence[Rows], bits: Bits) -> list[Block]:
         """Insert keys in order, in one pass. Returns a flag for each: whether it was new."""
         blocks = [batch.read(bits) for batch in batches]
-        keys, bounds = joined(blocks), [0, *accumulate(map(len, blocks))]
+        keys = joined(blocks)
+        bounds = [0, *accumulate(map(len, blocks))]
         del blocks
         is_new = self._insert(keys, bits) if len(keys) else Block("int8", 0)
         return [is_new.part(begin, end) for begin, end in pairwise(bounds)]
 
     def _insert(self, keys: Block, bits: Bits) -> Block:
         self._repack(bits)
-        known, bloom = KeySet(bits, len(keys)), Block("int64", len(keys) // 2 + 1024)
+        known = KeySet(bits, len(keys))
+        bloom = Block("int64", len(keys) // 2 + 1024)
         k.add_to_filter(bloom, keys)
         for stored in self._filtered(bloom, keys.shape[1]):
             known.add(stored)
@@ -148,7 +153,8 @@ class DiskShard:
 
     def _filtered(self, bloom: Block, words: int) -> Iterator[Block]:
         """The stored keys that pass a filter, in batches that share one buffer."""
-        buffer, held = Block("int64", PIECE + PIECE // 4, words), 0
+        buffer = Block("int64", PIECE + PIECE // 4, words)
+        held = 0
         for extent in self._extents:
             if held + extent.shape[0] > len(buffer):
                 yield buffer.part(0, held)
@@ -164,11 +170,13 @@ class DiskShard:
         if self._extents and self._extents[-1].shape[0] + len(keys) <= PIECE:
             # Otherwise each small level would add one read to every later level.
             tail = self._extents.pop()
-            keys, self._file.size = joined([tail.read(), keys]), tail.offset
+            keys = joined([tail.read(), keys])
+            self._file.size = tail.offset
         self._extents += [self._file.append(keys.part(*span)) for span in spans(len(keys), PIECE)]
 
     def _repack(self, bits: Bits) -> None:
         if bits != self._bits:
             file = ScratchFile(self._file.path)
             self._extents = [file.append(Rows(self._bits, old).read(bits)) for old in self._extents]
-            self._bits, self._file = bits, file
+            self._bits = bits
+            self._file = file

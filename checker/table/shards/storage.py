@@ -105,7 +105,8 @@ class File:
     """A file of states that other processes may read. Only its creator appends to it."""
 
     def __init__(self, path: Path) -> None:
-        self.path, self.size = path, 0
+        self.path = path
+        self.size = 0
         self._lock = Lock()
 
     @classmethod
@@ -203,7 +204,8 @@ def joined(blocks: Sequence[Block]) -> Block:
     """Concatenate one or more arrays. A single array is not copied."""
     if len(blocks) == 1:
         return blocks[0]
-    whole, at = Block(blocks[0].kind, sum(map(len, blocks)), *blocks[0].shape[1:]), 0
+    whole = Block(blocks[0].kind, sum(map(len, blocks)), *blocks[0].shape[1:])
+    at = 0
     for block in blocks:
         whole.flat[at : at + len(block.flat)] = block.flat
         at += len(block.flat)

@@ -55,10 +55,12 @@ class ReplayedExpansion(ChunkExpansion):
 
     def insert(self, parts: list[Part]) -> None:
         """Append the new successors of the parts to the store."""
-        store, parents = self._store, self.parents.flat
+        store = self._store
+        parents = self.parents.flat
         for part in parts:
             states = range(part.first, part.first + part.count)
-            begin, end = bisect_left(parents, states.start), bisect_left(parents, states.stop)
+            begin = bisect_left(parents, states.start)
+            end = bisect_left(parents, states.stop)
             part.new = self.count + begin, self.count + end
             part.sizes.flat[:] = array("q", [self.count + bisect_right(parents, s) for s in states])
             rows = Rows(self.bits, Held(self.rows.part(begin, end))).read(tuple(store.layout.bits))
@@ -99,7 +101,8 @@ class WindowedSearch(BreadthFirst):
 
     def detach(self) -> None:
         """Free the states in memory, which must be in `pages`."""
-        workspace, words = self.workspace, self._store.layout.words
+        workspace = self.workspace
+        words = self._store.layout.words
         self.is_detached = True
         workspace.steps_may_sleep = False
         workspace.misses.row_holders.remove(self.expansion)
@@ -114,7 +117,9 @@ class WindowedSearch(BreadthFirst):
         store = self._store
         store.rows = rows.copy_to(Block("int64", len(rows) + room, rows.shape[1]))
         store.parents = Block("int32", len(store.rows))
-        self.head, self.level_end, store.size = 0, len(rows), len(rows)
+        self.head = 0
+        self.level_end = len(rows)
+        store.size = len(rows)
         self.workspace.retries.reset()
 
     def _lineage(self, at: int) -> list[list[int]]:
@@ -125,9 +130,11 @@ class WindowedSearch(BreadthFirst):
     @contextmanager
     def window(self, task: Task, room: int = 0) -> Iterator[None]:
         """Load states into the store. Decisions made meanwhile get their global state numbers."""
-        self._first, size = task[0].first, self.pages.size
+        self._first = task[0].first
+        size = self.pages.size
         self._load(read_rows(task, self.bits), room)
-        events, count = self.workspace.evaluation.events, self.level_end
+        events = self.workspace.evaluation.events
+        count = self.level_end
         known = len(events)
         try:
             yield
@@ -161,8 +168,12 @@ class WindowedSearch(BreadthFirst):
     def screen_states(self, suspects: Rows) -> Finding:
         """Evaluate the properties on states, without recording any result."""
         self._load(suspects.read(self.bits))
-        evaluation, worker = self.workspace.evaluation, self.workspace.workers[0]
-        at, end, open_, finding = 0, self.level_end, evaluation.open_properties, Finding.NOTHING
+        evaluation = self.workspace.evaluation
+        worker = self.workspace.workers[0]
+        at = 0
+        end = self.level_end
+        open_ = evaluation.open_properties
+        finding = Finding.NOTHING
         while any(open_.flat):
             self.poll()
             answer = evaluate.evaluate_states(*evaluation.arguments(worker, at, end, open_))
@@ -171,12 +182,14 @@ class WindowedSearch(BreadthFirst):
                 break
             if answer != evaluate.DECIDES:
                 try:
-                    at += evaluation.respond(answer, worker, at, end)
+                    if evaluation.respond(answer, worker, at, end):
+                        at += 1
                 except ModelError:
                     return Finding.DECISION
             elif finding is Finding.NOTHING:
                 # Continue without the `about` conditions: they cannot end the search.
-                finding, open_ = Finding.WITNESS, Block.from_values("int64", open_.flat)
+                finding = Finding.WITNESS
+                open_ = Block.from_values("int64", open_.flat)
                 open_.flat[evaluate.NOW] = open_.flat[evaluate.NOW] % (1 << HALF) | NO_BIT
             else:
                 return Finding.DECISION
@@ -196,10 +209,12 @@ class WindowedSearch(BreadthFirst):
             return False
 
     def _clears_part(self, part: Part) -> bool:
-        workspace, done = self.workspace, 0
+        workspace = self.workspace
+        done = 0
         while True:
             self.poll()
-            rows, successors = self._store.rows, self.expansion.buffers.successors
+            rows = self._store.rows
+            successors = self.expansion.buffers.successors
             answer = evaluate.evaluate_transitions(
                 workspace.tables.storage.arrays, part.worker.scratch, rows, part.states(done),
                 successors, workspace.evaluation.open_properties,
@@ -214,8 +229,11 @@ class WindowedSearch(BreadthFirst):
 
         new: the new successors of the window. limit: the state limit of the search.
         """
-        workspace, replayed, count = self.workspace, self._replayed, self.level_end
-        replayed.count, replayed.bits = count, self.bits
+        workspace = self.workspace
+        replayed = self._replayed
+        count = self.level_end
+        replayed.count = count
+        replayed.bits = self.bits
         replayed.rows = read_rows(new, self.bits) if new else self._store.rows
         replayed.parents = joined([Block("int32", 0), *(page.parents.read() for page in new)])
         limit = None if limit is None else limit - self.pages.size + count

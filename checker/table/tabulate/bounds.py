@@ -23,7 +23,10 @@ class BoundTables:
         keep: bool,
     ) -> None:
         """keep: record every call for confirmation, instead of a sample."""
-        self._system, self._storage, self._sights, self._keep = system, storage, sights, keep
+        self._system = system
+        self._storage = storage
+        self._sights = sights
+        self._keep = keep
         self._projections = projections
         self._asked = 0
         self._bounds = [(bound, footprint_of(bound)) for bound in system.bounds]
@@ -39,7 +42,8 @@ class BoundTables:
                 self._fill(fields)
 
     def _fill(self, fields: Sequence[int]) -> None:
-        sights, views = self._storage.sights, self._sights.intern_views(fields)
+        sights = self._storage.sights
+        views = self._sights.intern_views(fields)
         for group, (bound, footprint) in enumerate(self._bounds):
             seen = self._sights.intern(fields, views, footprint)
             within = sights.get(a.SIGHT_BOUND, seen, group)

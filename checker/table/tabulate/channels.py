@@ -18,8 +18,10 @@ class ChannelTables:
         self._dead = system.dead_messages
         self._kind = system.environment.network
         self._duplicates = system.environment.budget.duplicates > 0
-        self._interners, self._storage = interners, storage
-        self._messages, self._contents = interners.messages, interners.contents
+        self._interners = interners
+        self._storage = storage
+        self._messages = interners.messages
+        self._contents = interners.contents
         #: Pending entries: table, value, index.
         self._deferred: list[tuple[str, int, tuple[int, ...]]] = []
         self._order_keys: dict[int, Any] = {}
@@ -40,7 +42,8 @@ class ChannelTables:
 
     def fill_content(self, c: int, q: int) -> None:
         """Tabulate the messages that may arrive next, and the content after each."""
-        content, contents = self._contents[c].items[q], self._contents[c]
+        content = self._contents[c].items[q]
+        contents = self._contents[c]
         heads = content[:1] if self._kind == "fifo" else tuple(dict.fromkeys(content))
         numbers = [len(heads)]
         for m in heads:
@@ -57,7 +60,8 @@ class ChannelTables:
 
     def fill_push(self, c: int, q: int, g: int) -> None:
         """Tabulate a channel's content after a group of messages is sent."""
-        old, group = self._contents[c].items[q], self._interners.groups[c].items[g]
+        old = self._contents[c].items[q]
+        group = self._interners.groups[c].items[g]
         new = [m for m in dict.fromkeys(group) if m not in old] if self._kind == "set" else group
         after = self._contents[c](self._sorted(c, (*old, *new)))
         self._deferred.append(("pushes", after, (c, q, g)))
@@ -65,9 +69,11 @@ class ChannelTables:
     def fill_pruning(self, c: int, local_id: int, q: int) -> None:
         """Tabulate a channel's content without the messages that are dead for its receiver."""
         assert self._dead is not None
-        n, combinations = self._interners.n, self._storage.combinations
+        n = self._interners.n
+        combinations = self._storage.combinations
         if combinations.get(a.MEMO_PRUNING, local_id * n * n + c, q) < 0:
-            local, items = self._interners.locals[c // n].items[local_id], self._messages[c].items
+            local = self._interners.locals[c // n].items[local_id]
+            items = self._messages[c].items
             live = [
                 m for m in self._contents[c].items[q] if not self._dead.is_dead(local, items[m])
             ]

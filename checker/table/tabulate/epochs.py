@@ -18,19 +18,18 @@ class EpochTables:
     def __init__(
         self, system: System, interners: Interners, storage: Storage, channels: ChannelTables
     ) -> None:
-        self._shifts, self._interners, self._channels = (
-            system.model_cache.shifts,
-            interners,
-            channels,
-        )
+        self._shifts = system.model_cache.shifts
+        self._interners = interners
+        self._channels = channels
         self._combinations = storage.combinations
         self.is_used = system.spread is not None
         storage.arena.update(spread=-1 if system.spread is None else system.spread)
 
     def fill_spans(self, fields: Sequence[int]) -> None:
         """Find the span of each field of a state."""
-        for f, number in enumerate(fields if self.is_used else ()):
-            self.fill_span(f, number)
+        if self.is_used:
+            for f, number in enumerate(fields):
+                self.fill_span(f, number)
 
     def fill_span(self, f: int, number: int) -> None:
         """Find the lowest and highest round in a field."""
@@ -41,11 +40,13 @@ class EpochTables:
 
     def fill_shift(self, f: int, number: int, rounds: int) -> None:
         """Tabulate a field's value with its epochs lowered by `rounds`."""
-        interners, n = self._interners, self._interners.n
+        interners = self._interners
+        n = self._interners.n
         key = rounds * (n + 2 + n * n) + f
         if self._combinations.get(a.MEMO_SHIFT, key, number) >= 0:
             return
-        lower, lowered = partial(self._shifts.shifted, rounds=-rounds), number
+        lower = partial(self._shifts.shifted, rounds=-rounds)
+        lowered = number
         if f < n:
             lowered = interners.locals[f](lower(interners.locals[f].items[number]))
         elif f == n + 1:
@@ -55,7 +56,8 @@ class EpochTables:
         self._combinations.put(a.MEMO_SHIFT, key, number, lowered)
 
     def _values(self, f: int, number: int) -> Sequence[Any]:
-        interners, n = self._interners, self._interners.n
+        interners = self._interners
+        n = self._interners.n
         if f < n:
             return [interners.locals[f].items[number]]
         if f < n + 2:

@@ -50,7 +50,9 @@ class GroupTables:
         self, tables: SystemTables, monitor: Monitor, questions: list[Question], keep: bool
     ) -> None:
         """keep: record every call for confirmation, instead of a sample."""
-        self._tables, self._monitor, self._keep = tables, monitor, keep
+        self._tables = tables
+        self._monitor = monitor
+        self._keep = keep
         self._groups: dict[int, list[Asking]] = {}
         for bit, prop, wanted in questions:
             assert prop is not None
@@ -68,8 +70,10 @@ class GroupTables:
 
     def _clear(self, places: int = 1 << 10) -> None:
         """Clear the results, and compute each group's mask for the current layout."""
-        tables, n = self._tables, self._tables.interners.n
-        layout, masks = tables.layout, []
+        tables = self._tables
+        n = self._tables.interners.n
+        layout = tables.layout
+        masks = []
         for footprint in self._groups:
             seen = [footprint & a.SEES_VIEWS] * n
             seen.append(footprint & (a.SEES_VIEWS | a.SEES_WORLD))
@@ -96,7 +100,8 @@ class GroupTables:
         places, used, calls = array("q", bytes(contents["said_of"]))
         if not places:
             return
-        self.used, self._calls = used, calls
+        self.used = used
+        self._calls = calls
         said = Block("int64", places, self._tables.layout.words + 2)
         said.flat.cast("B")[:] = contents["said"]
         self._tables.storage.arena.update(said=said)
@@ -106,7 +111,8 @@ class GroupTables:
         errors are raised only for `begin`."""
         if not self._groups:
             return
-        end, until = min(end, begin + SPAN), monotonic() + LONG
+        end = min(end, begin + SPAN)
+        until = monotonic() + LONG
         fields = len(self._tables.layout.bits)
         found = Block("int64", end - begin, 2 + fields)
         for group, questions in enumerate(self._groups.values()):
@@ -115,7 +121,8 @@ class GroupTables:
             tables = self._tables.storage.arrays
             count = list_unsaid(tables, rows, begin, end, group, 1 + self._calls, found)
             self.used += count
-            numbers, said = found.flat[: count * (2 + fields)].tolist(), tables.said.flat
+            numbers = found.flat[: count * (2 + fields)].tolist()
+            said = tables.said.flat
             width = tables.said.shape[1]
             for at in range(0, len(numbers), 2 + fields):
                 try:
@@ -140,7 +147,9 @@ class GroupTables:
     def _word(self, questions: list[Asking], fields: list[int], is_open: int) -> int:
         """The bits of these questions in a state with these fields."""
         # This is a hot path, so only the inputs in the footprint are built.
-        interners, word, n = self._tables.interners, 0, self._tables.interners.n
+        interners = self._tables.interners
+        word = 0
+        n = self._tables.interners.n
         footprint = questions[0].footprint
         seen = (
             self._tables.sights.views(fields) if footprint & a.SEES_VIEWS else (),

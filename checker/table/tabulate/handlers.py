@@ -49,9 +49,12 @@ class HandlerTables:
     ) -> None:
         """keep_calls: whether every call is memoised, because a reduction is verified on them later."""
         model_cache = self._model_cache = system.model_cache
-        self._interners, self._storage = interners, storage
-        self._n, self._ids = interners.n, interners.ids
-        self._locals, self._messages = interners.locals, interners.messages
+        self._interners = interners
+        self._storage = storage
+        self._n = interners.n
+        self._ids = interners.ids
+        self._locals = interners.locals
+        self._messages = interners.messages
         self._components = bool(model_cache.components)
         self._keeps_messages = system.environment.network == "set"
         self._harmful = system.harmful
@@ -85,7 +88,8 @@ class HandlerTables:
 
     def take_over(self, others: "HandlerTables") -> None:
         """Adopt another instance's numbering of joint events and replies."""
-        self._joint, self._answers = others._joint, others._answers
+        self._joint = others._joint
+        self._answers = others._answers
 
     def _write_choices(self, drops: int) -> None:
         """Tabulate the subsets of replies that arrive, by the numbers of replies and losses."""
@@ -135,7 +139,8 @@ class HandlerTables:
         subject: Any = None,
     ) -> int:
         """Add effects to the lists. Returns their position, or 0 if none is a step. See `Event`."""
-        numbers, interners = [0, 0], self._interners
+        numbers = [0, 0]
+        interners = self._interners
         for effect in effects:
             if not (idle or self._no_ops or effect.changes(before)):
                 continue
@@ -168,10 +173,14 @@ class HandlerTables:
 
     def fill_delivery(self, c: int, local_id: int, m: int) -> None:
         i = c // self._n
-        local, envelope = self._locals[i].items[local_id], self._messages[c].items[m]
-        message, model = envelope.message, self._model_cache
+        local = self._locals[i].items[local_id]
+        envelope = self._messages[c].items[m]
+        message = envelope.message
+        model = self._model_cache
         shares = model.shares(type(message), local) if self._components else ()
-        name, idle, pointer = type(message).__name__, not self._keeps_messages, 0
+        name = type(message).__name__
+        idle = not self._keeps_messages
+        pointer = 0
         if shares:
             run = partial(self._deliver, local, envelope)
             pointer = self._pointer(
@@ -182,11 +191,9 @@ class HandlerTables:
         self._deliveries += (c, local_id, m, pointer)
 
     def fill_timer(self, unlimited: int, h: int, i: int, local_id: int) -> None:
-        handler, local, model = (
-            self._timeouts[h],
-            self._locals[i].items[local_id],
-            self._model_cache,
-        )
+        handler = self._timeouts[h]
+        local = self._locals[i].items[local_id]
+        model = self._model_cache
         pointer = 0
         if model.guard(handler, local) and (unlimited or model.within_limit(handler, local)):
             pointer = self._pointer(self._local_event(handler, i, local))
@@ -197,7 +204,8 @@ class HandlerTables:
         return Event(handler.kind, handler.name, i, local, run, handler.shares)
 
     def fill_request(self, h: int, i: int, local_id: int) -> None:
-        handler, local = self._requests[h], self._locals[i].items[local_id]
+        handler = self._requests[h]
+        local = self._locals[i].items[local_id]
         pointer = 0
         if self._model_cache.guard(handler, local):
             pointer = self._pointer(self._local_event(handler, i, local))
@@ -205,7 +213,8 @@ class HandlerTables:
 
     def fill_report(self, kind: int, i: int, j: int, local_id: int) -> None:
         """Tabulate the detector's report that j is suspected (kind 0) or trusted (kind 1)."""
-        name, local = ("suspect", "trust")[kind], self._locals[i].items[local_id]
+        name = ("suspect", "trust")[kind]
+        local = self._locals[i].items[local_id]
         pointer = self._pointer(self._report(name, i, local, self._ids[j]))
         self._storage.arena.put("reports", pointer, kind, i, j, local_id)
 
@@ -226,7 +235,8 @@ class HandlerTables:
 
     def fill_harm(self, h: int, i: int, local_id: int) -> None:
         """Tabulate a crash or a disk fault."""
-        kind, local = self._harmful[h], self._locals[i].items[local_id]
+        kind = self._harmful[h]
+        local = self._locals[i].items[local_id]
         run = partial(self._model_cache.harmed, kind, local, self._no_ops)
         pointer = self._pointer(Event(kind, kind, i, local, run, idle=True))
         self._storage.arena.put("harms", pointer, h, i, local_id)
@@ -239,7 +249,8 @@ class HandlerTables:
         self._storage.arena.put("restarts", pointer, i, local_id)
 
     def fill_guard(self, unlimited: int, h: int, i: int, local_id: int) -> None:
-        handler, local = self._polls[h], self._locals[i].items[local_id]
+        handler = self._polls[h]
+        local = self._locals[i].items[local_id]
         allowed = self._model_cache.guard(handler, local) and (
             bool(unlimited) or self._model_cache.within_limit(handler, local)
         )
@@ -285,8 +296,10 @@ class HandlerTables:
         )
 
     def _unpack_replies(self, packed: int) -> Replies:
-        width, items = self._storage.arena.tables.reply_width, self._interners.replies.items
-        replies, mask = [], (1 << width) - 1
+        width = self._storage.arena.tables.reply_width
+        items = self._interners.replies.items
+        replies = []
+        mask = (1 << width) - 1
         for peer in self._ids:
             if code := packed & mask:
                 replies.append((peer, items[code - 1]))
@@ -294,7 +307,8 @@ class HandlerTables:
         return tuple(replies)
 
     def _polled(self, replies: Replies, h: int, i: int, local_id: int) -> int:
-        handler, local = self._polls[h], self._locals[i].items[local_id]
+        handler = self._polls[h]
+        local = self._locals[i].items[local_id]
         if handler.shares:
             run = partial(self._poll[h], local, replies)
             return self._pointer(Event("poll", handler.name, i, local, run, handler.shares))
@@ -302,7 +316,8 @@ class HandlerTables:
         return self._store(effects, "poll", handler.name, i, local) if effects else 0
 
     def fill_meeting(self, unlimited: int, h: int, i: int, local_id: int) -> None:
-        handler, local = self._meets[h], self._locals[i].items[local_id]
+        handler = self._meets[h]
+        local = self._locals[i].items[local_id]
         allowed = self._model_cache.guard(handler, local) and (
             bool(unlimited) or self._model_cache.within_limit(handler, local)
         )
@@ -317,13 +332,15 @@ class HandlerTables:
 
     def fill_join(self, number: int, j: int, local_id: int) -> None:
         """Tabulate j joining an event. `local_id` is -1 if j is unreachable."""
-        combinations, joining = self._storage.combinations, (local_id + 1) * self._n + j
+        combinations = self._storage.combinations
+        joining = (local_id + 1) * self._n + j
         if combinations.get(a.MEMO_JOIN, number, joining) < 0:
             event = self._joint[number]
             assert event is not None
             items = (self._interners.replies if event.reads else self._locals[j]).items
             other = None if local_id < 0 else items[local_id]
-            joined, pointer = (*event.joined, other), 0
+            joined = (*event.joined, other)
+            pointer = 0
             if waiting := event.waiting[1:]:
                 pointer = self._pointer(event._replace(waiting=waiting, joined=joined, reads=False))
             elif effects := event.run(*joined):

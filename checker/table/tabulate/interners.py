@@ -25,7 +25,8 @@ class Interners:
 
     def __init__(self, system: System, tells_events: bool = False) -> None:
         """tells_events: number actions by `Event` instead of by name."""
-        self.ids, self._system = system.ids, system
+        self.ids = system.ids
+        self._system = system
         n = self.n = len(system.ids)
         self.tells_events = tells_events
         #: Whether actions are numbered by `Label`. No search needs both.
@@ -36,13 +37,14 @@ class Interners:
         self.messages = [IdentityInterner(tally) for _ in range(n * n)]
         self.contents = [ValueInterner(tally, ()) for _ in range(n * n)]
         self.groups = [ValueInterner(tally) for _ in range(n * n)]
-        self.worlds, self.histories = ValueInterner(tally), ValueInterner(tally, key=Exact)
+        self.worlds = ValueInterner(tally)
+        self.histories = ValueInterner(tally, key=Exact)
         #: Actions, views and poll replies, which are not stored in rows.
-        self.names, self.views, self.replies = (
-            ValueInterner(tally, key=(lambda event: Exact([event])) if tells_events else None),
-            IdentityInterner(tally),
-            IdentityInterner(tally),
+        self.names = ValueInterner(
+            tally, key=(lambda event: Exact([event])) if tells_events else None
         )
+        self.views = IdentityInterner(tally)
+        self.replies = IdentityInterner(tally)
         self._actions: dict[tuple[Any, ...], int] = {}
         # UNSEEN is always view 0.
         self.views(UNSEEN)
@@ -118,7 +120,8 @@ class Interners:
     def message(self, channel: int, envelope: Envelope) -> int:
         """The number of an envelope among those of its channel."""
         if not self.messages[channel].items:
-            n, ids = self.n, self.ids
+            n = self.n
+            ids = self.ids
             self.used_channels.append(channel)
             self.used_channels.sort(key=lambda c: (ids[c // n], ids[c % n]))
         return self.messages[channel](envelope)
@@ -138,7 +141,8 @@ class Interners:
         n = self.n
         locals_ = tuple(self.locals[i].items[fields[i]] for i in range(n))
         flight = self.flight(fields)
-        world, history = self.worlds.items[fields[n]], self.histories.items[fields[n + 1]]
+        world = self.worlds.items[fields[n]]
+        history = self.histories.items[fields[n + 1]]
         return ClusterState(locals_, flight, world, history)
 
     def flight(self, fields: Sequence[int]) -> Flight:
@@ -148,7 +152,8 @@ class Interners:
             if content := fields[self.n + 2 + c]:
                 part = self._parts.get((c, content))
                 if part is None:
-                    items, numbers = self.messages[c].items, self.contents[c].items[content]
+                    items = self.messages[c].items
+                    numbers = self.contents[c].items[content]
                     part = self._parts[c, content] = tuple([items[m] for m in numbers])
                 flight = flight + part if flight else part
         return flight

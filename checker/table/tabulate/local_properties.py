@@ -46,7 +46,9 @@ class LocalTables:
     def __init__(
         self, tables: SystemTables, monitor: Monitor, questions: Sequence[Question]
     ) -> None:
-        self._tables, self._monitor, self._arena = tables, monitor, tables.storage.arena
+        self._tables = tables
+        self._monitor = monitor
+        self._arena = tables.storage.arena
         groups: dict[Group, list[Question]] = {}
         for question in questions:
             prop = question.asked
@@ -54,7 +56,8 @@ class LocalTables:
             form = (_STEP_FORMS if prop.kind == "step" else _STATE_FORMS)[prop.over]
             folds = tuple(map(tables.system.folds.index, prop.folds))
             groups.setdefault(Group(form, prop.fields, folds), []).append(question)
-        self._groups, self._questions = list(groups), list(groups.values())
+        self._groups = list(groups)
+        self._questions = list(groups.values())
         columns = list(dict.fromkeys(group.fields for group in groups))
         if None not in columns and any(q.asked and q.asked.on_change for q in questions):
             columns.append(None)  # Column 0 must then distinguish all views.
@@ -75,12 +78,15 @@ class LocalTables:
         self._class_rows: dict[int, list[int]] = {}
         self._joint_classes: dict[tuple[int, ...], int] = {}
         self._trie = Combinations(NORMAL)
-        #: How many local states of each process, and how many histories, were classified.
-        self._classified, self._histories = [0] * n, 0
+        #: The number of classified local states of each process.
+        self._classified = [0] * n
+        #: The number of classified histories.
+        self._histories = 0
         self._open = (-1, -1)
         #: How many misses were resolved.
         self.resolved = 0
-        self._places, self._cursor = Block("int64", 2 * n), Block("int64", 1)
+        self._places = Block("int64", 2 * n)
+        self._cursor = Block("int64", 1)
         rows = [x for group in groups for x in (group.form, 1 + columns.index(group.fields), -1)]
         self._arena.update(
             local_groups=Block.from_values("int64", rows, len(groups), 3),
@@ -101,7 +107,8 @@ class LocalTables:
 
     def fill_states(self, rows: Block, begin: int, end: int) -> None:
         """Resolve the misses of the state `begin`, and for a while those of the states up to `end`."""
-        cursor, until = self._cursor.flat, monotonic() + LONG
+        cursor = self._cursor.flat
+        until = monotonic() + LONG
         cursor[0] = begin
         while self._groups and (cursor[0] == begin or monotonic() < until):
             last = min(end, cursor[0] + LOOKAHEAD)
@@ -187,7 +194,8 @@ class LocalTables:
 
     def _word(self, leaf: Node) -> int:
         views = tuple([view for view in leaf.views if view is not UNSEEN])
-        step, half = self._groups[leaf.group].form >= k.PROCESS_STEP, len(views) // 2
+        step = self._groups[leaf.group].form >= k.PROCESS_STEP
+        half = len(views) // 2
         clusters = (views[:half], views[half:]) if step else (views,)
         word = 0
         for bit, prop, wanted in self._questions[leaf.group]:

@@ -25,7 +25,8 @@ class Projections:
 
     def __init__(self, ids: Sequence[Id], narrows: bool) -> None:
         """narrows: whether views may be merged."""
-        self._ids, self._narrows = ids, narrows
+        self._ids = ids
+        self._narrows = narrows
         self.version = 0
         #: The fields read so far, by view class.
         self._read: dict[type, list[str]] = {}
@@ -67,7 +68,9 @@ class Projections:
         self._narrows, read = contents
         self._read = {type(views[number]): names for number, *names in read}
         place = {id: i for i, id in enumerate(self._ids)}
-        for view in views if self._narrows else ():
+        if not self._narrows:
+            return
+        for view in views:
             if names := self._read.get(type(view)):
                 key = (place[view.id], type(view), *[getattr(view, name) for name in names])
                 self._first[Exact(key)] = view
@@ -106,7 +109,9 @@ class Projections:
 
     def _reader(self, kind: type) -> Callable[[Any, str], Any]:
         """A recording `__getattribute__` for a view class."""
-        fields, known, get = attrs.fields_dict(kind), self._read[kind], object.__getattribute__
+        fields = attrs.fields_dict(kind)
+        known = self._read[kind]
+        get = object.__getattribute__
 
         def read(view: Any, name: str) -> Any:
             if self._takes_notes and name not in known and name != "__class__":

@@ -40,8 +40,11 @@ class PropertyTables:
                 f"the table engine checks at most {HALF} properties at once: name fewer, or choose"
                 " --engine reference"
             )
-        self.tables, self._interners, self._monitor = tables, tables.interners, monitor
-        self._arena, self._combinations = tables.storage.arena, tables.storage.combinations
+        self.tables = tables
+        self._interners = tables.interners
+        self._monitor = monitor
+        self._arena = tables.storage.arena
+        self._combinations = tables.storage.combinations
         self._state_properties = [p for p in monitor.properties if p.kind != "step"]
         self._step_properties = [p for p in monitor.properties if p.kind == "step"]
         #: The current batch size of speculative evaluation.
@@ -61,19 +64,22 @@ class PropertyTables:
         self.groups = GroupTables(tables, monitor, others, keep)
         self._plain_steps = [p for p in whole_steps if not (p.words or p.folds)]
         self._other_steps = [p for p in whole_steps if p.words or p.folds]
-        self._sights, self._seen = tables.storage.sights, tables.sights
+        self._sights = tables.storage.sights
+        self._seen = tables.sights
         #: The deciding states and steps, as (fields, successor's fields or None, action).
         self._decisive: list[tuple[list[int], list[int] | None, int]] = []
         #: The combined inputs of the step properties that read more than views.
         self._step_footprint = 0
         for prop in self._other_steps:
             self._step_footprint |= footprint_of(prop)
-        self._arena.update(
-            plain=bool(self._plain) * a.PLAIN_STATES
-            | bool(self._plain_steps) * a.PLAIN_STEPS
-            | bool(self._local_steps) * a.LOCAL_STEPS,
-            step_footprint=self._step_footprint,
-        )
+        flags = 0
+        if self._plain:
+            flags |= a.PLAIN_STATES
+        if self._plain_steps:
+            flags |= a.PLAIN_STEPS
+        if self._local_steps:
+            flags |= a.LOCAL_STEPS
+        self._arena.update(plain=flags, step_footprint=self._step_footprint)
 
     def _questions(self) -> list[Question]:
         questions = [
@@ -118,7 +124,8 @@ class PropertyTables:
         if not self._plain or not self.tables.projections.version:
             return
         # One state at a time, because neighbours often have the same views.
-        found, at = Block("int64", 1), 0
+        found = Block("int64", 1)
+        at = 0
         for _ in range(MOST_AT_END):
             if not list_unasked(self.tables.storage.arrays, rows, at, end, found):
                 return
@@ -142,7 +149,8 @@ class PropertyTables:
             is_open = self._open_bits_of_states()
             self.local.fill_states(rows, begin, end)
         if self._plain:
-            projections, version = self.tables.projections, None
+            projections = self.tables.projections
+            version = None
             with projections.watched():
                 # Reading a new view field invalidates the earlier entries.
                 while version != projections.version:
@@ -158,11 +166,14 @@ class PropertyTables:
         if end == begin + 1:
             return
         found = Block("int64", self._ahead)
-        tables, until = self.tables.storage.arrays, monotonic() + LONG
-        count, new = list_unasked(tables, rows, begin + 1, end, found), 0
+        tables = self.tables.storage.arrays
+        until = monotonic() + LONG
+        count = list_unasked(tables, rows, begin + 1, end, found)
+        new = 0
         for at in found.flat[:count].tolist():
             try:
-                new += self._evaluate_plain(rows.row(at), is_open)
+                if self._evaluate_plain(rows.row(at), is_open):
+                    new += 1
             except ModelError:
                 # The search may never reach this state.
                 break
@@ -173,10 +184,12 @@ class PropertyTables:
     def _evaluate_plain(self, row: Sequence[int], is_open: int) -> bool:
         """Tabulate properties that read only views and histories. Returns whether the entry is new."""
         fields = self._fields(row, 0)
-        number, history = self._seen.intern_views(fields), fields[self._interners.n + 1]
+        number = self._seen.intern_views(fields)
+        history = fields[self._interners.n + 1]
         if self._combinations.get(a.MEMO_WORD, number, history) >= 0:
             return False
-        word, views = 0, self._seen.view_tuples[number]
+        word = 0
+        views = self._seen.view_tuples[number]
         for bit, asked, wanted in self._plain:
             if bit & is_open and (
                 asked is None or (self._ask(asked, views, fields) is True) == wanted
@@ -209,8 +222,9 @@ class PropertyTables:
     ) -> None:
         """Tabulate the words of the transitions from a row to others, each given with its action."""
         self.tables.number_all()
-        for row, _ in after if self._local_steps else ():
-            self.local.fill_step(before, row)
+        if self._local_steps:
+            for row, _ in after:
+                self.local.fill_step(before, row)
         if not (self._plain_steps or self._other_steps):
             return
         fields = self._fields(before, self._step_footprint)
@@ -236,7 +250,8 @@ class PropertyTables:
         """Tabulate the word of a transition between states with these tuples of views."""
         if old == new or self._combinations.get(a.MEMO_STEP, old, new) >= 0:
             return
-        views, word = (self._seen.view_tuples[old], self._seen.view_tuples[new]), 0
+        views = (self._seen.view_tuples[old], self._seen.view_tuples[new])
+        word = 0
         for bit, prop in enumerate(self._step_properties):
             if (
                 prop in self._plain_steps
@@ -250,7 +265,8 @@ class PropertyTables:
         self, fields: list[int], later: list[int], old: int, new: int, action: int
     ) -> int:
         """The result bits of the step properties that read more than views."""
-        word, event = 0, self._interners.names.items[action]
+        word = 0
+        event = self._interners.names.items[action]
         for bit, prop in enumerate(self._step_properties):
             if prop not in self._other_steps or prop.name in self._monitor.decided:
                 continue

@@ -38,7 +38,9 @@ class RenameTables:
         channels: ChannelTables,
         storage: Storage,
     ) -> None:
-        self._interners, self._channels, self._storage = interners, channels, storage
+        self._interners = interners
+        self._channels = channels
+        self._storage = storage
         self._symmetry = symmetry
         #: Entries to be written, by kind and element.
         self._deferred: dict[tuple[int, Element], int] = {}
@@ -48,7 +50,8 @@ class RenameTables:
         self._swaps: dict[int, InternedPermutation] = {}
         if symmetry is None:
             return
-        arena, members = storage.arena, symmetry.orbits.members
+        arena = storage.arena
+        members = symmetry.orbits.members
         arena.update(symmetric=1)
         #: For each generator, where it moves each process, and which member it moves to each place.
         self._places: dict[InternedPermutation, list[int]] = {}
@@ -56,9 +59,11 @@ class RenameTables:
         for by in chain(*symmetry.generators):
             self._places[by] = [interners.place[by.names.get(id, id)] for id in interners.ids]
             self._origins[by] = [*map([by.names.get(id, id) for id in members].index, members)]
-        offset, end = len(members), 0
+        offset = len(members)
+        end = 0
         for group in symmetry.groups:
-            begin, end = end, end + len(group)
+            begin = end
+            end += len(group)
             for q in range(begin, end):
                 arena.put("members", interners.place[members[q]], q)
                 arena.put("group_ends", end, q)
@@ -83,7 +88,8 @@ class RenameTables:
 
     def is_known(self, kind: int, x: int, y: int) -> bool:
         """Whether the images were filled in together with those of another number."""
-        arena, name = self._storage.arena, TABLES[kind]
+        arena = self._storage.arena
+        name = TABLES[kind]
         element = (x, y) if _has_place(kind) else (0, x)
         if (kind, element) in self._deferred:
             return True
@@ -98,9 +104,12 @@ class RenameTables:
             a.LOCAL_IMAGE: interners.locals,
             a.CONTENT_IMAGE: interners.contents,
         }
-        for kind, places in kinds.items() if self._symmetry else ():
+        if not self._symmetry:
+            return
+        for kind, places in kinds.items():
             for place, numbers in enumerate(places):
-                begin, end = self._listed.get((kind, place), 0), len(numbers.items)
+                begin = self._listed.get((kind, place), 0)
+                end = len(numbers.items)
                 self._listed[kind, place] = end
                 yield from ((kind, place, number) for number in range(begin, end))
 
@@ -108,7 +117,8 @@ class RenameTables:
         """Tabulate the whole orbit of an element."""
         assert self._symmetry is not None
         first = (x, y) if _has_place(kind) else (0, x)
-        orbit, index = [first], {first: 0}
+        orbit = [first]
+        index = {first: 0}
         signatures = [self._symmetry.orbits.signatures(self._value(kind, *first))]
         edges: dict[InternedPermutation, list[int]] = {by: [] for by in self._places}
         for at, element in enumerate(orbit):
@@ -136,7 +146,8 @@ class RenameTables:
 
     def fill_history_exchange(self, history: int, swap: int) -> None:
         """Tabulate a history's image under an exchange, and the inverse."""
-        combinations, histories = self._storage.combinations, self._interners.histories
+        combinations = self._storage.combinations
+        histories = self._interners.histories
         if combinations.get(a.MEMO_EXCHANGE, history, swap) < 0:
             image = histories(tuple(map(self._swaps[swap], histories.items[history])))
             combinations.put(a.MEMO_EXCHANGE, history, swap, image)
@@ -154,7 +165,8 @@ class RenameTables:
 
     def _image(self, kind: int, named: InternedPermutation, element: Element) -> Element:
         """The image of an element under one generator."""
-        interners, places = self._interners, self._places[named]
+        interners = self._interners
+        places = self._places[named]
         place, number = element
         if kind == a.LOCAL_IMAGE:
             to = places[place]

@@ -29,8 +29,11 @@ class Sights:
         projections: Projections,
     ) -> None:
         """resolve: fills in a missing entry of the tables."""
-        self._system, self._interners, self._resolve = system, interners, resolve
-        self._arena, self._combinations = storage.arena, storage.combinations
+        self._system = system
+        self._interners = interners
+        self._resolve = resolve
+        self._arena = storage.arena
+        self._combinations = storage.combinations
         self._sights = storage.sights
         self._history_at = {fold: i for i, fold in enumerate(system.folds)}
         #: Tuples of views, and their prefixes, by number.
@@ -45,8 +48,9 @@ class Sights:
         self._views: tuple[list[dict[int, int]], ...] = tuple(
             [{} for _ in range(interners.n)] for _ in range(2)
         )
+        self._projections = projections
         #: The numbers are valid for this version of the projections.
-        self._projections, self._version = projections, 0
+        self._version = 0
         #: The views themselves, in the same order.
         self._objects: tuple[list[dict[int, Any]], ...] = tuple(
             [{} for _ in range(interners.n)] for _ in range(2)
@@ -86,7 +90,8 @@ class Sights:
 
     def intern(self, fields: Sequence[int], views: int, footprint: int) -> int:
         """Number a group's input in a state. The kernel `sight` follows the same keys."""
-        n, interners = self._interners.n, self._interners
+        n = self._interners.n
+        interners = self._interners
         seen = self.number(a.SIGHT_BEGIN, footprint, views if footprint & a.SEES_VIEWS else 0)
         if footprint & a.SEES_MESSAGES:
             for c in interners.used_channels:
@@ -135,15 +140,18 @@ class Sights:
     def refill(self, last: int) -> None:
         """Rebuild `view_tuples` from restored tables."""
         self.last = last
-        n, tuples = self._interners.n, self.view_tuples
+        n = self._interners.n
+        tuples = self.view_tuples
         width = a.PACKED_BITS // n
-        shifts, mask = range((n - 1) * width, -1, -width), (1 << width) - 1
+        shifts = range((n - 1) * width, -1, -width)
+        mask = (1 << width) - 1
         for key, number in self._combinations.items():
             kind = a.kind_of(key)
             if kind == a.MEMO_PACKED:
                 tuples.append(self._seen([key >> shift & mask for shift in shifts]))
             elif kind == a.MEMO_VIEWS:
-                before, view = key >> a.HALF & (1 << a.HALF) - 1, key & (1 << a.HALF) - 1
+                before = key >> a.HALF & (1 << a.HALF) - 1
+                view = key & (1 << a.HALF) - 1
                 tuples.append(tuples[before] + self._seen([view]))
             else:
                 continue

@@ -29,7 +29,8 @@ class OutdatedError(Exception):
 
 def size(properties: PropertyTables) -> int:
     """A measure of the number of filled entries."""
-    tables, storage = properties.tables, properties.tables.storage
+    tables = properties.tables
+    storage = properties.tables.storage
     return (
         len(tables.log) // 5
         + len(storage.combinations)
@@ -43,7 +44,8 @@ def take(properties: PropertyTables) -> bytes:
     tables = properties.tables
     tables.number_all()
     properties.complete_decisive()
-    storage, interners = tables.storage, tables.interners
+    storage = tables.storage
+    interners = tables.interners
     parts: dict[str, Any] = {
         **storage.arena.contents(),
         **storage.lists.contents(),
@@ -78,7 +80,9 @@ def restore(
 ) -> None:
     """Load the result of `take` into empty tables."""
     head, _, rest = content.partition(b"\n")
-    facts, parts, begin = json.loads(head), {}, 0
+    facts = json.loads(head)
+    parts = {}
+    begin = 0
     for name, length in facts["lengths"].items():
         parts[name] = memoryview(rest)[begin : begin + length]
         begin += length
@@ -92,11 +96,13 @@ def restore(
     for name in ("own_units", "units"):
         getattr(storage.arena.tables, name).flat[:] = array("q", bytes(parts[name]))
     storage.arena.update(view_width=facts["view_width"], channels=facts["channels"])
-    tables.numbering, tables.units = array("q", bytes(parts["numbering"])), facts["units"]
+    tables.numbering = array("q", bytes(parts["numbering"]))
+    tables.units = facts["units"]
     set_layout(RowLayout(facts["bits"]))
     properties.groups.refill(parts)
-    for name in () if tables.interners.tells_events else facts["names"]:
-        tables.interners.names(name)
+    if not tables.interners.tells_events:
+        for name in facts["names"]:
+            tables.interners.names(name)
     tables.system.model_cache.cached_limits = facts["limits"]
     initial = list(tables.system.initial_states())
     tables.unnumbered = Unnumbered(tables, facts, initial)
@@ -111,7 +117,8 @@ class Unnumbered:
     def __init__(
         self, tables: SystemTables, facts: Mapping[str, Any], initial: list[ClusterState]
     ) -> None:
-        self._tables, self._facts = tables, facts
+        self._tables = tables
+        self._facts = facts
         #: Scratch tables for the replay, which share the interners.
         self._twin = SystemTables(tables.system, interners=tables.interners)
         self._twin.storage.arena.make_room(facts["axes"])
@@ -137,7 +144,8 @@ class Unnumbered:
         """Replay all remaining calls. Raises OutdatedError if the results have changed."""
         while self._next():
             pass
-        tables, facts = self._tables, self._facts
+        tables = self._tables
+        facts = self._facts
         interners = tables.interners
         names = list(interners.action_names)
         if (interners.counts(), names) != (facts["counts"], facts["names"]):

@@ -173,8 +173,9 @@ class SystemTables:
     def prefetch(self) -> None:
         """While kernels run, precompute views and images of new local states and contents."""
         self.views.prefetch()
-        for miss in self.renames.unlisted() if self.unnumbered is None else ():
-            self.resolve((*miss, 0, 0))
+        if self.unnumbered is None:
+            for miss in self.renames.unlisted():
+                self.resolve((*miss, 0, 0))
 
     def number_all(self) -> None:
         """Recreate all objects of restored tables."""
@@ -188,7 +189,8 @@ class SystemTables:
 
     def enter_initial(self, number: int, state: ClusterState) -> list[int]:
         """Encode and log the initial state with this index."""
-        entry, numbered = (INITIAL, number, 0, 0, 0), self._tally.count
+        entry = (INITIAL, number, 0, 0, 0)
+        numbered = self._tally.count
         self.log.extend(entry)
         fields = self.interners.encode(state)
         if self._tally.count != numbered:
@@ -227,7 +229,8 @@ class SystemTables:
         self.storage.arena.make_room(self.interners.axes())
 
     def _write_used_channels(self) -> None:
-        arena, used = self.storage.arena, self.interners.used_channels
+        arena = self.storage.arena
+        used = self.interners.used_channels
         if arena.tables.channels < len(used):
             for at, channel in enumerate(used):
                 arena.put("used", channel, at)
@@ -262,7 +265,8 @@ class SystemTables:
 
 def _axes(system: System, symmetry: Symmetry | None, capacities: Capacities) -> dict[str, int]:
     """The initial length of each axis: see splitbrain.table.encoding.schema."""
-    n, of = len(system.ids), system.model_cache.of
+    n = len(system.ids)
+    of = system.model_cache.of
     return {
         "i": n, "c": n * n, "u": 2, "T": len(of("timeout")), "P": len(of("poll")),
         "M": len(of("meet")), "R": len(of("request")), "H": len(system.harmful), "a": n + 1,

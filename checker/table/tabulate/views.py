@@ -25,7 +25,9 @@ class ViewTables:
     ) -> None:
         """fields: views that agree on these share a number, because nothing reads more of them."""
         self._representative = Representatives(fields) if fields else None
-        self._system, self._interners, self._storage = system, interners, storage
+        self._system = system
+        self._interners = interners
+        self._storage = storage
         self._projections = projections
         #: For each process, the number of local states whose views were prefetched.
         self._prefetched = [0] * interners.n
@@ -51,7 +53,8 @@ class ViewTables:
 
     def fill_view(self, down: int, i: int, local_id: int) -> None:
         """Tabulate the view of a local state, for a process that is up or down."""
-        arena, interners = self._storage.arena, self._interners
+        arena = self._storage.arena
+        interners = self._interners
         if arena.get("views", down, i, local_id) < 0:
             view = self._system.model_cache.view(interners.locals[i].items[local_id], not down)
             if self._representative:
@@ -61,8 +64,10 @@ class ViewTables:
 
     def fill_history(self, history: int, old: int, new: int) -> None:
         """Find the history after the view of a process has changed."""
-        interners, combinations = self._interners, self._storage.combinations
-        before, after = interners.views.items[old], interners.views.items[new]
+        interners = self._interners
+        combinations = self._storage.combinations
+        before = interners.views.items[old]
+        after = interners.views.items[new]
         values = self._system.histories.after(interners.histories.items[history], before, after)
         if history >> 60 - 2 * a.VIEW_BITS or max(old, new) >> a.VIEW_BITS:
             raise TableLimitError("too many distinct histories or views for the tables")

@@ -38,10 +38,12 @@ class WorldTables:
                 f"{len(system.ids)} nodes can be partitioned in {len(system.partitions):,}"
                 " ways, more than the tables hold; choose --engine reference"
             )
-        self.system, self.ids = system, system.model_cache.ids
+        self.system = system
+        self.ids = system.model_cache.ids
         self._components = tuple(system.model_cache.components)
         self.worlds = interners.worlds
-        self._interners, self._storage = interners, storage
+        self._interners = interners
+        self._storage = storage
         # Kernels expect the effect of a duplicate directly after that of a drop.
         storage.arena.update(drop=self._fault("drop"))
         self._fault("duplicate")
@@ -56,7 +58,9 @@ class WorldTables:
 
     def fill(self, w: int) -> None:
         """Fill all entries of world w."""
-        arena, n, place = self._storage.arena, self._interners.n, self._interners.place
+        arena = self._storage.arena
+        n = self._interners.n
+        place = self._interners.place
         arena.make_room(self._interners.axes())
         if arena.get("known", w):
             return

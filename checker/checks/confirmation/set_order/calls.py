@@ -55,7 +55,8 @@ def conditions(system: System, properties: Sequence[Property]) -> list[Property]
 
 def named_calls(system: System) -> dict[str, MemoisedCall]:
     """The memoised functions of a system, under names that are the same in every copy."""
-    named, seen = {}, Counter[str]()
+    named = {}
+    seen = Counter[str]()
     for call in system.model_cache.all_calls():
         seen[call.what] += 1
         named[f"{call.what} {seen[call.what]}"] = call
@@ -98,7 +99,8 @@ def repeat(
 ) -> Differences:
     """Repeat numbered calls on a copy of their system."""
     monitor = Monitor(system, properties, system.folds)
-    functions, known = named_calls(system), conditions(system, properties)
+    functions = named_calls(system)
+    known = conditions(system, properties)
     differences = {}
     for at, (function, args, expected) in calls:
         try:

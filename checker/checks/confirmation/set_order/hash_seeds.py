@@ -58,7 +58,8 @@ def _verify(system: System, monitor: Monitor, watchdog: Watchdog) -> None:
         type(system.protocol), given_parameters(system.protocol), system.environment,
         monitor.properties, system.folds, system.observed, *sampled_calls(system, monitor),
     )  # fmt: skip
-    differing, calls = {at for found in run(SEEDS, job) for at in found}, [*job.shared, *job.dealt]
+    differing = {at for found in run(SEEDS, job) for at in found}
+    calls = [*job.shared, *job.dealt]
     if suspects := [calls[at] for at in sorted(differing)[:SUSPECTS]]:
         results = run((*SEEDS, *MORE_SEEDS), job._replace(shared=suspects, dealt=[]))
         blame_order(system, monitor, suspects, results)
@@ -70,7 +71,8 @@ def _verify(system: System, monitor: Monitor, watchdog: Watchdog) -> None:
 
 def _run(processes: "list[Popen[bytes]]", job: Job, watchdog: Watchdog) -> list[Differences]:
     # The calls share most of their values, so one copy of all costs less than one for each process.
-    payload, files = pickled(job), model_files(job.model)
+    payload = pickled(job)
+    files = model_files(job.model)
     for at, process in enumerate(processes):
         assert process.stdin is not None
         # A process that has ended gives no answer, which is reported below.

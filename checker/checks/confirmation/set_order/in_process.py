@@ -29,7 +29,8 @@ def verify_in_process(system: System, monitor: Monitor) -> None:
         share = calls[len(shared) + number :: ORDERS]
         # If no set is iterated, one order suffices.
         if number and copy.order.was_used:
-            copy, share = _Copy(system, monitor, files, number), calls[: len(shared)] + share
+            copy = _Copy(system, monitor, files, number)
+            share = calls[: len(shared)] + share
             copy.order.was_used = True
         differing |= copy.repeat(share)
     if suspects := [calls[at][1] for at in sorted(differing)[: c.SUSPECTS]]:
@@ -44,10 +45,12 @@ class _Copy:
     def __init__(
         self, system: System, monitor: Monitor, files: Mapping[str, str], number: int
     ) -> None:
-        self.order, self._modules = Order(number), ModuleCopies(files)
+        self.order = Order(number)
+        self._modules = ModuleCopies(files)
         self._originals = c.conditions(system, monitor.properties)
         with self._active():
-            old, new = system.protocol, self._modules(system.protocol)
+            old = system.protocol
+            new = self._modules(system.protocol)
             listed = ((*model.properties, *model.promises()) for model in (old, new))
             counterparts = dict(zip(*listed, strict=True))
             self._properties = [counterparts[prop] for prop in monitor.properties]
@@ -78,7 +81,8 @@ class _Copy:
         if self.order.was_used or (free := loop_free(self._modules.sources)) is None:
             return
         with self._active():
-            functions, model = c.named_calls(self._system), self._system.model_cache
+            functions = c.named_calls(self._system)
+            model = self._system.model_cache
         for key, call in functions.items():
             names = {call.handler.name} if call.handler else {call.what}
             if call in (model.deliver, model.ignores):

@@ -95,7 +95,8 @@ class ModuleCopies(Copies):
                 found = self._module(cls.__module__)
                 original: Any = sys.modules[cls.__module__]
                 for name in cls.__qualname__.split("."):
-                    found, original = getattr(found, name, None), getattr(original, name, None)
+                    found = getattr(found, name, None)
+                    original = getattr(original, name, None)
                 if found is None or original is not cls:
                     raise NotCopyable
             self._classes[cls] = found

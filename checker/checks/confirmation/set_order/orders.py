@@ -18,7 +18,8 @@ class Order:
     """One of the orders. was_used: whether it has been applied to two or more members."""
 
     def __init__(self, number: int) -> None:
-        self._salt, self._reverse = SALTS[number // 2], bool(number % 2)
+        self._salt = SALTS[number // 2]
+        self._reverse = bool(number % 2)
         self.was_used = False
 
     def __call__(self, members: list[Any]) -> list[Any]:
