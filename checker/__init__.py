@@ -58,6 +58,7 @@ if TYPE_CHECKING:
     from splitbrain.api import check_model as check
     from splitbrain.implementation.objects import Implementation
     from splitbrain.implementation.subprocesses import Subprocess
+    from splitbrain.locks.contenders import Contenders
     from splitbrain.runs.simulation import Simulation
 
 __all__ = [
@@ -65,6 +66,7 @@ __all__ = [
     "AtLeast",
     "Budget",
     "Cluster",
+    "Contenders",
     "Count",
     "DiskDamaged",
     "DiskFailed",
@@ -121,6 +123,7 @@ __all__ = [
 
 #: Imported on first use, because most models and commands do not need them.
 _LATER = {
+    "Contenders": ("locks.contenders", "Contenders"),
     "Implementation": ("implementation.objects", "Implementation"),
     "Simulation": ("runs.simulation", "Simulation"),
     "Subprocess": ("implementation.subprocesses", "Subprocess"),

@@ -46,6 +46,7 @@ from splitbrain.traces.picture import (
     Shape,
 )
 from splitbrain.traces.story import Banner, Span, Story, state_spans, story
+from splitbrain.traces.timeline_drawing import draw_timeline
 from splitbrain.traces.trace import Trace
 from splitbrain.traces.trap import trap_lines
 
@@ -56,6 +57,8 @@ _LINK_CROSS = 18.0
 
 def draw(trace: Trace, fold: bool = True) -> Picture:
     """The picture of a trace. fold: as for `story`."""
+    if trace.timeline:
+        return draw_timeline(story(trace), trace.timeline)
     trace = with_roles(trace)
     diagram = Diagram(story(trace, fold))
     spans = state_spans(trace, diagram.story.lanes)

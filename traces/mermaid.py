@@ -1,13 +1,14 @@
 """A trace as a Mermaid sequence diagram, which GitHub and GitLab render in pull requests."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from textwrap import wrap
 
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
 from splitbrain.traces.plain import short
 from splitbrain.traces.story import Story, story
+from splitbrain.traces.timeline import Timeline
 from splitbrain.traces.trace import Trace
 
 #: Maximum line length of a note or message, in characters.
@@ -18,6 +19,8 @@ _HIGHLIGHT = "rect rgba(247, 192, 74, 0.25)"
 def to_mermaid(trace: Trace) -> str:
     """The source of the diagram. Mermaid's arrows are horizontal, so messages appear on arrival."""
     content = story(trace, fold=True)
+    if trace.timeline:
+        return _diagram(_timeline_lines(content, trace.timeline))
     ids = {lane: f"p{number}" for number, lane in enumerate(content.lanes, 1)}
     everyone = f"Note over p1,p{len(ids)}: "
     lines = [f"participant {id} as {_text(lane)}" for lane, id in ids.items()]
@@ -39,7 +42,29 @@ def to_mermaid(trace: Trace) -> str:
         lines.append("end")
     if claim:
         lines += (everyone + _text(*note) for note in _closing_notes(content))
+    return _diagram(lines)
+
+
+def _diagram(lines: Iterable[str]) -> str:
     return "sequenceDiagram\n" + "".join(f"    {line}\n" for line in lines)
+
+
+def _timeline_lines(content: Story, timeline: Timeline) -> Iterator[str]:
+    lanes = dict.fromkeys([*timeline.lanes, *(entry.lane for entry in timeline.entries)])
+    ids = {lane: f"p{number}" for number, lane in enumerate(lanes, 1)}
+    for lane, id in ids.items():
+        yield f"participant {id} as {_text(lane)}"
+    everyone = f"Note over p1,p{len(ids)}: "
+    yield everyone + _text(
+        summary.headline(content), content.reason, content.title, *content.settings
+    )
+    for entry in timeline.entries:
+        text = _text(entry.time, entry.text, entry.repetition, entry.fault, entry.source)
+        note = f"Note over {ids[entry.lane]}: {text}"
+        if entry.fault:
+            yield from (_HIGHLIGHT, note, "end")
+        else:
+            yield note
 
 
 def _closing_notes(content: Story) -> Iterator[list[str]]:

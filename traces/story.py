@@ -254,6 +254,8 @@ def _settings(trace: Trace) -> tuple[str, ...]:
     chosen = (
         f"{name} = {short(trace.knobs[name])}" for name in trace.chosen if name in trace.knobs
     )
+    if trace.timeline:
+        return trace.timeline.caption
     return tuple(filter(None, (", ".join(chosen), scope_text(trace.scope))))
 
 

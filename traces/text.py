@@ -17,6 +17,7 @@ from splitbrain.traces.steps import steps_list
 from splitbrain.traces.story import Story, story
 from splitbrain.traces.summary import final_table, operation_text, recovery_lines
 from splitbrain.traces.table import steps_table
+from splitbrain.traces.timeline_text import timeline_table
 from splitbrain.traces.trace import Trace
 
 #: A column that is narrower than this breaks most of its lines.
@@ -34,6 +35,11 @@ class Steps:
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         told = story(self._trace)
         width = options.max_width
+        if self._trace.timeline:
+            yield timeline_table(self._trace.timeline)
+            if told.reason:
+                yield Text(f"\n{told.property} is {told.ends}: {told.reason}", style="red")
+            return
         if width - _ACTION >= _LEAST_COLUMN * len(told.lanes):
             yield steps_table(told, self._trace)
         else:

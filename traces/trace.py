@@ -17,6 +17,7 @@ from attrs import field, frozen
 
 from splitbrain.traces.changes import changes
 from splitbrain.traces.plain import short
+from splitbrain.traces.timeline import Timeline
 
 #: The result for the property at the end of a run.
 Ending = Literal["violated", "reached", "open"]
@@ -274,6 +275,8 @@ class Trace:
     explanation: Explanation = field(default=Explanation(), eq=False, repr=False)
     #: The names of fields that only the model has, which text and diagrams omit.
     auxiliary: tuple[str, ...] = field(default=(), eq=False, repr=False)
+    #: For a run with a clock, the calls and events that text and diagrams show instead of the steps.
+    timeline: Timeline | None = field(default=None, eq=False, repr=False)
     #: For real code, the fields of the `Harness` under which it ran; empty for the defaults.
     harness: Mapping[str, Any] = field(factory=dict)
 

@@ -32,6 +32,7 @@ from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.refinement import Refinement
+from splitbrain.spec.subject import subject_of
 
 #: The budgets of the faults and requests that change one process and leave the others' steps enabled.
 _LOCAL_BUDGETS = {
@@ -63,6 +64,7 @@ def requested_plan(
     given: Collection[str] = (),
 ) -> Plan:
     """The plan for a user's options. names: of properties. given: the parameters that are set."""
+    protocol, rules = subject_of(protocol).with_faults(rules)
     wanted = select_properties(protocol, names, "all" if all_properties else "promised")
     plan = Plan(model, protocol, Environment(), wanted, request)
     given = [*given, "properties"] if names else given

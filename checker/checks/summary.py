@@ -24,6 +24,8 @@ _MAXIMUM = r"(?i)(the )?(highest|maximum)\b(?!.*\b(per|each|a process)\b)"
 
 def size_text(plan: Plan) -> str:
     """The number of nodes, or the processes if that number has no effect."""
+    if text := plan.subject.size_text():
+        return text
     if has_fixed_processes(plan.protocol):
         return " ".join(map(str, plan.protocol.processes()))
     sizes = sorted(set(plan.options.get("nodes", [plan.protocol.nodes])))
@@ -37,6 +39,8 @@ def bounding_knobs(plan: Plan) -> list[Knob]:
 
 def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
     """The nodes, the bounds of the model and the fault model. Every command describes a scope so."""
+    if text := plan.subject.scope_text():
+        return text
     values = plan.values()
     knobs = [k for k in bounding_knobs(plan) if values[k.name] or k.default]
     bounds = [_bound(plan, knob, keeps_spread) for knob in knobs]

@@ -139,6 +139,7 @@ def check_command(
 
     MODEL is an installed model (see `splitbrain models`) or path/to/file.py:Class. With --config it
     prints the cluster's failure table, unless a fault or property option selects a single search.
+    For a lock (a subclass of Contenders) it prints a table of faults in the same way.
     """
     begun: float | None = click.get_current_context().obj
     request, named = take_request(options)
@@ -151,8 +152,9 @@ def check_command(
         refuse(named | options_of(request))
     wants_table = not (start or storage.options or storage.checkpoint_every)
     wants_table = wants_table and _asks_for_table(options, request)
-    compilation = _start_drafts(request) if wants_table and not deep else None
-    if wants_table and _has_table(options):
+    wants_file_table = wants_table and bool(options["config"])
+    compilation = _start_drafts(request) if wants_file_table and not deep else None
+    if wants_file_table and _has_table(options):
         if quiescent_faults:
             raise UsageError(
                 "--quiescent-faults applies to a single search: add --property, or use audit --out"
@@ -181,6 +183,11 @@ def check_command(
     )
     _refuse_without_properties(plan)
     _refuse_export(plan, out)
+    if wants_table and not quiescent_faults and plan.subject.has_fault_table():
+        # This imports Rich and an optional extra.
+        from splitbrain.cli.fault_table import check_each_fault
+
+        return check_each_fault(selected, out, as_json, with_traces)
     if storage.options:
         single_plan(selected)
     plan = with_storage(plan, *storage)
@@ -240,9 +247,9 @@ def _without_races(report: Report) -> Report:
 
 
 def _asks_for_table(options: dict[str, Any], request: SearchRequest) -> bool:
-    """Whether files are given, and no option selects a single search."""
+    """Whether no option selects a single search."""
     selecting = (v for name, v in options.items() if name not in ("model", *GROUPS["Model"]))
-    if not options["config"] or any(v not in (None, ()) and v is not False for v in selecting):
+    if any(v not in (None, ()) and v is not False for v in selecting):
         return False
     return request.search == "bfs" and not request.symmetry and request.limits.depth is None
 

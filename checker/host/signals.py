@@ -75,6 +75,9 @@ class Timer:
         self._is_native = has_interval_timers()
         if self._is_native:
             number = getattr(signal, self._signal)
+            # An enclosing timer on the same clock stands still, and continues after this one.
+            timer = getattr(signal, self._timer)
+            self._stack.callback(signal.setitimer, timer, *signal.setitimer(timer, 0))
             self._stack.enter_context(handling(number, lambda _, frame: self._handler(frame)))
         else:
             self._stack.enter_context(handling(self._substitute, self._fire))

@@ -1,21 +1,27 @@
 """Gives Python code under test its own clock and random numbers, and refuses threads.
 
 While a node runs, the functions of `time` and `random` are replaced in every module that has imported
-them. Outside the node's thread, a replacement calls the real function.
+them. Outside the node's thread, a replacement calls the real function. `splitbrain.locks` passes its
+further substitutes to the same `Patches`.
 """
 
+import ctypes
+import gc
+import inspect
 import random
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
-from functools import lru_cache, partial
-from types import ModuleType
+from functools import partial
+from types import ClassMethodDescriptorType, ModuleType
 from typing import Any, NamedTuple
 
 #: The time at which every clock starts.
 START_SECONDS = 1_000_000.0
+#: The flag of a class that rejects `setattr`.
+_IMMUTABLE_TYPE = 1 << 8
 
 
 class Clock:
@@ -79,21 +85,27 @@ class Isolation:
         finally:
             self._generator = generator
 
+    def wall_seconds(self) -> float:
+        """The result of `time.time`."""
+        return self.clock.now
+
+    def monotonic_seconds(self) -> float:
+        """The result of `time.monotonic`."""
+        return self.clock.now
+
+    def sleep(self, seconds: float) -> None:
+        """The effect of `time.sleep`."""
+        self.clock.advance(seconds)
+
     @contextmanager
     def active(self) -> Iterator[None]:
         """Apply the replacements to this thread."""
-        bindings = _current_bindings()
-        for namespace, name, real in bindings:
-            namespace[name] = _REPLACEMENTS[id(real)]
-        _current.isolation = self
-        threading.Thread.start = _start_thread  # type: ignore[method-assign,assignment]
-        try:
-            yield
-        finally:
-            threading.Thread.start = _real_start_thread  # type: ignore[method-assign]
-            _current.isolation = None
-            for namespace, name, real in bindings:
-                namespace[name] = real
+        with _NODE_PATCHES.applied():
+            set_current(self)
+            try:
+                yield
+            finally:
+                set_current(None)
 
 
 class _Current(threading.local):
@@ -103,13 +115,20 @@ class _Current(threading.local):
 
 
 _current = _Current()
-_real_start_thread = threading.Thread.start
 
 
-def _start_thread(thread: threading.Thread) -> None:
-    if _current.isolation is None:
-        return _real_start_thread(thread)
-    _current.isolation.has_started_thread = True
+def current() -> Isolation | None:
+    """The isolation whose substitutes this thread uses, if any."""
+    return _current.isolation
+
+
+def set_current(isolation: Isolation | None) -> None:
+    """Choose the isolation that the substitutes of the applied `Patches` receive."""
+    _current.isolation = isolation
+
+
+def _refuse_thread(isolation: Isolation, thread: threading.Thread) -> None:
+    isolation.has_started_thread = True
     raise RuntimeError("splitbrain does not explore threads")
 
 
@@ -120,16 +139,18 @@ class _Fake(NamedTuple):
     substitute: Callable[..., Any]
 
 
-def _now_seconds(isolation: Isolation, *clock_id: int) -> float:
-    return isolation.clock.now
+def _now_seconds(function: str, isolation: Isolation, clock_id: int | None = None) -> float:
+    if function == "time" or (clock_id is not None and clock_id == time.CLOCK_REALTIME):
+        return isolation.wall_seconds()
+    return isolation.monotonic_seconds()
 
 
-def _now_nanoseconds(isolation: Isolation, *clock_id: int) -> int:
-    return round(isolation.clock.now * 1e9)
+def _now_nanoseconds(function: str, isolation: Isolation, *clock_id: int) -> int:
+    return round(_now_seconds(function, isolation, *clock_id) * 1e9)
 
 
 def _sleep(isolation: Isolation, seconds: float) -> None:
-    isolation.clock.advance(seconds)
+    isolation.sleep(seconds)
 
 
 def _draw(method: str, isolation: Isolation, /, *args: Any, **keywords: Any) -> Any:
@@ -140,8 +161,8 @@ def _fakes() -> Iterator[_Fake]:
     for name in ("time", "monotonic", "perf_counter", "clock_gettime"):
         # Windows has no clock_gettime.
         if hasattr(time, name):
-            yield _Fake(getattr(time, name), _now_seconds)
-            yield _Fake(getattr(time, f"{name}_ns"), _now_nanoseconds)
+            yield _Fake(getattr(time, name), partial(_now_seconds, name))
+            yield _Fake(getattr(time, f"{name}_ns"), partial(_now_nanoseconds, name))
     yield _Fake(time.sleep, _sleep)
     for name in random.__all__:
         member = getattr(random, name)
@@ -150,7 +171,7 @@ def _fakes() -> Iterator[_Fake]:
 
 
 class _Replacement:
-    """Stands in for one real function. The code may keep it, and call it outside a node."""
+    """Stands in for one real function or class. The code may keep it, and call it outside a node."""
 
     def __init__(self, index: int) -> None:
         # A state key reads all attributes. With a reference to the real function, it would include
@@ -161,6 +182,14 @@ class _Replacement:
         if name not in ("__name__", "__qualname__", "__self__"):
             raise AttributeError(name)
         return getattr(_FAKES[self._index].real, name)
+
+    def __instancecheck__(self, instance: object) -> bool:
+        return isinstance(
+            instance, tuple(each for each in _FAKES[self._index] if type(each) is type)
+        )
+
+    def __mro_entries__(self, bases: object) -> tuple[Any, ...]:
+        return (_FAKES[self._index].real,)
 
     def __call__(self, *args: Any, **keywords: Any) -> Any:
         fake = _FAKES[self._index]
@@ -183,24 +212,120 @@ class _Binding(NamedTuple):
     real: Callable[..., Any]
 
 
-def _current_bindings() -> list[_Binding]:
-    newest_module = next(reversed(sys.modules.values()))
-    bindings = _find_bindings(len(sys.modules), id(newest_module))
-    # A variable may have been assigned since the search, for example by a mock.
-    return [each for each in bindings if each.namespace.get(each.name) is each.real]
+class Patches:
+    """The replacements for `time` and `random`, and further ones.
+
+    Every substitute takes the current `Isolation`, and then the arguments of the real function.
+    """
+
+    def __init__(
+        self,
+        functions: Callable[[], Mapping[Any, Callable[..., Any]]],
+        methods: Mapping[tuple[type, str], Callable[..., Any]],
+        standard_modules: Collection[str] = (),
+    ) -> None:
+        """functions: returns the substitute of each function, and is called again after an import.
+
+        methods: the substitute for each class and method name.
+        standard_modules: the further parts of the standard library in which functions are replaced.
+        """
+        self._functions = functions
+        self._methods = {
+            (owner, name): _replacement_method(owner, name, substitute)
+            for (owner, name), substitute in methods.items()
+        }
+        patched = {"time", "random", "sched", *standard_modules}
+        self._skipped = {*sys.stdlib_module_names, "splitbrain"} - patched
+        self._replacements = dict(_REPLACEMENTS)
+        self._bindings: list[_Binding] = []
+        #: The number of modules and the id of the newest, when the bindings were found.
+        self._modules_key = (0, 0)
+        self._replaced_bindings: list[_Binding] = []
+        self._replaced_methods: list[tuple[type, str, Any]] = []
+        # The patches are global, so only one thread at a time may apply them.
+        self._lock = threading.RLock()
+
+    @contextmanager
+    def applied(self) -> Iterator[None]:
+        """A block with the replacements. They are undone after it, also after an exception."""
+        with self._lock:
+            try:
+                self._apply()
+                yield
+            finally:
+                self._undo()
+
+    @contextmanager
+    def suspended(self) -> Iterator[None]:
+        """A block inside `applied` that sees the real functions."""
+        self._undo()
+        try:
+            yield
+        finally:
+            self._apply()
+
+    def _apply(self) -> None:
+        modules_key = (len(sys.modules), id(next(reversed(sys.modules.values()))))
+        if modules_key != self._modules_key:
+            self._bindings = self._find_bindings()
+            self._modules_key = modules_key
+        for binding in self._bindings:
+            namespace, name, real = binding
+            # A variable may have been assigned since the search, for example by a mock.
+            if namespace.get(name) is real:
+                self._replaced_bindings.append(binding)
+                namespace[name] = self._replacements[id(real)]
+        for (owner, name), method in self._methods.items():
+            self._replaced_methods.append((owner, name, vars(owner).get(name)))
+            _set_method(owner, name, method)
+
+    def _undo(self) -> None:
+        for namespace, name, real in self._replaced_bindings:
+            namespace[name] = real
+        self._replaced_bindings.clear()
+        while self._replaced_methods:
+            _set_method(*self._replaced_methods.pop())
+
+    def _find_bindings(self) -> list[_Binding]:
+        for real, substitute in self._functions().items():
+            if id(real) not in self._replacements:
+                self._replacements[id(real)] = _Replacement(len(_FAKES))
+                _FAKES.append(_Fake(real, substitute))
+        bindings = []
+        for module_name, module in list(sys.modules.items()):
+            package = module_name.partition(".")[0]
+            if package in self._skipped or type(module) is not ModuleType:
+                continue
+            namespace = vars(module)
+            for name, value in list(namespace.items()):
+                if id(value) in self._replacements:
+                    bindings.append(_Binding(namespace, name, value))
+        return bindings
 
 
-@lru_cache(maxsize=1)
-def _find_bindings(module_count: int, newest_module_id: int) -> list[_Binding]:
-    """Search all modules. The arguments are only the cache key, which changes with each import."""
-    skipped = {*sys.stdlib_module_names, "splitbrain"} - {"time", "random", "sched"}
-    bindings = []
-    for module_name, module in list(sys.modules.items()):
-        package = module_name.partition(".")[0]
-        if package in skipped or type(module) is not ModuleType:
-            continue
-        namespace = vars(module)
-        for name, value in list(namespace.items()):
-            if id(value) in _REPLACEMENTS:
-                bindings.append(_Binding(namespace, name, value))
-    return bindings
+def _replacement_method(owner: type, name: str, substitute: Callable[..., Any]) -> Any:
+    real = inspect.getattr_static(owner, name)
+
+    def method(*args: Any, **keywords: Any) -> Any:
+        isolation = _current.isolation
+        if isolation is None:
+            return real(*args, **keywords)
+        return substitute(isolation, *args, **keywords)
+
+    return classmethod(method) if isinstance(real, ClassMethodDescriptorType) else method
+
+
+def _set_method(owner: type, name: str, method: Any) -> None:
+    """Set a method, or with None restore the inherited one."""
+    if method is None:
+        delattr(owner, name)
+    elif owner.__flags__ & _IMMUTABLE_TYPE:
+        # Only datetime needs this. Replacing the class instead would break pickle, and libraries
+        # that compare types.
+        gc.get_referents(vars(owner))[0][name] = method
+        ctypes.pythonapi.PyType_Modified(ctypes.py_object(owner))
+    else:
+        setattr(owner, name, method)
+
+
+_NODE_PATCHES = Patches(dict, {(threading.Thread, "start"): _refuse_thread})

@@ -19,6 +19,7 @@ from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
 from splitbrain.spec.protocol import Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
+from splitbrain.spec.subject import subject_class
 
 #: The prefix of the module names of users' files.
 _USER = "splitbrain_user_"
@@ -262,7 +263,7 @@ def _checked(cls: type[Protocol]) -> type[Protocol]:
     """
     if cls in _sound:
         return cls
-    if "__attrs_attrs__" not in vars(cls):
+    if "__attrs_attrs__" not in vars(cls) and subject_class(cls).needs_decorator:
         raise ModelError(
             f"{_where(cls)}: {cls.__name__} is not decorated: write @attrs.frozen above the class"
         )

@@ -71,6 +71,8 @@ def trace_of(
     recorder = Recorder(system, folds_of([prop] if prop else []))
     trace = attrs.evolve(trace_with(plan, tuple(recorder.steps(run)), prop, reason), trap=trap)
     trace = attrs.evolve(trace, inputs=system.subject.exported_inputs(run))
+    if timeline := system.subject.timeline(run):
+        return attrs.evolve(trace, timeline=timeline)
     if prop and prop.kind == "recovery" and reason:
         trace = with_recovery(trace, system, run, recorder.line, recorder.state)
     if prop is NO_FAILURE and run[-1][0]:

@@ -58,7 +58,9 @@ def explained(trace: Trace, model: Model) -> Trace:
     again, outcome = rerun(load(dump(trace)), model)
     if again is None or not outcome.ok:
         return trace
-    return attrs.evolve(trace, explanation=again.explanation, auxiliary=again.auxiliary)
+    return attrs.evolve(
+        trace, explanation=again.explanation, auxiliary=again.auxiliary, timeline=again.timeline
+    )
 
 
 def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:

@@ -1,6 +1,6 @@
 """The capabilities of the subject of a check, which is a model or real code."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
@@ -27,6 +27,8 @@ class Subject:
     is_pure = True
     #: Whether a run has wire messages, which `exported_inputs` returns.
     can_export = False
+    #: Whether a class needs `@frozen` even if it declares no parameter.
+    needs_decorator = True
     #: The kinds of the faults whose handlers splitbrain supplies.
     supplied_faults: tuple[str, ...] = ()
     #: How a report refers to an exception.
@@ -95,6 +97,30 @@ class Subject:
     def exported_inputs(self, run: Any) -> tuple[dict[str, Any], ...]:
         """The inputs of the nodes in a run, as JSON data."""
         return ()
+
+    def with_faults(self, rules: Mapping[str, Any]) -> tuple[Protocol[Any], Mapping[str, Any]]:
+        """The model with the faults that it injects itself, and the rules left for the engine."""
+        return self.model, rules
+
+    def size_text(self) -> str:
+        """The size in words, if the number of nodes does not describe it."""
+        return ""
+
+    def scope_text(self) -> str:
+        """The scope in words, if the engine's fault model does not describe it."""
+        return ""
+
+    def timeline(self, run: Any) -> Any:
+        """The `Timeline` of a run, if the subject has a clock."""
+        return None
+
+    def has_fault_table(self) -> bool:
+        """Whether a check without further options tries each fault in turn, with `fault_table`."""
+        return False
+
+    def fault_table(self, plan: Any, given: Collection[str], show: Callable[[str], None]) -> Any:
+        """The `FaultTable`. given: the parameters that the user has set. show: reports progress."""
+        raise NotImplementedError
 
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
         """Raise ModelError unless a finished search is valid. Returns the limits of its verdict.

@@ -40,8 +40,10 @@ def names(node):
 
 
 def test_only_one_package_asks_the_system(nodes):
-    # The kernel cache only names its files after the platform.
-    exempt = re.compile(r"checker/host/|.*/reproduce/|models/.*/driver|.*/native/fingerprint")
+    # The kernel cache only names its files after the platform, and the sandbox only replaces calls.
+    exempt = re.compile(
+        r"checker/host/|.*/reproduce/|models/.*/driver|.*/native/fingerprint|.*/runtime/sandbox"
+    )
     found = [
         f"{file}:{node.lineno}"
         for file, node in nodes

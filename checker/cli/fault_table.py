@@ -1,0 +1,178 @@
+"""Prints the table of a subject that is checked under each fault in turn."""
+
+import json
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from rich.console import Console
+from rich.table import Table
+from rich.text import Text
+
+from splitbrain.cli.failure import failure_of
+from splitbrain.cli.output import print_json
+from splitbrain.cli.pictures import Pictures
+from splitbrain.cli.selection import Selection
+from splitbrain.cli.status import Status
+from splitbrain.cli.text_report import COLOURS
+from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade
+from splitbrain.search.monitor import Verdict
+from splitbrain.traces import itf
+from splitbrain.traces.console import open_console
+from splitbrain.traces.errors import TraceError
+from splitbrain.traces.render import render
+from splitbrain.traces.scope import listed
+from splitbrain.traces.text import Steps
+
+_CELLS = {
+    Grade.HOLDS: Text("ok", "green"),
+    Grade.LIMIT: Text("limit", "yellow"),
+    Grade.VACUOUS: Text("vacuous", "yellow"),
+    Grade.UNDETERMINED: Text("unknown", "yellow"),
+    Grade.BUG: Text("BUG", "bold red"),
+}
+
+
+def check_each_fault(
+    selected: Selection, out: Sequence[str], as_json: bool, with_traces: bool
+) -> int:
+    """Fill and print the table, and return the exit code."""
+    plan = selected.plan
+    with Status() as status:
+        table: FaultTable = plan.subject.fault_table(plan, selected.origins, status.show)
+    pictures = _write_traces(table, out)
+    code = pictures.exit_code(table.exit_code)
+    if as_json or with_traces:
+        print_json(code, _facts(selected, table, pictures, with_traces))
+    else:
+        console = open_console()
+        console.print(Text.assemble((plan.model.name, "bold"), f"  {table.size}"))
+        console.print(Text(table.durations), end="\n\n")
+        console.print(_grid(table))
+        _print_findings(console, selected, table)
+        console.print()
+        for note in table.notes:
+            console.print(Text(note))
+        for paths in pictures.files.values():
+            for path in paths:
+                console.print(Text(f"written: {path}"), soft_wrap=True)
+        _print_verdict(console, table)
+    pictures.report()
+    return code
+
+
+def _bugs(table: FaultTable) -> list[tuple[str, str, Cell]]:
+    """The fault, property and cell of each bug. One that needs no fault is listed once."""
+    bugs: dict[int, tuple[str, str, Cell]] = {}
+    for row, name, cell in table.graded(Grade.BUG):
+        bugs.setdefault(id(cell), (row.fault.name, name, cell))
+    return list(bugs.values())
+
+
+def _write_traces(table: FaultTable, out: Sequence[str]) -> Pictures:
+    """Write the first bug to each file, and the others beside it."""
+    pictures = Pictures()
+    bugs = _bugs(table)
+    for file in map(Path, out):
+        if not bugs:
+            state = "from an earlier run, and left unchanged" if file.exists() else "not written"
+            pictures.notes.append(f"{file} is {state}: no bug was found")
+        for number, (fault, name, cell) in enumerate(bugs):
+            assert cell.trace
+            suffix = f"{fault.replace(' ', '-')}.{name}"
+            path = file.with_stem(f"{file.stem}.{suffix}") if number else file
+            try:
+                render(cell.trace, path)
+            except TraceError as error:
+                pictures.failures.append(failure_of(error))
+            else:
+                pictures.files.setdefault(f"{fault} {name}", []).append(str(path))
+    return pictures
+
+
+def _grid(table: FaultTable) -> Table:
+    grid = Table("fault", *COLUMNS.values(), box=None, padding=(0, 2, 0, 0), pad_edge=False)
+    for heading in ("races", "late starts", "repeats"):
+        grid.add_column(heading, justify="right", style="dim")
+    for name, row in table.rows.items():
+        bounds = ["any" if value is None else str(value) for value in row.bounds.values()]
+        grid.add_row(name, *(_CELLS[cell.grade] for cell in row.cells.values()), *bounds)
+    return grid
+
+
+def _print_findings(console: Console, selected: Selection, table: FaultTable) -> None:
+    for number, (fault, _, cell) in enumerate(_bugs(table)):
+        assert cell.trace
+        console.print(Text.assemble((f"\nbug ({fault}): ", "bold red"), cell.reason))
+        console.print(Text(f"  {_command(selected, cell)}", "dim"), soft_wrap=True)
+        if number == 0:
+            console.print()
+            console.print(Steps(cell.trace))
+    limits = {row.fault.name: (row, cell) for row, _, cell in table.graded(Grade.LIMIT)}
+    for fault, (row, cell) in limits.items():
+        console.print(Text.assemble((f"\nlimit ({fault}): ", "bold yellow"), row.fault.remedy))
+        console.print(Text(f"  {_command(selected, cell)}", "dim"), soft_wrap=True)
+    open_cells = table.graded(Grade.VACUOUS, Grade.UNDETERMINED)
+    for grade, reason in dict.fromkeys((cell.grade, cell.reason) for _, _, cell in open_cells):
+        console.print(Text.assemble("\n", _CELLS[grade], f": {reason}"))
+
+
+def _command(selected: Selection, cell: Cell) -> str:
+    """The command that shows the trace of a cell."""
+    assert cell.trace
+    plan = selected.plan
+    values = {name: getattr(plan.protocol, name) for name in selected.origins} | cell.parameters
+    words = ["splitbrain", "check", plan.model.name, "--property", cell.trace.property]
+    for name, value in values.items():
+        if value != plan.model.knob(name).default:
+            words += ["--set", f"{name}={'none' if value is None else value}"]
+    return shlex.join(words)
+
+
+def _print_verdict(console: Console, table: FaultTable) -> None:
+    verdict = table.verdict
+    scope = f"{table.size}, with one fault at a time and within the bounds of each row"
+    if verdict is Verdict.VIOLATED:
+        found = [f"{COLUMNS[name]} ({fault})" for fault, name, _ in _bugs(table)]
+        words = f"Found {listed(found)} for {table.size}."
+    elif verdict is Verdict.HOLDS:
+        races = [row.bounds.get("races") for row in table.rows.values()]
+        lowest = min((bound for bound in races if bound is not None), default="any")
+        words = f"No bug for {scope} (races in every row: {lowest})."
+        if any(table.graded(Grade.LIMIT)):
+            words += " The limits above remain."
+    elif verdict is Verdict.VACUOUS:
+        words = "No bug was found, but the runs do not test the lock."
+    else:
+        words = "No bug was found, but some searches did not finish: raise --time-limit."
+    line = Text.assemble((f"\nverdict: {verdict}. ", f"bold {COLOURS[verdict]}"), words)
+    console.print(line, soft_wrap=not console.is_terminal)
+
+
+def _facts(
+    selected: Selection, table: FaultTable, pictures: Pictures, with_traces: bool
+) -> dict[str, Any]:
+    rows = []
+    for fault, row in table.rows.items():
+        cells: dict[str, dict[str, Any]] = {}
+        for name, cell in row.cells.items():
+            cells[name] = {
+                "grade": cell.grade,
+                "reason": cell.reason,
+                "remedy": row.fault.remedy if cell.grade is Grade.LIMIT else "",
+                "command": _command(selected, cell) if cell.trace else "",
+                "files": pictures.files.get(f"{fault} {name}", []),
+            }
+            if with_traces and cell.trace:
+                cells[name]["trace"] = json.loads(itf.dump(cell.trace))
+        rows.append({"fault": fault, "bounds": row.bounds, "states": row.states, "cells": cells})
+    return {
+        "command": "check",
+        "model": selected.plan.model.name,
+        "nodes": selected.plan.protocol.nodes,
+        "verdict": table.verdict,
+        "timing": table.timing._asdict(),
+        "faults": rows,
+        "notes": table.notes,
+    }

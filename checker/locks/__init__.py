@@ -1,0 +1,1 @@
+"""Checks the locks and elections that applications build on a store."""

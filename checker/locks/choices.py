@@ -1,0 +1,253 @@
+"""Decides which steps the search takes from a state.
+
+Every poll is executed. The bound `repeats` only limits where a run may branch. The arguments are in
+docs/development/reductions.md, and tests/locks/test_skipping.py compares with an unbounded search.
+"""
+
+from collections.abc import Callable, Iterator
+from itertools import combinations, product
+from typing import Any, NamedTuple
+
+from splitbrain.locks.program import Program
+from splitbrain.locks.runtime.calls import Failure, Input, Observation, Reply
+from splitbrain.locks.steps import CallFault, Steps
+from splitbrain.locks.units import NEVER
+from splitbrain.locks.world import CRASHED, LATE, PAUSED, READY, SLOW, Flight, Timing, World
+
+
+class Bounds(NamedTuple):
+    """The bounds of a search. `Contenders` explains them."""
+
+    late_starts: int = 0
+    repeats: int | None = 1
+    tick_ms: int | None = None
+
+
+class Choice(NamedTuple):
+    """A method of `Steps`, with its arguments after the world."""
+
+    step: Callable[..., None]
+    arguments: tuple[Any, ...]
+    #: The kinds of step whose repetitions it counts towards.
+    kinds: tuple[int, ...] = ()
+    is_race: bool = False
+    #: Whether faults may end, and contenders may start, just before and after it.
+    is_turning_point: bool = False
+
+
+class Choices:
+    """The branches of one search."""
+
+    def __init__(self, program: Program, timing: Timing, bounds: Bounds) -> None:
+        self._program = program
+        self._timing = timing
+        self._bounds = bounds
+        self._steps = Steps(program, timing)
+
+    def at(self, world: World) -> list[Choice]:
+        """The possible steps. The first needs no fault or race, if there is such a step."""
+        if not world.has_begun:
+            return list(self._beginnings(world))
+        has_pending = world.has_pending()
+        can_branch = has_pending or bool(world.budgets) or world.races != 0
+        for index, contender in enumerate(world.contenders):
+            if contender.timer_ms <= world.now_ms:
+                if can_branch:
+                    return self._timer_choices(world, index)
+                return [Choice(Steps.wake, (index,))]
+        ready = _ready_flights(world)
+        if not ready:
+            choices = self._time_choices(world, has_pending)
+        elif can_branch:
+            choices = self._call_choices(world, ready)
+        else:
+            return [Choice(Steps.call, (ready[0],))]
+        if has_pending or world.replicas:
+            is_before_turn = bool(choices) and choices[0].is_turning_point
+            if world.is_turning_point or is_before_turn or self._bounds.repeats is None:
+                choices += _interventions(world)
+        return choices
+
+    def take(self, world: World, choice: Choice, steps: Steps | None = None) -> None:
+        """Change a world by one of its choices. steps: those to use, if they have a listener."""
+        if choice.is_race and world.races is not None:
+            world.races -= 1
+        if repeats := self._bounds.repeats:
+            for kind in choice.kinds:
+                world.step_counts[kind] = min(repeats, world.step_counts.get(kind, 0) + 1)
+        choice.step(steps or self._steps, world, *choice.arguments)
+        if choice.is_turning_point:
+            world.is_turning_point = True
+
+    def _is_new(self, world: World, kind: int) -> bool:
+        repeats = self._bounds.repeats
+        return repeats is None or world.step_counts.get(kind, 0) < repeats
+
+    def _beginnings(self, world: World) -> Iterator[Choice]:
+        count = len(world.contenders)
+        lease_ms = self._timing.lease_ms
+        skews = []
+        for skewed in _subsets(range(count), world.budgets.get("clock_skews", 0)):
+            options = [(lease_ms, -lease_ms) if i in skewed else (0,) for i in range(count)]
+            skews += list(product(*options))
+        for late in _subsets(range(1, count), self._bounds.late_starts):
+            for skews_ms in skews:
+                yield Choice(Steps.begin, (late, skews_ms))
+
+    def _preview(self, world: World, index: int, given: Input) -> Observation:
+        history = world.contenders[index].history
+        assert history
+        return self._program.histories.after(history, given).observation
+
+    def _timer_kind(self, world: World, index: int, time_ms: int) -> int:
+        return hash((index, self._preview(world, index, Input(time_ms)).path))
+
+    def _timer_choices(self, world: World, index: int) -> list[Choice]:
+        kind = self._timer_kind(world, index, world.now_ms)
+        choices = [Choice(Steps.wake, (index,), (kind,))]
+        history = world.contenders[index].history
+        if world.budgets and history and history.parent and self._is_new(world, kind):
+            if "pauses" in world.budgets:
+                choices.append(Choice(Steps.pause, (index,)))
+            if "cancellations" in world.budgets:
+                choices.append(Choice(Steps.cancel, (index,)))
+        return choices
+
+    def _call_choices(self, world: World, ready: list[Flight]) -> list[Choice]:
+        first, *others = ready
+        choices = self._outcomes(world, first)
+        if world.races == 0 or not others:
+            return choices
+        kinds = [*choices[0].kinds, *(self._request_kind(world, other)[0] for other in others)]
+        if any(self._is_new(world, kind) for kind in kinds):
+            for other in others:
+                choices += [each._replace(is_race=True) for each in self._outcomes(world, other)]
+        return choices
+
+    def _request_kind(self, world: World, flight: Flight) -> tuple[int, Reply | None, bool]:
+        """The kind of a call as its store sees it, the reply, and whether it writes."""
+        reply = flight.reply or self._steps.outage_reply(world, flight)
+        is_served = reply is None
+        writes = False
+        if is_served:
+            data = world.data[flight.call.store]
+            served = self._program.serve(data, flight.call, world.now_ms)
+            reply = served.reply
+            writes = served.data != data
+        kind = hash((flight.sender, self._program.call_kind(flight.call), is_served, writes))
+        return kind, reply, writes
+
+    def _outcomes(self, world: World, flight: Flight) -> list[Choice]:
+        """The normal course of a call and, unless it is a repetition, its faults."""
+        request_kind, reply, writes = self._request_kind(world, flight)
+        path = 0
+        if reply is not None and flight.is_awaited:
+            given = Input(world.now_ms, flight.call.number, reply)
+            path = self._preview(world, flight.sender, given).path
+        kinds = (request_kind, hash((request_kind, path)))
+        if not self._is_new(world, kinds[1]):
+            return [Choice(Steps.call, (flight,), kinds)]
+        fails = isinstance(reply, Failure) or bool(self._steps.outage_reply(world, flight))
+        blocks = reply is None
+        choices = [Choice(Steps.call, (flight,), kinds, False, writes or fails or blocks)]
+        if not (world.budgets and flight.is_awaited):
+            return choices
+        for fault in CallFault:
+            if fault.budget not in world.budgets:
+                continue
+            if flight.reply is not None and not fault.is_served:
+                continue
+            if fails and fault.budget in ("lost_calls", "slow_calls"):
+                continue
+            if not (blocks and fault is CallFault.SLOW_REPLY):
+                choices.append(Choice(Steps.strike, (flight, fault)))
+        if "outages" in world.budgets and not fails:
+            for failure in self._program.stores[flight.call.store].outage_replies:
+                choices.append(Choice(Steps.disconnect, (flight, failure)))
+        return choices
+
+    def _time_choices(self, world: World, has_pending: bool) -> list[Choice]:
+        """The step to the next instant at which something can happen, unless the run is over."""
+        now_ms = world.now_ms
+        expiries = [
+            store.next_expiry_ms(world.data[name]) for name, store in self._program.stores.items()
+        ]
+        times = [self._steps.timeout_ms(flight) for flight in world.flights]
+        for contender in world.contenders:
+            times.append(contender.timer_ms)
+            if contender.holds:
+                expiries.append(contender.holds_until_ms)
+                times.append(contender.pause_grace_ms + 1)
+                times.append(contender.delay_grace_ms + 1)
+        overdue_ms = now_ms + self._timing.takeover_ms - world.vacant_ms + 1
+        next_ms = min([time for time in times + expiries if time > now_ms], default=NEVER)
+        if now_ms < overdue_ms < next_ms and world.is_vacant():
+            next_ms = overdue_ms
+        is_deadline = False
+        if has_pending:
+            for time in self._deadlines(world, expiries, next_ms):
+                if now_ms < time <= next_ms:
+                    next_ms = time
+                    is_deadline = True
+        if next_ms > self._timing.horizon_ms:
+            return []
+        return [Choice(Steps.advance, (next_ms, is_deadline))]
+
+    def _deadlines(self, world: World, expiries: list[int], next_ms: int) -> list[int]:
+        """The further instants at which a fault may end, or a late contender may start."""
+        times = [expiry - 1 for expiry in expiries]
+        times.append(world.fault_ms + self._timing.takeover_ms)
+        if min(expiries) >= NEVER:
+            # The code may keep a lease that its store does not see.
+            times.append(world.fault_ms + self._timing.lease_ms - 1)
+        slow = [flight for flight in world.flights if flight.stage is SLOW and flight.is_awaited]
+        times += [self._steps.timeout_ms(flight) - 1 for flight in slow]
+        delayed = [flight.sender for flight in slow]
+        for index, contender in enumerate(world.contenders):
+            is_next = contender.timer_ms == next_ms < NEVER
+            if is_next and (contender.holds or index in delayed):
+                if self._is_new(world, self._timer_kind(world, index, next_ms)):
+                    times.append(next_ms - 1)
+            elif contender.status is PAUSED and contender.history:
+                times.append(contender.history.observation.next_timer_ms)
+        if tick_ms := self._bounds.tick_ms:
+            times.append((world.now_ms // tick_ms + 1) * tick_ms)
+        return times
+
+
+def _subsets(items: range, max_size: int) -> Iterator[tuple[int, ...]]:
+    for size in range(min(max_size, len(items)) + 1):
+        yield from combinations(items, size)
+
+
+def _ready_flights(world: World) -> list[Flight]:
+    """The calls that must proceed in this instant, in their default order."""
+    ready = [
+        flight
+        for flight in world.flights
+        if flight.stage is READY and world.contenders[flight.sender].status is not PAUSED
+    ]
+    if len(ready) > 1:
+        ready.sort(key=lambda flight: (flight.sender != world.active, flight.sender))
+    return ready
+
+
+def _interventions(world: World) -> Iterator[Choice]:
+    """The steps that no timer or call causes: the ends of faults, starts and failovers."""
+    for index, contender in enumerate(world.contenders):
+        if contender.status is CRASHED and "restarts" in world.budgets:
+            yield Choice(Steps.start, (index,))
+        # A fault or a late start of no duration is only a race.
+        if world.now_ms == contender.fault_ms:
+            continue
+        if contender.status is LATE:
+            yield Choice(Steps.start, (index,))
+        if contender.status is PAUSED:
+            yield Choice(Steps.resume, (index,))
+        if contender.outage_reply:
+            yield Choice(Steps.reconnect, (index,))
+    for flight in world.flights:
+        if flight.stage is SLOW and world.now_ms > flight.since_ms:
+            yield Choice(Steps.arrive, (flight,))
+    for store in world.replicas:
+        yield Choice(Steps.fail_over, (store,))

@@ -1,0 +1,160 @@
+"""Fills the fault table. The bounds of each row rise until the time is used up."""
+
+from collections.abc import Callable, Collection
+from time import monotonic, process_time
+
+import attrs
+
+from splitbrain.checks.check import check
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.report import Report, Result
+from splitbrain.errors import ModelError
+from splitbrain.locks.fault_table import Cell, FaultTable, Grade, Row
+from splitbrain.locks.faults import FAULTS
+from splitbrain.locks.model import LockModel
+from splitbrain.locks.properties import exclusive, no_error, strictly_exclusive, taken_over
+from splitbrain.locks.scope import PAUSE_CAVEAT, UNEXPLORED, size_text, timing_text
+from splitbrain.runs.recording import record
+from splitbrain.search.monitor import Verdict
+from splitbrain.spec.properties import Property
+
+#: The CPU time after which the bounds stop rising.
+SECONDS = 20.0
+#: The CPU time of each row at the lowest bounds, without which it has no verdict.
+FIRST_LEVEL_SECONDS = 60.0
+
+_BOUNDS = ("races", "late_starts", "repeats")
+#: The values of those bounds. Each level includes all runs of the one before it.
+_LEVELS = ((0, 0, 1), (0, 1, 1), (1, 1, 1), (1, 2, 1), (2, 2, 2), (None, 2, None))
+
+
+def fill_table(plan: Plan, given: Collection[str], show: Callable[[str], None]) -> FaultTable:
+    """Check a lock under each fault. given: the parameters that must not change. show: for progress."""
+    return _Deepening(plan, given, show).run()
+
+
+def _levels(model: LockModel, given: Collection[str]) -> list[dict[str, int | None]]:
+    fields = attrs.fields_dict(LockModel)
+    fixed = {
+        name: getattr(model, name)
+        for name in _BOUNDS
+        if name in given or getattr(model, name) != fields[name].default
+    }
+    levels: list[dict[str, int | None]] = []
+    for races, late_starts, repeats in _LEVELS:
+        values = (races, min(late_starts, model.nodes - 1), repeats)
+        level = dict(zip(_BOUNDS, values, strict=True)) | fixed
+        if level not in levels:
+            levels.append(level)
+    return levels
+
+
+class _Deepening:
+    def __init__(self, plan: Plan, given: Collection[str], show: Callable[[str], None]) -> None:
+        model = plan.protocol
+        assert isinstance(model, LockModel)
+        self._begun = monotonic()
+        self._time_limit = plan.request.limits.seconds
+        self._cpu_deadline = process_time() + (self._time_limit or SECONDS)
+        self._model = model
+        # Every state is new to the model, so the compiled engine would have nothing to reuse.
+        self._plan = plan.searched(engine="reference", until="decided", workers=1)
+        self._show = show
+        self._levels = _levels(model, given)
+        self._table = FaultTable(
+            rows={fault.name: Row(fault) for fault in FAULTS if fault.applies(model.program)},
+            timing=model.calibration.timing,
+            size=size_text(model),
+            durations=timing_text(model),
+            notes=(PAUSE_CAVEAT, UNEXPLORED),
+        )
+
+    def run(self) -> FaultTable:
+        rows = self._table.rows
+        # The row whose last search was cheapest goes next, so a costly one does not starve the others.
+        costs = dict.fromkeys(rows, 0.0)
+        while costs and not self._table.is_interrupted:
+            name = min(costs, key=costs.__getitem__)
+            del costs[name]
+            row = rows[name]
+            start = process_time()
+            if row.bounds and start > self._cpu_deadline:
+                break
+            if self._deepen(row) and row.bounds != self._levels[-1]:
+                costs[name] = process_time() - start
+        return self._table
+
+    def _deepen(self, row: Row) -> bool:
+        """Search a row at its next level. Returns whether the search was complete."""
+        properties = self._open_properties(row)
+        if not properties:
+            return False
+        level = self._levels[self._levels.index(row.bounds) + 1 if row.bounds else 0]
+        parameters = {**row.fault.budgets, **level}
+        model = self._model.with_bounds(**parameters)
+        if self._time_limit is None and row.bounds:
+            model.state_graph.stop_after(self._cpu_deadline - process_time())
+        elif self._time_limit is None:
+            model.state_graph.stop_after(FIRST_LEVEL_SECONDS)
+        plan = attrs.evolve(self._plan, protocol=model, properties=properties)
+        self._show(row.fault.name)
+        report = check(plan, lambda counts: self._show(row.fault.name), self._begun)
+        exploration = report.exploration
+        if exploration.failure:
+            raise ModelError(exploration.failure.message)
+        self._table.is_interrupted = exploration.interrupted
+        for result in report.results:
+            self._grade(row, report, result, parameters)
+        if exploration.complete:
+            row.bounds = level
+            row.states = exploration.counts.distinct
+        return exploration.complete
+
+    def _open_properties(self, row: Row) -> tuple[Property, ...]:
+        """The properties whose cells a larger search can make worse."""
+        final = [Grade.BUG, Grade.LIMIT] if row.fault.breaks_assumption else [Grade.BUG]
+        properties = [
+            prop
+            for prop in (exclusive, taken_over, no_error)
+            if row.cells[prop.name].grade not in final
+        ]
+        has_grace = row.fault.remedy and not row.fault.breaks_assumption
+        if has_grace and row.cells[exclusive.name].grade not in (Grade.BUG, Grade.LIMIT):
+            properties.append(strictly_exclusive)
+        return tuple(properties)
+
+    def _grade(
+        self, row: Row, report: Report, result: Result, parameters: dict[str, int | None]
+    ) -> None:
+        is_strict = result.property is strictly_exclusive
+        name = exclusive.name if is_strict else result.property.name
+        cell = row.cells[name]
+        if is_strict:
+            # An overlap is only a limit once a complete search has shown that it is always brief.
+            if result.verdict is Verdict.VIOLATED and cell.grade is Grade.HOLDS:
+                row.cells[name] = Cell(
+                    Grade.LIMIT, result.reason, record(report, result), parameters
+                )
+        elif result.verdict is Verdict.VIOLATED:
+            found = Cell(Grade.BUG, result.reason, record(report, result), parameters)
+            if not _has_fault(report, result):
+                # Every row includes the runs without a fault.
+                for other in self._table.rows.values():
+                    if other.cells[name].grade is not Grade.BUG:
+                        other.cells[name] = found
+                return
+            if row.fault.breaks_assumption:
+                found.grade = Grade.LIMIT
+            row.cells[name] = found
+        elif result.verdict is Verdict.UNDETERMINED:
+            if not row.bounds:
+                cell.reason = result.reason
+        elif cell.grade is not Grade.LIMIT:
+            row.cells[name] = Cell(Grade(result.verdict.value), result.reason)
+
+
+def _has_fault(report: Report, result: Result) -> bool:
+    model = report.plan.protocol
+    assert result.run and isinstance(model, LockModel)
+    _, last = result.run[-1]
+    return model.state_graph.worlds[last.locals[0].key].has_fault

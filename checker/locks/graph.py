@@ -1,0 +1,118 @@
+"""The state graph that the engines search. An edge is a choice and the forced steps after it."""
+
+from collections.abc import Sequence
+from math import inf
+from time import process_time
+
+from splitbrain.locks.choices import Bounds, Choice, Choices
+from splitbrain.locks.program import Program
+from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.locks.steps import Listener, Steps, skew_text
+from splitbrain.locks.units import seconds_text
+from splitbrain.locks.world import Timing, World
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.watchdog import Stopped
+
+#: The most steps of one edge. The engines look at their limits only between edges.
+MAX_EDGE_STEPS = 5000
+_CONTENDER_STEPS = {
+    Steps.start: "starts",
+    Steps.wake: "runs",
+    Steps.pause: "is paused",
+    Steps.resume: "resumes",
+    Steps.cancel: "is cancelled",
+    Steps.reconnect: "reconnects",
+}
+
+
+class Graph:
+    """The states of one search, by their digests."""
+
+    def __init__(self, program: Program, timing: Timing, bounds: Bounds, start: World) -> None:
+        self._program = program
+        self._timing = timing
+        self._choices = Choices(program, timing, bounds)
+        self._edges: dict[str, dict[str, Choice]] = {}
+        self.start = start.digest()
+        self.worlds = {self.start: start}
+        self._cpu_limit_seconds = inf
+        self._cpu_deadline = inf
+
+    def stop_after(self, cpu_seconds: float) -> None:
+        """Limit the search by CPU time, so that its result does not depend on the machine's load."""
+        self._cpu_limit_seconds = cpu_seconds
+        self._cpu_deadline = process_time() + cpu_seconds
+
+    def successors(self, key: str) -> dict[str, str]:
+        """The keys of the next states, each with the label of its edge."""
+        world = self.worlds[key]
+        if key not in self._edges:
+            if process_time() > self._cpu_deadline:
+                raise Stopped(StopReason("time", self._cpu_limit_seconds))
+            edges: dict[str, Choice] = {}
+            with sandbox():
+                for choice in self._choices.at(world):
+                    after = self._follow(world, choice)
+                    digest = after.digest()
+                    self.worlds.setdefault(digest, after)
+                    edges.setdefault(digest, choice)
+            self._edges[key] = edges
+        return {after: self._label(world, choice) for after, choice in self._edges[key].items()}
+
+    def retell(self, before: str, after: str, listener: Listener) -> None:
+        """Tell a listener what happens on an edge."""
+        steps = Steps(self._program, self._timing, listener)
+        with sandbox():
+            self._follow(self.worlds[before], self._edges[before][after], steps)
+
+    def _follow(self, start: World, choice: Choice, steps: Steps | None = None) -> World:
+        """Take a choice, and continue while there is no other and the properties see no change."""
+        world = start.copy()
+        symptoms = world.symptoms(self._timing)
+        may_merge = False
+        for _ in range(MAX_EDGE_STEPS):
+            self._choices.take(world, choice, steps)
+            if world.symptoms(self._timing) != symptoms:
+                break
+            # Runs often converge after an event. They can merge only where an edge ends.
+            if may_merge and choice.step is Steps.advance:
+                break
+            if world.is_turning_point or choice.is_race:
+                may_merge = True
+            choices = self._choices.at(world)
+            if len(choices) != 1:
+                break
+            choice = choices[0]
+        world.forget_unused()
+        return world
+
+    def _label(self, world: World, choice: Choice) -> str:
+        """The text of a stored step. It has no line number, so that it survives edits of the file."""
+        names = [contender.identity.name for contender in world.contenders]
+        subject, *details = choice.arguments
+        if choice.step is Steps.begin:
+            return _beginning_text(names, *choice.arguments)
+        if choice.step is Steps.advance:
+            text = "time passes"
+        elif choice.step is Steps.fail_over:
+            text = f"{subject} fails over"
+        elif choice.step in _CONTENDER_STEPS:
+            text = f"{names[subject]} {_CONTENDER_STEPS[choice.step]}"
+        elif choice.step is Steps.disconnect:
+            text = f"{names[subject.sender]} {self._program.call_text(subject.call, *details)}"
+            text += ", an outage begins"
+        else:
+            text = f"{names[subject.sender]} {self._program.call_text(subject.call)}"
+            if choice.step is Steps.strike:
+                text += f", {details[0].text}"
+            elif choice.step is Steps.arrive:
+                text += ", arrives late"
+        return f"at {seconds_text(world.now_ms)} {text}"
+
+
+def _beginning_text(names: Sequence[str], late: Sequence[int], skews_ms: Sequence[int]) -> str:
+    parts = ["start " + " ".join(name for index, name in enumerate(names) if index not in late)]
+    for name, skew_ms in zip(names, skews_ms, strict=True):
+        if skew_ms:
+            parts.append(f"{name} {skew_text(skew_ms)}")
+    return ", ".join(parts)

@@ -1,0 +1,188 @@
+"""A lock as a model with one process, whose local state names a state of the whole run."""
+
+import inspect
+import re
+from collections.abc import Mapping
+from functools import cached_property
+from typing import Annotated, Any, ClassVar, Self
+
+from attrs import evolve, frozen
+
+from splitbrain.errors import ModelError
+from splitbrain.locks.calibration import Calibration, calibrate, initial_world
+from splitbrain.locks.choices import Bounds
+from splitbrain.locks.faults import FAULT_PARAMETERS, FAULTS
+from splitbrain.locks.graph import Graph
+from splitbrain.locks.program import Program
+from splitbrain.locks.properties import (
+    LockView,
+    exclusive,
+    no_error,
+    strictly_exclusive,
+    taken_over,
+)
+from splitbrain.locks.runtime.node import Node
+from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.locks.stores.base import Store
+from splitbrain.locks.units import seconds_text
+from splitbrain.semantics.environment import Environment
+from splitbrain.spec.protocol import AtLeast, Count, Outcome, Outcomes, Protocol, bound, timeout
+from splitbrain.spec.values import Id
+
+
+@frozen(cache_hash=True)
+class RunState:
+    """key: the digest of a `World`."""
+
+    id: Id
+    key: str
+
+
+@frozen
+class LockModel(Protocol[RunState]):
+    """The parameters and transitions of `Contenders`."""
+
+    #: Number of contenders.
+    nodes: Annotated[int, AtLeast(2)] = bound(3)
+    #: The lease in seconds. By default it is read from the store, or measured.
+    lease: Annotated[int | None, AtLeast(1)] = None
+    #: Seconds after a pause during which a contender may still overlap another; by default the lease.
+    grace: Annotated[int | None, AtLeast(0)] = None
+    #: Seconds for which the lock may be unused while a contender waits; by default two leases.
+    takeover: Annotated[int | None, AtLeast(1)] = None
+    #: The horizon: the simulated seconds of a run. By default it follows from the lease and the work.
+    seconds: Annotated[int | None, AtLeast(1)] = bound(None)
+    #: How often the calls of an instant may leave their default order; none for no bound.
+    races: Annotated[int | None, AtLeast(0)] = bound(1)
+    #: How many contenders may start later than the first.
+    late_starts: Count = bound(1)
+    #: How many equal polls or renewals in a row can meet a fault or race; none for all.
+    repeats: Annotated[int | None, AtLeast(1)] = bound(1)
+    #: Faults may also end, and contenders start, at each multiple of this many milliseconds.
+    tick_ms: Annotated[int | None, AtLeast(1)] = bound(None)
+    #: Crashes of contenders.
+    crashes: Count = bound(0)
+    #: Restarts of crashed contenders, under the same name.
+    restarts: Count = bound(0)
+    #: Pauses of all threads of a contender.
+    pauses: Count = bound(0)
+    #: Calls that fail, before or after they take effect.
+    lost_calls: Count = bound(0)
+    #: Calls whose request or reply is late.
+    slow_calls: Count = bound(0)
+    #: Periods in which all calls of one contender fail.
+    outages: Count = bound(0)
+    #: Cancellations of an async `main`.
+    cancellations: Count = bound(0)
+    #: Contenders whose wall clock is one lease ahead or behind.
+    clock_skews: Count = bound(0)
+    #: Failovers in which a store loses its last write.
+    failovers: Count = bound(0)
+
+    #: The stores, by the names under which `node` offers them.
+    stores: ClassVar[Mapping[str, Store]] = {}
+    properties = (exclusive, taken_over, no_error, strictly_exclusive)
+
+    def main(self, node: Node) -> Any:
+        """The program of one contender. It may block, be async and start threads."""
+        raise NotImplementedError
+
+    def promises(self) -> tuple[Any, ...]:
+        return (exclusive, taken_over, no_error)
+
+    def processes(self) -> tuple[Id, ...]:
+        return (Id("run", 0),)
+
+    def objection(self, environment: Any) -> str:
+        if environment != Environment():
+            return f"a lock has only these faults: {', '.join(FAULT_PARAMETERS)}"
+        if self.restarts and not self.crashes:
+            return "restarts has no effect without a crash: add --crashes 1"
+        for fault in FAULTS:
+            if fault.budgets.keys() & self.fault_budgets and not fault.applies(self.program):
+                return f"a {fault.name} cannot occur with this main and these stores: omit it"
+        return ""
+
+    def initial(self, id: Id) -> RunState:
+        return RunState(id, self.state_graph.start)
+
+    @timeout()
+    def continues(self, s: RunState) -> Outcomes:
+        """A call, a timer or a fault, and all that must follow it."""
+        successors = self.state_graph.successors(s.key)
+        return tuple(Outcome(RunState(s.id, key), label=text) for key, text in successors.items())
+
+    def view(self, s: RunState) -> LockView:
+        world = self.state_graph.worlds[s.key]
+        timing = self.calibration.timing
+        symptoms = world.symptoms(timing)
+        return LockView(
+            id=s.id,
+            time=seconds_text(world.now_ms),
+            holders=tuple(each.identity.name for each in world.contenders if each.holds),
+            stores=tuple(self.program.data_text(name, data) for name, data in world.data.items()),
+            overlap=symptoms.overlap,
+            unexcused=symptoms.unexcused,
+            overdue=seconds_text(timing.takeover_ms) if symptoms.is_overdue else "",
+            error=symptoms.error,
+            never_held=world.never_held,
+            can_be_overdue=timing.horizon_ms > timing.takeover_ms,
+        )
+
+    @property
+    def fault_budgets(self) -> dict[str, int]:
+        """The parameters that count faults, without those that are 0."""
+        return {name: getattr(self, name) for name in FAULT_PARAMETERS if getattr(self, name)}
+
+    @cached_property
+    def program(self) -> Program:
+        """The checked code. Raises ModelError if the class is incomplete."""
+        if problem := self._declaration_problem():
+            cls = type(self)
+            file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
+            raise ModelError(f"{file}: {cls.__name__} {problem}")
+        return Program(self.main, self.stores)
+
+    def _declaration_problem(self) -> str:
+        if type(self).main is LockModel.main:
+            return "has no program: define main(self, node)"
+        if inspect.isgeneratorfunction(self.main) or inspect.isasyncgenfunction(self.main):
+            return "has a main that yields, so it would never run: remove the yield"
+        try:
+            inspect.signature(self.main).bind(None)
+        except TypeError:
+            return "has a main with other arguments: define main(self, node)"
+        if not isinstance(self.stores, Mapping) or not self.stores:
+            return 'has no stores: write stores = {"redis": Redis()}'
+        for name, store in self.stores.items():
+            if not isinstance(store, Store):
+                return f"has {store!r} as a store: write Redis(), Kubernetes() or Plain(an_object)"
+            if not re.fullmatch(r"(?!(name|holding|n[0-9]+)$)[a-z][a-z0-9_]*", str(name)):
+                return f"cannot offer a store as node.{name}: choose another lower-case name"
+        return ""
+
+    @cached_property
+    def calibration(self) -> Calibration:
+        """The durations of the check."""
+        program = self.program
+        with sandbox():
+            return calibrate(
+                program, self.nodes, self.lease, self.grace, self.takeover, self.seconds
+            )
+
+    @cached_property
+    def state_graph(self) -> Graph:
+        """The states that searches of this instance have reached."""
+        start = initial_world(self.program, self.nodes)
+        start.budgets = self.fault_budgets
+        start.races = self.races
+        start.never_held = self.calibration.never_held
+        bounds = Bounds(self.late_starts, self.repeats, self.tick_ms)
+        return Graph(self.program, self.calibration.timing, bounds, start)
+
+    def with_bounds(self, **values: int | None) -> Self:
+        """A copy with other faults or bounds of the search, which reuses all runs of the code."""
+        model = evolve(self, **values)  # type: ignore[arg-type]
+        object.__setattr__(model, "program", self.program)
+        object.__setattr__(model, "calibration", self.calibration)
+        return model

@@ -1,0 +1,80 @@
+"""Turns a run of a lock into a `Timeline`."""
+
+from collections.abc import Sequence
+from itertools import pairwise
+
+from attrs import evolve
+
+from splitbrain.locks.model import LockModel
+from splitbrain.locks.program import Program
+from splitbrain.locks.scope import scope_text, timing_text
+from splitbrain.locks.steps import Listener
+from splitbrain.locks.units import seconds_text
+from splitbrain.locks.world import PAUSED, RUNNING, Flight, World
+from splitbrain.traces.timeline import Entry, Timeline
+
+
+class _Narrator(Listener):
+    def __init__(self, program: Program) -> None:
+        self._program = program
+        self.step = 0
+        self.entries: list[Entry] = []
+        #: The index of the entry for each kind of call since the last event.
+        self._polls: dict[object, int] = {}
+
+    def on_call(self, world: World, flight: Flight, remark: str = "", fault: str = "") -> None:
+        call = flight.call
+        lane = world.contenders[flight.sender].identity.name
+        text = self._program.call_text(call, flight.reply)
+        kind = (lane, self._program.call_kind(call), text.partition(" → ")[2])
+        if fault:
+            self._polls.clear()
+        elif kind in self._polls:
+            index = self._polls[kind]
+            first = self.entries[index]
+            until = seconds_text(world.now_ms)
+            self.entries[index] = evolve(first, count=first.count + 1, until=until)
+            return
+        else:
+            self._polls[kind] = len(self.entries)
+        self._add(world, lane, f"{text} {remark}".strip(), fault, str(call.site))
+
+    def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
+        self._polls.clear()
+        if is_fault:
+            self._add(world, lane, "", text)
+        else:
+            self._add(world, lane, text, "")
+
+    def _add(self, world: World, lane: str, text: str, fault: str, source: str = "") -> None:
+        contenders = {each.identity.name: each for each in world.contenders}
+        entry = Entry(
+            step=self.step,
+            time=seconds_text(world.now_ms),
+            lane=lane,
+            text=text,
+            fault=fault,
+            source=source,
+            running=tuple(name for name, each in contenders.items() if each.status is RUNNING),
+            paused=tuple(name for name, each in contenders.items() if each.status is PAUSED),
+            holders=tuple(name for name, each in contenders.items() if each.holds),
+        )
+        self.entries.append(entry)
+
+
+def timeline(model: LockModel, keys: Sequence[str]) -> Timeline:
+    """The story of the run through the states with these keys."""
+    narrator = _Narrator(model.program)
+    for before, after in pairwise(keys):
+        narrator.step += 1
+        # A step on which the model fails has no successor.
+        if before != after:
+            model.state_graph.retell(before, after, narrator)
+    end = model.state_graph.worlds[keys[-1]]
+    for name, data in end.data.items():
+        narrator.on_event(end, name, f"at the end: {model.program.data_text(name, data)}")
+    return Timeline(
+        lanes=tuple(each.identity.name for each in end.contenders),
+        entries=tuple(narrator.entries),
+        caption=(timing_text(model), scope_text(model)),
+    )

@@ -1,0 +1,66 @@
+"""The checked code and its stores, with the results that all searches of them share."""
+
+import inspect
+from collections.abc import Callable, Mapping
+from functools import lru_cache
+from typing import Any
+
+from splitbrain.errors import ModelError
+from splitbrain.implementation.isolation import set_current
+from splitbrain.locks.runtime.calls import Call, Failure, Reply, UnsupportedError
+from splitbrain.locks.runtime.histories import Histories
+from splitbrain.locks.runtime.node import Node
+from splitbrain.locks.runtime.process import Identity, Process
+from splitbrain.locks.runtime.sites import stable_hash
+from splitbrain.locks.stores.base import Served, Store
+
+_CACHE_SIZE = 200_000
+
+
+class Program:
+    """Memoises the steps of contenders and stores. Use it inside `sandbox`."""
+
+    def __init__(self, main: Callable[[Node], Any], stores: Mapping[str, Store]) -> None:
+        self.stores = stores
+        self.is_async = inspect.iscoroutinefunction(main)
+        self.histories = Histories(main, stores)
+        self._served = lru_cache(_CACHE_SIZE)(self._execute)
+        self.call_kind = lru_cache(_CACHE_SIZE)(self._call_kind)
+        self.data_text = lru_cache(_CACHE_SIZE)(self._data_text)
+
+    def serve(self, data: Any, call: Call, now_ms: int) -> Served:
+        """The result of a call. Raises ModelError if its store does not support it."""
+        try:
+            return self._served(call.store, data, call.request, now_ms)
+        except UnsupportedError as error:
+            raise ModelError(f"{call.site}: the code {error}") from None
+
+    def _execute(self, name: str, data: Any, request: Any, now_ms: int) -> Served:
+        # A store gets its clock and guards from a process without threads. Its random numbers depend
+        # on all arguments, so that two requests do not draw the same token.
+        seed = stable_hash((data, request, now_ms))
+        server = Process(Identity(name), {}, self.histories.sites, seed)
+        server.now_ms = now_ms
+        set_current(server)
+        try:
+            return self.stores[name].serve(data, request, now_ms)
+        finally:
+            set_current(None)
+
+    def _call_kind(self, call: Call) -> int:
+        """A number that is equal for the calls of one polling loop."""
+        operation = self.stores[call.store].operation(call.request)
+        return stable_hash((call.site.number, call.store, operation))
+
+    def _data_text(self, name: str, data: Any) -> str:
+        return self.stores[name].data_text(data) or "empty"
+
+    def call_text(self, call: Call, reply: Reply | None = None) -> str:
+        """A call and its reply, such as "GET job → n1"."""
+        store = self.stores[call.store]
+        text = store.request_text(call.request)
+        if len(self.stores) > 1:
+            text = f"{call.store}: {text}"
+        if reply is None:
+            return text
+        return f"{text} → {reply.value if isinstance(reply, Failure) else store.reply_text(reply)}"

@@ -1,0 +1,173 @@
+"""An asyncio event loop on simulated time and sockets."""
+
+import asyncio
+from contextlib import suppress
+from types import FrameType
+from typing import Any
+
+from greenlet import GreenletExit
+
+from splitbrain.implementation.isolation import current
+from splitbrain.locks.runtime import guards, sockets
+from splitbrain.locks.runtime.process import DEFECTS, MAX_UNWINDS, Process
+
+_READ_BYTES = 1 << 20
+
+
+class EventLoop(asyncio.BaseEventLoop):
+    """The standard scheduler, whose idle wait is that of the process."""
+
+    _ready: Any
+
+    def __init__(self, process: Process) -> None:
+        super().__init__()
+        self._process = process
+        self._selector = self
+        self._clock_resolution = 1e-5
+        self._tasks: list[Any] = []
+        self.set_debug(False)
+        process.loops.append(self)
+
+    def select(self, timeout: float | None) -> None:
+        """Wait as a selector does."""
+        self._process.wait(lambda: self._ready, timeout)
+
+    def time(self) -> float:
+        return self._process.monotonic_seconds()
+
+    def call_at(self, *args: Any, **options: Any) -> asyncio.TimerHandle:  # type: ignore[override]
+        self._process.mark_path()
+        return super().call_at(*args, **options)
+
+    def create_task(self, *args: Any, **options: Any) -> Any:
+        task: Any = super().create_task(*args, **options)
+        task.origin = self._process.site()
+        self._tasks.append(task)
+        return task
+
+    def report_failed_tasks(self, has_exited: bool) -> None:
+        """Report exceptions that nothing has retrieved. asyncio does so only when it frees a task."""
+        remaining = []
+        for task in self._tasks:
+            if task._log_traceback and (has_exited or isinstance(task._exception, DEFECTS)):
+                self._process.report(task.exception(), task.origin)
+            elif task._log_traceback or not task.done():
+                remaining.append(task)
+        self._tasks = remaining
+
+    def runnable_frames(self) -> list[FrameType]:
+        """The outermost frames of the tasks that wait for nothing."""
+        tasks = [task for task in self._tasks if not task.done() and task._fut_waiter is None]
+        return [frame for task in tasks for frame in task.get_stack()]
+
+    def discard_tasks(self) -> None:
+        """End all coroutines, which the garbage collector would resume outside the sandbox."""
+        for task in self._tasks:
+            with suppress(Exception, GreenletExit, asyncio.CancelledError):
+                for _ in range(MAX_UNWINDS):
+                    task.get_coro().throw(GreenletExit())
+
+    def default_exception_handler(self, context: dict[str, Any]) -> None:
+        if current() is self._process and "handle" in context:
+            self._process.report(context["exception"])
+
+    async def getaddrinfo(self, host: Any, port: Any, **options: Any) -> Any:
+        return sockets.getaddrinfo(self._process, host, port)
+
+    async def sock_connect(self, sock: Any, address: Any) -> None:
+        sock.connect(address)
+
+    def _make_socket_transport(self, sock: Any, protocol: Any, waiter: Any, **options: Any) -> Any:
+        transport = _Transport(self, sock, protocol)
+        protocol.connection_made(transport)
+        waiter.set_result(None)
+        return transport
+
+    def _make_subprocess_transport(self, *args: Any, **options: Any) -> None:
+        self._process.refuse(guards.CHILD_PROCESS)
+
+    def _refuse_socket(self, *args: Any, **options: Any) -> Any:
+        self._process.refuse(f"opens a Unix or TLS connection: {sockets.USE_A_STORE}")
+
+    create_unix_connection = _make_ssl_transport = _refuse_socket
+
+    def _ignore(self, *args: Any, **options: Any) -> Any:
+        """There are no descriptors to serve or close, and no signal ever arrives."""
+
+    _process_events = _write_to_self = __del__ = _ignore
+    add_signal_handler = remove_signal_handler = _ignore
+
+
+class _Transport(asyncio.Transport):
+    def __init__(self, loop: EventLoop, socket: sockets.Socket, protocol: Any) -> None:
+        super().__init__({"socket": socket, "peername": socket.getpeername()})
+        self._loop = loop
+        self._socket = socket
+        self._protocol = protocol
+        self._is_closing = False
+        socket.on_readable = lambda: self._schedule(self._read)
+
+    def _schedule(self, callback: Any, *args: Any) -> None:
+        if not self._loop.is_closed():
+            self._loop.call_soon(callback, *args)
+
+    def _read(self) -> None:
+        try:
+            while not self._is_closing and self._socket.is_readable():
+                self._protocol.data_received(self._socket.recv(_READ_BYTES))
+        except OSError as error:
+            self.close(error)
+
+    def write(self, data: Any) -> None:
+        try:
+            self._socket.send(data)
+        except OSError as error:
+            self.close(error)
+
+    def is_closing(self) -> bool:
+        return self._is_closing
+
+    def close(self, error: OSError | None = None) -> None:
+        if not self._is_closing:
+            self._is_closing = True
+            self._socket.close()
+            self._schedule(self._protocol.connection_lost, error)
+
+    abort = close
+
+    def pause_reading(self) -> None:
+        """Replies are small, so there is no flow control."""
+
+    resume_reading = pause_reading
+
+
+def get_event_loop(process: Process) -> Any:
+    """`asyncio.get_event_loop`."""
+    if running := asyncio._get_running_loop():
+        return running
+    if process.strand.default_loop is None:
+        process.strand.default_loop = EventLoop(process)
+    return process.strand.default_loop
+
+
+def set_event_loop(process: Process, loop: Any) -> None:
+    """`asyncio.set_event_loop`."""
+    process.strand.default_loop = loop
+
+
+def run_main(process: Process, coroutine: Any) -> None:
+    """Run the coroutine of `main` like `asyncio.run`, but cancel leftover tasks in a fixed order."""
+    loop = get_event_loop(process)
+    process.main_task = loop.create_task(coroutine)
+    try:
+        loop.run_until_complete(process.main_task)
+    except (Exception, asyncio.CancelledError):
+        _cancel_remaining(loop)
+        raise
+    _cancel_remaining(loop)
+
+
+def _cancel_remaining(loop: EventLoop) -> None:
+    tasks = [task for task in loop._tasks if task.cancel()]
+    if tasks:
+        loop.run_until_complete(asyncio.wait(tasks))

@@ -1,0 +1,112 @@
+"""Stops checked code that leaves the simulation, or never waits.
+
+The guards prevent accidents. They are no defence against hostile code.
+"""
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import cache
+from time import process_time
+from types import FrameType
+from typing import Any
+
+from splitbrain.implementation.isolation import current
+from splitbrain.locks.runtime.process import Process
+from splitbrain.locks.runtime.sockets import USE_A_STORE
+
+#: The CPU time after which one step counts as an endless loop.
+STEP_SECONDS = 5.0
+#: The elapsed time after which one step counts as blocked.
+BLOCKED_SECONDS = 30.0
+TICK_SECONDS = 0.25
+
+_SOCKET_EVENTS = ("connect", "getaddrinfo", "gethostbyaddr", "gethostbyname", "sendmsg", "sendto")
+_PROCESS_EVENTS = (
+    "os.exec", "os.fork", "os.forkpty", "os.posix_spawn", "os.spawn", "os.startfile", "os.system",
+    "subprocess.Popen", "_winapi.CreateProcess",
+)  # fmt: skip
+REAL_CONNECTION = f"uses a real connection: {USE_A_STORE}"
+CHILD_PROCESS = "starts a child process, which cannot be checked: use a thread"
+#: The problem that each of Python's audit events shows.
+_REFUSED_EVENTS = {
+    **{f"socket.{name}": REAL_CONNECTION for name in _SOCKET_EVENTS},
+    **dict.fromkeys(_PROCESS_EVENTS, CHILD_PROCESS),
+    **dict.fromkeys(("os.kill", "os.killpg"), "sends a real signal: to stop, call os._exit"),
+    **dict.fromkeys(
+        ("_thread.start_new_thread", "_thread.start_joinable_thread"),
+        "starts a real thread: start a threading.Thread from main instead",
+    ),
+}
+_CLOCK_FUNCTIONS = frozenset(
+    ["time", "monotonic", "perf_counter", "clock_gettime", "sleep", "now", "utcnow"]
+)
+
+
+@cache
+def install_audit_hook() -> None:
+    """Python cannot remove an audit hook. This one does nothing unless a contender is running."""
+    sys.addaudithook(_audit)
+
+
+def _audit(event: str, arguments: tuple[Any, ...]) -> None:
+    if event in _REFUSED_EVENTS or (event == "sqlite3.connect" and arguments[0] != ":memory:"):
+        process = current()
+        if isinstance(process, Process):
+            process.refuse(_REFUSED_EVENTS.get(event, REAL_CONNECTION))
+
+
+class StepWatch:
+    """A timer's handler that refuses a step which takes too long."""
+
+    def __init__(self) -> None:
+        self._step: tuple[Process, int, int] | None = None
+        self._first_cpu_seconds = 0.0
+        self._ticks = 0
+
+    def __call__(self, frame: FrameType | None) -> None:
+        process = current()
+        if not isinstance(process, Process):
+            return
+        # Importing a large library is slow, but it is progress.
+        step = (process, process.step_count, len(sys.modules))
+        if step != self._step:
+            self._step = step
+            self._first_cpu_seconds = process_time()
+            self._ticks = 0
+        self._ticks += 1
+        if process_time() - self._first_cpu_seconds > STEP_SECONDS:
+            self._step = None
+            process.refuse("is in an endless loop: time passes only while it sleeps or waits")
+        if self._ticks * TICK_SECONDS > BLOCKED_SECONDS:
+            self._step = None
+            process.refuse("blocks on a real lock, file or clock: create locks inside main")
+
+
+@contextmanager
+def detecting_real_clocks() -> Iterator[None]:
+    """Reject a step that calls a clock through a reference which the sandbox cannot replace."""
+    previous = sys.getprofile()
+    sys.setprofile(_on_call)
+    try:
+        yield
+    finally:
+        if previous is None or callable(previous):
+            sys.setprofile(previous)
+        else:
+            # cProfile's object is not a profile function.
+            previous.enable()
+
+
+def _on_call(frame: FrameType, event: str, function: Any) -> None:
+    if event != "c_call" or function.__name__.removesuffix("_ns") not in _CLOCK_FUNCTIONS:
+        return
+    owner = getattr(function.__self__, "__name__", "")
+    process = current()
+    is_checker = frame.f_globals.get("__name__", "").startswith("splitbrain.")
+    if owner in ("time", "datetime") and isinstance(process, Process) and not is_checker:
+        name = f"{owner}.{function.__name__}"
+        process.reject(
+            f"uses the real clock, through a reference to {name} that was saved before main"
+            f" started, such as a default argument: call {name} directly, or pass it from main"
+        )

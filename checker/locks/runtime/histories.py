@@ -1,0 +1,171 @@
+"""The state of a contender is the list of its inputs, so no object or stack frame is ever compared.
+
+Each list runs once. A running process cannot be copied, so a branch repeats its prefix on a new
+process, which also tests that the code is deterministic.
+"""
+
+import inspect
+import threading
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from splitbrain.errors import ModelError
+from splitbrain.locks.runtime.calls import Input, Observation
+from splitbrain.locks.runtime.event_loop import run_main
+from splitbrain.locks.runtime.guards import detecting_real_clocks
+from splitbrain.locks.runtime.node import Node
+from splitbrain.locks.runtime.process import Identity, Process
+from splitbrain.locks.runtime.sites import Site, Sites, stable_hash
+from splitbrain.locks.units import seconds_text
+
+#: The most processes that stay suspended, to be continued without repeating their inputs.
+MAX_SUSPENDED = 1000
+
+
+class History:
+    """A list of inputs, as a node of a tree, and the observation after the last one."""
+
+    __slots__ = ("children", "digest", "identity", "last_input", "observation", "parent")
+
+    def __init__(
+        self, identity: Identity, parent: "History | None", last: Input, observation: Observation
+    ) -> None:
+        self.identity = identity
+        self.parent = parent
+        self.last_input = last
+        self.observation = observation
+        self.digest: int = stable_hash((parent.digest if parent else identity, *last))
+        self.children: dict[Input, History] = {}
+
+    def __repr__(self) -> str:
+        return f"History({self.digest:x})"
+
+
+class _Suspended(threading.local):
+    """The live processes, the oldest first. A greenlet can continue only in its own thread."""
+
+    def __init__(self) -> None:
+        self.processes: dict[History, Process] = {}
+
+
+_suspended = _Suspended()
+
+
+def close_processes(keep: int = 0) -> None:
+    """Discard the oldest suspended processes. Call this inside `sandbox`."""
+    processes = _suspended.processes
+    while len(processes) > keep:
+        processes.pop(next(iter(processes))).close()
+
+
+class Histories:
+    """The histories of one program. Use it inside `sandbox`."""
+
+    def __init__(self, main: Callable[[Node], Any], stores: Mapping[str, Any]) -> None:
+        self.sites = Sites(inspect.unwrap(main).__code__)
+        self._main = main
+        self._stores = stores
+        self._roots: dict[Identity, History] = {}
+        self._audited: set[tuple[str, int, int]] = set()
+
+    def root(self, identity: Identity) -> History:
+        """The history of a process that is about to start."""
+        if identity not in self._roots:
+            self._roots[identity] = History(identity, None, Input(0), Observation(next_timer_ms=0))
+        return self._roots[identity]
+
+    def after(self, history: History, given: Input) -> History:
+        """The history with one more input. Raises ModelError if the code cannot be checked."""
+        child = history.children.get(given)
+        if child is None:
+            child = self._extend(history, given)
+            history.children[given] = child
+        return child
+
+    def confirm(self, history: History) -> None:
+        """Repeat a history. Raises ModelError if the code acts differently or uses a real clock."""
+        process = self._start(history.identity)
+        try:
+            with detecting_real_clocks():
+                self._repeat(process, history)
+        finally:
+            process.close()
+
+    def _extend(self, history: History, given: Input) -> History:
+        process = _suspended.processes.pop(history, None)
+        try:
+            if process is None:
+                process = self._start(history.identity)
+                self._repeat(process, history)
+            child = History(history.identity, history, given, process.step(given))
+            self._audit(history, child)
+            if not child.observation.has_ended:
+                _suspended.processes[child] = process
+                process = None
+        finally:
+            if process is not None:
+                process.close()
+        close_processes(keep=MAX_SUSPENDED)
+        return child
+
+    def _audit(self, parent: History, child: History) -> None:
+        """Repeat the first step between each two sites, and watch it for real clocks."""
+        kind = (child.identity.name, parent.observation.path, child.observation.path)
+        if kind in self._audited:
+            return
+        process = self._start(child.identity)
+        try:
+            self._repeat(process, parent)
+            with detecting_real_clocks():
+                self._repeat_step(process, child)
+        finally:
+            process.close()
+        self._audited.add(kind)
+
+    def _start(self, identity: Identity) -> Process:
+        process = Process(identity, self._stores, self.sites)
+
+        def run() -> None:
+            result = self._main(Node(process))
+            if inspect.iscoroutine(result):
+                run_main(process, result)
+
+        process.spawn(run)
+        return process
+
+    def _repeat(self, process: Process, history: History) -> None:
+        path = []
+        while history.parent is not None:
+            path.append(history)
+            history = history.parent
+        for step in reversed(path):
+            self._repeat_step(process, step)
+
+    def _repeat_step(self, process: Process, history: History) -> None:
+        first = history.observation
+        second = process.step(history.last_input)
+        if first == second or _behaviour(first) == _behaviour(second):
+            return
+        calls = (*second.sent, *first.sent)
+        site = calls[0].site if calls else self.sites.start
+        raise ModelError(
+            f"{site}: {history.identity.name} is not deterministic: after the same inputs it"
+            f" {self._describe(first)} in one run, and {self._describe(second)} in another. All runs"
+            " share global variables and files: create clients, locks and tokens inside main"
+        )
+
+    def _describe(self, observation: Observation) -> str:
+        if observation.uncaught:
+            return f"raises {observation.uncaught[0].text}"
+        if observation.sent:
+            call = observation.sent[0]
+            return f"sends {self._stores[call.store].request_text(call.request)}"
+        if observation.has_ended:
+            return "ends"
+        return f"waits until {seconds_text(observation.next_timer_ms)}"
+
+
+def _behaviour(observation: Observation) -> Observation:
+    """An observation without its sites, which a cache in a library may change."""
+    sent = tuple(call._replace(site=Site(0, "")) for call in observation.sent)
+    return observation._replace(sent=sent, path=0)

@@ -1,0 +1,59 @@
+"""The argument of a contender's `main`."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from splitbrain.errors import did_you_mean
+from splitbrain.locks.runtime.process import Process
+from splitbrain.locks.runtime.sockets import host_of
+from splitbrain.locks.units import NEVER, to_ms
+
+
+class Endpoint:
+    """A store, as one contender sees it. Call it to make a client."""
+
+    def __init__(self, process: Process, name: str) -> None:
+        self._process = process
+        self._name = name
+        self._store = process.stores[name]
+        #: The address, for a library that makes its own client. Every port leads to the store.
+        self.host = host_of(name)
+        self.url = f"{self._store.scheme}://{self.host}"
+
+    def __call__(self, **options: Any) -> Any:
+        return self._store.client(self._process, self._name, **options)
+
+
+class Node:
+    """One contender. Each store is an attribute: `node.redis()` is a client of the store "redis"."""
+
+    def __init__(self, process: Process) -> None:
+        self._process = process
+        #: "n1", "n2" and so on.
+        self.name = process.identity.name
+
+    def __getattr__(self, name: str) -> Endpoint:
+        stores = self._process.stores
+        if name not in stores:
+            raise AttributeError(f"there is no store {name!r}{did_you_mean(name, stores)}")
+        return Endpoint(self._process, name)
+
+    @contextmanager
+    def holding(self, seconds: float | None = None) -> Iterator[None]:
+        """Mark the block in which the contender relies on being the only holder.
+
+        seconds: for code that knows its own deadline, the time after which it no longer does.
+        """
+        process = self._process
+        start_ms = process.now_ms
+        end_ms = min(NEVER, start_ms + to_ms(seconds))
+        process.claims_ms.append(end_ms)
+        process.mark_path()
+        try:
+            yield
+        finally:
+            # Real work takes time. A block of no duration could never overlap another.
+            if process.now_ms == start_ms < end_ms:
+                process.sleep(0.001)
+            process.claims_ms.remove(end_ms)

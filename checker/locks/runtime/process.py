@@ -1,0 +1,353 @@
+"""One contender, whose threads run as greenlets until each waits for a store, a lock or the clock."""
+
+import asyncio
+import re
+import sys
+import threading
+from collections.abc import Callable, Hashable, Mapping
+from contextlib import suppress
+from traceback import walk_tb
+from typing import Any, NamedTuple, NoReturn
+
+from attrs import define
+from greenlet import GreenletExit, getcurrent, greenlet
+
+from splitbrain.errors import ModelError, UsageError
+from splitbrain.implementation.isolation import START_SECONDS, Isolation, set_current
+from splitbrain.locks.runtime.calls import Call, Input, Observation, Reply, Uncaught
+from splitbrain.locks.runtime.sites import Site, Sites, stable_hash
+from splitbrain.locks.units import NEVER, UNIX_START_SECONDS, to_ms
+
+#: More switches between threads in one step count as an endless loop.
+MAX_SWITCHES = 10_000
+#: How often a discarded thread or task may catch the exception that ends it.
+MAX_UNWINDS = 20
+#: The exceptions that show a mistake in the code, even after a fault.
+DEFECTS = (AssertionError, AttributeError, ImportError, NameError, TypeError)
+
+# The greenlets that refuse to end. Freeing one would resume it outside the sandbox.
+_unfinished: list["Strand"] = []
+
+
+class Identity(NamedTuple):
+    """The start conditions of a process. skew_ms: the error of its wall clock."""
+
+    name: str
+    restarts: int = 0
+    skew_ms: int = 0
+
+
+@define
+class OpenCall:
+    """A call without a reply. timeout: returns the seconds, which a socket may set after sending."""
+
+    store: str
+    request: Hashable
+    site: Site
+    timeout: Callable[[], float | None]
+    on_reply: Callable[[Reply], None]
+
+
+def never() -> bool:
+    """The condition of a wait that only time ends."""
+    return False
+
+
+class Strand(greenlet):
+    """One thread of the checked code."""
+
+    def __init__(self, run: Callable[[], None], origin: Site, ident: int, is_daemon: bool) -> None:
+        super().__init__(run)
+        self.origin = origin
+        self.ident = ident
+        self.is_daemon = is_daemon
+        self.thread: threading.Thread | None = None
+        #: It continues at this time, or once the condition is true.
+        self.deadline_ms = 0
+        self.condition: Callable[[], object] = never
+        # asyncio keeps these for each real thread.
+        self.running_loop: Any = None
+        self.default_loop: Any = None
+        self.generator_hooks: tuple[Any, ...] = (None, None)
+
+
+class Process(Isolation):
+    """A running program. Its methods must be called inside `sandbox`."""
+
+    def __init__(
+        self, identity: Identity, stores: Mapping[str, Any], sites: Sites, seed: int = 0
+    ) -> None:
+        number = stable_hash((identity.name, identity.restarts))
+        super().__init__(number + seed, varies_draws=True)
+        self.identity = identity
+        self.stores = stores
+        self.pid = 1000 + number % 4_000_000
+        self.now_ms = 0
+        self.step_count = 0
+        self.call_count = 0
+        #: The end of each open `holding` block.
+        self.claims_ms: list[int] = []
+        self.loops: list[Any] = []
+        self.main_task: asyncio.Task[Any] | None = None
+        #: Data that the sessions of this process share, by store.
+        self.session_data: dict[str, dict[Any, Any]] = {}
+        #: Attributes of classes that have their own value in this process.
+        self.overrides: dict[tuple[type, str], Any] = {}
+        self._sites = sites
+        self._strands: list[Strand] = []
+        self._thread_count = 0
+        self._open_calls: dict[int, OpenCall] = {}
+        self._has_exited = False
+        self._is_closed = False
+        self._refusal: Exception | None = None
+        # The output of the current step.
+        self._sent: list[tuple[int, OpenCall]] = []
+        self._abandoned: list[int] = []
+        self._uncaught: list[Uncaught] = []
+        self._path: list[int] = []
+
+    # The search calls the following methods.
+
+    def step(self, given: Input) -> Observation:
+        """Apply an input, and run until every thread waits. Raises ModelError."""
+        self.now_ms = given.now_ms
+        self.step_count += 1
+        self._enter()
+        try:
+            if given.cancels and self.main_task:
+                self.main_task.cancel()
+            if given.reply is not None:
+                self._open_calls.pop(given.call_number).on_reply(given.reply)
+            self._run_threads()
+            return self._observe()
+        finally:
+            self._leave()
+
+    def close(self) -> None:
+        """Unwind all threads and tasks, so that their `finally` blocks run inside the sandbox."""
+        self._is_closed = True
+        self._enter()
+        try:
+            for loop in self.loops:
+                self._unwind(self.spawn(loop.discard_tasks, is_daemon=True), starts=True)
+            for strand in list(self._strands):
+                self._unwind(strand)
+        finally:
+            self._leave()
+
+    def _unwind(self, strand: Strand, starts: bool = False) -> None:
+        if starts:
+            self._switch(strand, strand.switch)
+        for _ in range(MAX_UNWINDS):
+            if strand.dead:
+                return
+            with suppress(Exception):
+                self._switch(strand, strand.throw)
+        _unfinished.append(strand)
+
+    def _enter(self) -> None:
+        set_current(self)
+        self._swap_overrides()
+
+    def _leave(self) -> None:
+        self._swap_overrides()
+        set_current(None)
+
+    def _swap_overrides(self) -> None:
+        for (owner, name), value in self.overrides.items():
+            self.overrides[owner, name] = getattr(owner, name)
+            setattr(owner, name, value)
+
+    def _run_threads(self) -> None:
+        for _ in range(MAX_SWITCHES):
+            for strand in self._strands:
+                if strand.deadline_ms <= self.now_ms or strand.condition():
+                    break
+            else:
+                return
+            self._switch(strand, strand.switch)
+            if self._refusal:
+                raise self._refusal
+            # Threads take turns, so that sleep(0) lets the others run.
+            self._strands.remove(strand)
+            if not strand.dead:
+                self._strands.append(strand)
+            elif all(each.is_daemon for each in self._strands):
+                self._has_exited = True
+            if self._has_exited:
+                return
+        raise ModelError(
+            f"{self._sites.of_stack(_suspended_stack(strand), strand.origin)}:"
+            f" {self.identity.name} is in an endless loop in which no time passes: let it sleep"
+        )
+
+    def _switch(self, strand: Strand, resume: Callable[[], object]) -> None:
+        strand.parent = getcurrent()
+        outer_loop = asyncio._get_running_loop()
+        outer_hooks = sys.get_asyncgen_hooks()
+        asyncio._set_running_loop(strand.running_loop)
+        sys.set_asyncgen_hooks(*strand.generator_hooks)
+        try:
+            resume()
+        finally:
+            strand.running_loop = asyncio._get_running_loop()
+            strand.generator_hooks = sys.get_asyncgen_hooks()
+            asyncio._set_running_loop(outer_loop)
+            sys.set_asyncgen_hooks(*outer_hooks)
+
+    def _observe(self) -> Observation:
+        for loop in self.loops:
+            loop.report_failed_tasks(self._has_exited)
+        next_timer_ms = NEVER
+        holds_until_ms = 0
+        if not self._has_exited:
+            next_timer_ms = min([strand.deadline_ms for strand in self._strands])
+            holds_until_ms = max(self.claims_ms, default=0)
+        sent = [
+            Call(number, call.store, call.request, to_ms(call.timeout() or None), call.site)
+            for number, call in self._sent
+        ]
+        observation = Observation(
+            tuple(sent),
+            tuple(self._abandoned),
+            next_timer_ms,
+            holds_until_ms,
+            self._has_exited,
+            tuple(self._uncaught),
+            hash(tuple(self._path)),
+        )
+        for output in (self._sent, self._abandoned, self._uncaught, self._path):
+            output.clear()
+        return observation
+
+    # The checked code calls the following methods, through the sandbox's substitutes.
+
+    def wall_seconds(self) -> float:
+        return UNIX_START_SECONDS + (self.now_ms + self.identity.skew_ms) / 1000
+
+    def monotonic_seconds(self) -> float:
+        # The monotonic clocks of different machines are unrelated.
+        return START_SECONDS + self.pid + self.now_ms / 1000
+
+    def sleep(self, seconds: float) -> None:
+        if seconds < 0:
+            raise ValueError("sleep length must be non-negative")
+        self.mark_path()
+        self.wait(never, seconds)
+
+    @property
+    def strand(self) -> Strand:
+        """The running thread."""
+        strand = getcurrent()
+        if not isinstance(strand, Strand):
+            self.refuse("waits or uses threads inside a store or a greenlet, which is unsupported")
+        return strand
+
+    def site(self) -> Site:
+        """The place in the checked code that is running."""
+        origin = getattr(getcurrent(), "origin", self._sites.start)
+        loop = asyncio._get_running_loop()
+        if loop is not None:
+            origin = getattr(asyncio.current_task(loop), "origin", origin)
+        return self._sites.current(origin)
+
+    def mark_path(self) -> None:
+        """Record the current site, to distinguish this step from those at other places."""
+        self._path.append(self.site().number)
+
+    def wait(self, condition: Callable[[], object], seconds: float | None = None) -> bool:
+        """Suspend the thread until a condition is true or a time has passed. Returns the condition."""
+        if self._is_closed and not isinstance(getcurrent(), Strand):
+            # The garbage collector is running a finaliser of a discarded process.
+            raise ConnectionAbortedError
+        strand = self.strand
+        strand.condition = condition
+        strand.deadline_ms = min(NEVER, self.now_ms + to_ms(seconds))
+        assert strand.parent is not None
+        strand.parent.switch()
+        return bool(condition())
+
+    def spawn(self, function: Callable[[], object], is_daemon: bool = False) -> Strand:
+        """Start a thread."""
+
+        def run() -> None:
+            try:
+                function()
+            except (SystemExit, asyncio.CancelledError):
+                pass
+            except (GreenletExit, KeyboardInterrupt, MemoryError):
+                raise
+            except UsageError as error:
+                self._refusal = error
+            except BaseException as error:
+                self.report(error, origin)
+
+        origin = self.site() if isinstance(getcurrent(), Strand) else self._sites.start
+        self._thread_count += 1
+        strand = Strand(run, origin, self._thread_count, is_daemon)
+        self._strands.append(strand)
+        return strand
+
+    def report(self, error: BaseException, origin: Site | None = None) -> None:
+        """Record an exception that the code has not handled."""
+        if isinstance(error, BaseExceptionGroup):
+            for member in error.exceptions:
+                self.report(member, origin)
+            return
+        stack = reversed(list(walk_tb(error.__traceback__)))
+        site = self._sites.of_stack(stack, origin or self._sites.start)
+        self._uncaught.append(Uncaught(f"{summary(error)} ({site})", isinstance(error, DEFECTS)))
+
+    def send(self, call: OpenCall) -> int:
+        """Begin a call, and return its number."""
+        self.call_count += 1
+        self._open_calls[self.call_count] = call
+        self._sent.append((self.call_count, call))
+        self._path.append(call.site.number)
+        return self.call_count
+
+    def abandon(self, number: int) -> None:
+        """Stop waiting for a reply. The request may still take effect."""
+        if self._open_calls.pop(number, None):
+            self._abandoned.append(number)
+
+    def override(self, owner: type, name: str, value: Any) -> None:
+        """Set an attribute of a class for this process only."""
+        self.overrides.setdefault((owner, name), getattr(owner, name))
+        setattr(owner, name, value)
+
+    def exit(self, status: int = 0) -> None:
+        """End all threads at once."""
+        self._has_exited = True
+        self.wait(never)
+
+    def reject(self, problem: str) -> Exception:
+        """Make the current step end in a ModelError. problem: a verb phrase, with its fix."""
+        if self._refusal is None:
+            self._refusal = ModelError(f"{self.site()}: {self.identity.name} {problem}")
+        return self._refusal
+
+    def refuse(self, problem: str) -> NoReturn:
+        """Reject the step, and stop the thread in a way that the code cannot catch."""
+        error = self.reject(problem)
+        if isinstance(getcurrent(), Strand):
+            self.wait(never)
+        raise error
+
+
+def summary(error: BaseException) -> str:
+    """An exception in one line, without the addresses that differ between runs."""
+    message = re.sub(r" at 0x[0-9a-fA-F]+", "", str(error).strip().partition("\n")[0])
+    return f"{type(error).__name__}: {message[:160]}".removesuffix(": ")
+
+
+def _suspended_stack(strand: Strand) -> list[Any]:
+    """The frames of a waiting thread, after those of the tasks that it is about to continue."""
+    frames = []
+    if strand.running_loop:
+        frames += strand.running_loop.runnable_frames()
+    frame = strand.gr_frame
+    while frame is not None:
+        frames.append(frame)
+        frame = frame.f_back
+    return [(frame, frame.f_lineno) for frame in frames]

@@ -1,0 +1,180 @@
+"""The parts of the standard library that a contender sees replaced.
+
+`splitbrain.implementation.isolation` applies them, with its own substitutes for `time` and `random`.
+"""
+
+import _threading_local
+import asyncio
+import atexit
+import gc
+import importlib
+import io
+import logging
+import multiprocessing.process
+import os
+import platform
+import queue
+import random
+import select
+import signal
+import socket
+import ssl
+import sys
+import threading
+import time
+import uuid
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from datetime import UTC, date, datetime, tzinfo
+from functools import partial
+from typing import Any
+
+from splitbrain.host.signals import Timer
+from splitbrain.implementation.isolation import Patches
+from splitbrain.locks.runtime import event_loop, guards, sockets, threads
+from splitbrain.locks.runtime.process import Process
+
+#: The entry points of drivers that open their sockets in C, where no audit event shows them.
+_NATIVE_CLIENTS = {
+    "psycopg2": ("_connect",),
+    "psycopg.waiting": ("wait", "wait_async", "wait_conn", "wait_conn_async"),
+    "MySQLdb": ("connect",),
+    "pyodbc": ("connect",),
+    "pylibmc": ("Client",),
+    "grpc": ("insecure_channel", "secure_channel"),
+    "grpc.aio": ("insecure_channel", "secure_channel"),
+}
+_real_import = importlib._bootstrap._find_and_load  # type: ignore[attr-defined]
+_real_seed = random.Random.seed
+_real_strftime = time.strftime
+
+
+def _import(process: Process, name: str, *args: Any) -> Any:
+    """Import without the substitutes. A module outlives the process, and only one run executes it."""
+    if name in sys.modules:
+        return _real_import(name, *args)
+    with _PATCHES.suspended():
+        return _real_import(name, *args)
+
+
+def _now(process: Process, cls: type[datetime], tz: tzinfo | None = None) -> datetime:
+    return cls.fromtimestamp(process.wall_seconds(), tz)
+
+
+def _calendar(real: Callable[[float], Any], process: Process, seconds: float | None = None) -> Any:
+    return real(process.wall_seconds() if seconds is None else seconds)
+
+
+def _strftime(process: Process, pattern: str, moment: Any = None) -> str:
+    return _real_strftime(pattern, moment or time.localtime())
+
+
+def _seed(process: Process, generator: random.Random, a: Any = None, version: int = 2) -> None:
+    _real_seed(generator, process.generator().getrandbits(64) if a is None else a, version)
+
+
+def _host_name(process: Process, name: str = "") -> str:
+    return name or process.identity.name
+
+
+def _refuse(problem: str, process: Process, /, *args: Any, **options: Any) -> None:
+    process.refuse(problem)
+
+
+_refuse_connection = partial(_refuse, guards.REAL_CONNECTION)
+
+
+def _functions() -> dict[Any, Callable[..., Any]]:
+    """The substitute of each function or class, for the modules that are imported by now."""
+    functions: dict[Any, Callable[..., Any]] = {
+        _real_import: _import,
+        time.ctime: partial(_calendar, time.ctime),
+        time.gmtime: partial(_calendar, time.gmtime),
+        time.localtime: partial(_calendar, time.localtime),
+        time.strftime: _strftime,
+        os.urandom: lambda process, size: process.generator().randbytes(size),
+        uuid.uuid1: lambda process, *args, **options: uuid.UUID(bytes=os.urandom(16), version=1),
+        uuid.getnode: lambda process: process.pid,
+        os.getpid: lambda process: process.pid,
+        os._exit: Process.exit,
+        platform.node: _host_name,
+        socket.gethostname: _host_name,
+        socket.getfqdn: _host_name,
+        socket.getaddrinfo: sockets.getaddrinfo,
+        socket.socket: sockets.Socket,
+        select.select: sockets.select,
+        threading.Lock: lambda process: threads.Lock(),
+        vars(threading)["_allocate_lock"]: lambda process: threads.Lock(),
+        vars(threading)["_CRLock"]: lambda process: vars(threading)["_PyRLock"](),
+        threading.local: lambda process: _threading_local.local(),
+        threading.get_ident: threads.get_ident,
+        threading.get_native_id: threads.get_ident,
+        threading.current_thread: threads.current_thread,
+        queue.SimpleQueue: lambda process: queue.Queue(),
+        asyncio.new_event_loop: event_loop.EventLoop,
+        asyncio.get_event_loop: event_loop.get_event_loop,
+        asyncio.set_event_loop: event_loop.set_event_loop,
+        # These handlers would otherwise run in the checker.
+        signal.signal: lambda process, number, handler: signal.SIG_DFL,
+        atexit.register: lambda process, function, *args, **options: function,
+    }
+    # Windows has none of these.
+    if hasattr(select, "poll"):
+        functions[select.poll] = sockets.Poll
+    if hasattr(signal, "alarm"):
+        refuse_alarm = partial(_refuse, "sets an alarm on the real clock: use threading.Timer")
+        functions[signal.alarm] = refuse_alarm
+    for module, names in _NATIVE_CLIENTS.items():
+        for name in names:
+            if function := getattr(sys.modules.get(module), name, None):
+                functions[function] = _refuse_connection
+    return functions
+
+
+_METHODS: dict[tuple[type, str], Callable[..., Any]] = {
+    (threading.Thread, "start"): threads.start,
+    (datetime, "now"): _now,
+    (datetime, "utcnow"): lambda process, cls: _now(process, cls, UTC).replace(tzinfo=None),
+    (date, "today"): lambda process, cls: cls.fromtimestamp(process.wall_seconds()),
+    (random.Random, "seed"): _seed,
+    # Every line runs thousands of times, and a log handler may lead to a file or a server.
+    (logging.Logger, "isEnabledFor"): lambda process, logger, level: False,
+    (multiprocessing.process.BaseProcess, "start"): partial(_refuse, guards.CHILD_PROCESS),
+    # A connection may have been opened before the check.
+    (socket.socket, "send"): _refuse_connection,
+    (socket.socket, "sendall"): _refuse_connection,
+    (ssl.SSLSocket, "send"): _refuse_connection,
+    (ssl.SSLSocket, "write"): _refuse_connection,
+}
+_STANDARD_MODULES = (
+    "_frozen_importlib", "_threading_local", "asyncio", "atexit", "os", "platform", "queue",
+    "select", "signal", "socket", "threading", "uuid",
+)  # fmt: skip
+_PATCHES = Patches(_functions, _METHODS, _STANDARD_MODULES)
+
+
+class _Discard(io.TextIOBase):
+    def write(self, text: str) -> int:
+        return len(text)
+
+
+@contextmanager
+def sandbox() -> Iterator[None]:
+    """The block in which processes and stores run. Their output is discarded."""
+    guards.install_audit_hook()
+    collects = gc.isenabled()
+    output: Any = _Discard()
+    # A collection would run the finalisers of one process in the middle of another's step.
+    gc.disable()
+    try:
+        with (
+            Timer("wall", guards.StepWatch()) as timer,
+            redirect_stdout(output),
+            redirect_stderr(output),
+            _PATCHES.applied(),
+        ):
+            timer.start(guards.TICK_SECONDS, guards.TICK_SECONDS)
+            yield
+    finally:
+        if collects:
+            gc.enable()

@@ -1,0 +1,86 @@
+"""Identifies the place in the checked code from which a call comes."""
+
+import re
+import sys
+from collections.abc import Iterable
+from hashlib import blake2b
+from os.path import basename
+from traceback import walk_stack
+from types import CodeType, FrameType
+from typing import NamedTuple
+
+#: The modules that only carry a request. Their lines say nothing about the lock.
+_TRANSPORT = re.compile(
+    r"(splitbrain|urllib3|requests|aiohttp|httpx|httpcore|pydantic|kubernetes\w*(\.aio)?\.client"
+    r"|(redis|valkey)(?!.*\.lock$))(\.|$)"
+)
+
+
+class Site(NamedTuple):
+    """A call stack."""
+
+    #: Equal for equal stacks, in every Python process.
+    number: int
+    #: The innermost line in the file of `main`, such as "job.py:12".
+    user_line: str
+    #: The innermost line of other code that this line has called, if any.
+    library_line: str = ""
+
+    def __str__(self) -> str:
+        if self.library_line:
+            return f"{self.user_line} > {self.library_line}"
+        return self.user_line
+
+
+def stable_hash(value: object) -> int:
+    """A 128-bit digest of a value's repr, which does not depend on the hash seed."""
+    return int.from_bytes(blake2b(repr(value).encode(), digest_size=16).digest())
+
+
+class Sites:
+    """The sites of one program."""
+
+    def __init__(self, main: CodeType) -> None:
+        self._file = main.co_filename
+        #: The definition of `main`.
+        self.start = Site(0, f"{basename(self._file)}:{main.co_firstlineno}")
+        self._known: dict[tuple[int, ...], Site] = {}
+        # The keys above contain the ids of code objects, which must therefore stay alive.
+        self._code: list[CodeType] = []
+
+    def current(self, origin: Site) -> Site:
+        """The site of the caller. origin: where its thread or task was started."""
+        positions = [origin.number]
+        frame: FrameType | None = sys._getframe(1)
+        while frame is not None:
+            positions.append(id(frame.f_code))
+            positions.append(frame.f_lasti)
+            frame = frame.f_back
+        key = tuple(positions)
+        if key not in self._known:
+            stack = list(walk_stack(sys._getframe(1)))
+            self._code.extend(each.f_code for each, _ in stack)
+            self._known[key] = self.of_stack(stack, origin)
+        return self._known[key]
+
+    def of_stack(self, stack: Iterable[tuple[FrameType, int]], origin: Site) -> Site:
+        """The site of some frames and their line numbers, the innermost first."""
+        user_line = ""
+        library_line = ""
+        lines = []
+        for frame, number in stack:
+            module = frame.f_globals.get("__name__", "")
+            code = frame.f_code
+            # The backward jump of a loop may have no line.
+            line = f"{basename(code.co_filename)}:{number or code.co_firstlineno}"
+            if code.co_filename == self._file:
+                user_line = user_line or line
+            elif module.partition(".")[0] in sys.stdlib_module_names:
+                continue
+            elif not (user_line or library_line or _TRANSPORT.match(module)):
+                library_line = line.replace("__init__.py", module)
+            lines.append(line)
+        if not user_line:
+            user_line = origin.user_line
+            library_line = library_line or origin.library_line
+        return Site(stable_hash((origin.number, lines)), user_line, library_line)

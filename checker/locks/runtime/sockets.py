@@ -1,0 +1,212 @@
+"""Sockets that lead to the simulated stores, and nowhere else."""
+
+import errno
+import io
+import socket
+from collections import deque
+from collections.abc import Callable, Hashable, Iterable
+from typing import Any, Self
+
+from splitbrain.locks.runtime.calls import Failure, Reply, Session, UnsupportedError
+from splitbrain.locks.runtime.process import OpenCall, Process
+from splitbrain.locks.runtime.sites import Site
+
+#: No name server resolves a name under this reserved domain.
+_DOMAIN = ".invalid"
+_PEEK = int(socket.MSG_PEEK)
+USE_A_STORE = "checked code must not reach a real server; use a client of one of its `stores`"
+
+
+def host_of(store: str) -> str:
+    """The host name of a store."""
+    return store + _DOMAIN
+
+
+def _store_at(process: Process, host: object) -> str:
+    names = [name for name in process.stores if host_of(name) == host]
+    if not names:
+        process.refuse(f"connects to {host}: {USE_A_STORE}")
+    return names[0]
+
+
+def getaddrinfo(process: Process, host: str, port: int, *args: Any, **options: Any) -> list[Any]:
+    """`socket.getaddrinfo`."""
+    _store_at(process, host)
+    return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", (host, port))]
+
+
+class Socket:
+    """A TCP connection. Its requests become calls, one at a time and in order."""
+
+    family = socket.AF_INET
+    type = socket.SOCK_STREAM
+    proto = socket.IPPROTO_TCP
+
+    def __init__(self, process: Process, *args: Any, **options: Any) -> None:
+        self._process = process
+        self._store = ""
+        self._session: Session | None = None
+        self._timeout: float | None = None
+        self._queue: deque[tuple[Hashable, Site]] = deque()
+        self._open_call = 0
+        self._received = b""
+        self._failure: Failure | None = None
+        #: Called when there is something to read.
+        self.on_readable: Callable[[], object] = lambda: None
+
+    def connect(self, address: Any) -> None:
+        process = self._process
+        self._store = _store_at(process, address[0] if isinstance(address, tuple) else address)
+        self._session = process.stores[self._store].session(process, self._store)
+
+    def send(self, data: bytes, flags: int = 0) -> int:
+        if self._session is None or self._failure:
+            raise BrokenPipeError(32, "Broken pipe")
+        try:
+            requests = self._session.feed(bytes(data))
+        except UnsupportedError as error:
+            self._process.refuse(str(error))
+        for request in requests:
+            self._queue.append((request, self._process.site()))
+        self._send_next()
+        return len(data)
+
+    sendall = send
+
+    def _send_next(self) -> None:
+        while self._queue and not (self._open_call or self._failure):
+            request, site = self._queue.popleft()
+            if isinstance(request, bytes):
+                self._received += request
+            else:
+                call = OpenCall(self._store, request, site, self.gettimeout, self._on_reply)
+                self._open_call = self._process.send(call)
+        if self.is_readable():
+            self.on_readable()
+
+    def _on_reply(self, reply: Reply) -> None:
+        self._open_call = 0
+        if isinstance(reply, Failure):
+            self._failure = reply
+        else:
+            self._received += reply
+        self._send_next()
+
+    def is_readable(self) -> bool:
+        """Whether `recv` would not block."""
+        return bool(self._received or self._failure)
+
+    def recv(self, size: int, flags: int = 0) -> bytes:
+        if not self.is_readable():
+            if self._timeout == 0:
+                raise BlockingIOError(errno.EWOULDBLOCK, "Resource temporarily unavailable")
+            # The search decides whether an open call times out.
+            self._process.wait(self.is_readable, None if self._open_call else self._timeout)
+        if not self._received:
+            raise (self._failure or Failure.TIMEOUT).exception()
+        data = self._received[:size]
+        if not flags & _PEEK:
+            self._received = self._received[size:]
+        return data
+
+    def recv_into(self, buffer: Any, size: int = 0, flags: int = 0) -> int:
+        data = self.recv(size or len(buffer), flags)
+        buffer[: len(data)] = data
+        return len(data)
+
+    def makefile(self, *args: Any, **options: Any) -> io.BufferedReader:
+        return io.BufferedReader(_Reader(self))
+
+    def close(self) -> None:
+        self._process.abandon(self._open_call)
+        self._failure = Failure.RESET
+
+    def settimeout(self, seconds: float | None) -> None:
+        self._timeout = seconds
+
+    def gettimeout(self) -> float | None:
+        return self._timeout
+
+    def setblocking(self, is_blocking: bool) -> None:
+        self._timeout = None if is_blocking else 0
+
+    def getpeername(self) -> tuple[str, int]:
+        return host_of(self._store), 0
+
+    def getsockname(self) -> tuple[str, int]:
+        return self._process.identity.name, 0
+
+    def fileno(self) -> Self:
+        """There is no descriptor. `select` and `Poll` accept the socket in its place."""
+        return self
+
+    def setsockopt(self, *option: Any) -> None:
+        """Options do not affect a simulated connection."""
+
+    def shutdown(self, how: int) -> None:
+        self.close()
+
+    def _refuse(self, *args: Any) -> None:
+        self._process.refuse(f"uses a socket for something other than a store: {USE_A_STORE}")
+
+    bind = listen = connect_ex = sendto = sendmsg = getsockopt = _refuse
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+
+class _Reader(io.RawIOBase):
+    def __init__(self, source: Socket) -> None:
+        self._source = source
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        return self._source.recv_into(buffer)
+
+
+def select(
+    process: Process,
+    readers: Iterable[Any],
+    writers: Iterable[Any],
+    exceptional: Iterable[Any],
+    timeout: float | None = None,
+) -> tuple[list[Any], list[Any], list[Any]]:
+    """`select.select`."""
+    if not all(isinstance(each, Socket) for each in (*readers, *writers)):
+        process.refuse(f"waits for a real file or socket: {USE_A_STORE}")
+
+    def readable() -> list[Any]:
+        return [each for each in readers if each.is_readable()]
+
+    if timeout != 0 and not writers and not readable():
+        process.wait(readable, timeout)
+    return readable(), list(writers), []
+
+
+class Poll:
+    """`select.poll`, with which clients test a pooled connection."""
+
+    _READ = 1
+    _WRITE = 4
+
+    def __init__(self, process: Process) -> None:
+        self._process = process
+        self._masks: dict[Any, int] = {}
+
+    def register(self, source: Any, mask: int = _READ | _WRITE) -> None:
+        self._masks[source] = mask
+
+    def unregister(self, source: Any) -> None:
+        del self._masks[source]
+
+    def poll(self, timeout_ms: float | None = None) -> list[tuple[Any, int]]:
+        readers = [each for each, mask in self._masks.items() if mask & self._READ]
+        writers = [each for each, mask in self._masks.items() if mask & self._WRITE]
+        timeout = None if timeout_ms is None or timeout_ms < 0 else timeout_ms / 1000
+        readers, writers, _ = select(self._process, readers, writers, (), timeout)
+        return [(each, self._READ) for each in readers] + [(each, self._WRITE) for each in writers]

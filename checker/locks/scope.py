@@ -1,0 +1,43 @@
+"""The scope of a check of a lock, in words."""
+
+from splitbrain.locks.model import LockModel
+from splitbrain.locks.units import seconds_text
+from splitbrain.traces.scope import amount, listed
+
+UNEXPLORED = (
+    "not explored: other random numbers, and switches between the threads of a contender except"
+    " where they wait"
+)
+PAUSE_CAVEAT = (
+    "a paused holder can still overlap the next one, and only fencing prevents the damage"
+)
+
+
+def timing_text(model: LockModel) -> str:
+    """The lease, and the durations that the properties allow."""
+    timing, origin, _ = model.calibration
+    lease = "the lock never expires"
+    if origin:
+        lease = f"lease {seconds_text(timing.lease_ms)} ({origin})"
+    grace = seconds_text(timing.grace_ms)
+    return f"{lease}, grace {grace}, takeover {seconds_text(timing.takeover_ms)}"
+
+
+def size_text(model: LockModel) -> str:
+    """The contenders and the horizon."""
+    horizon = seconds_text(model.calibration.timing.horizon_ms)
+    return f"{model.nodes} contenders over {horizon}"
+
+
+def scope_text(model: LockModel) -> str:
+    """The size, faults and bounds of one search."""
+    faults = [amount(n, name.replace("_", " ")) for name, n in model.fault_budgets.items()]
+    parts = [
+        size_text(model),
+        f"up to {listed(faults)}" if faults else "no faults",
+        "any races" if model.races is None else f"up to {amount(model.races, 'races')}",
+        f"up to {amount(model.late_starts, 'late starts')}",
+    ]
+    if model.repeats is not None:
+        parts.append(f"faults and races in the first {model.repeats} of each series of equal polls")
+    return "; ".join(parts)

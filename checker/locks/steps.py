@@ -1,0 +1,405 @@
+"""The effect of each step on a `World`. `choices.py` decides which steps the search takes."""
+
+from enum import Enum
+from typing import Any
+
+from splitbrain.errors import ModelError
+from splitbrain.locks.program import Program
+from splitbrain.locks.runtime.calls import Call, Failure, Input, Reply
+from splitbrain.locks.units import NEVER, seconds_text
+from splitbrain.locks.world import (
+    BLOCKED,
+    CRASHED,
+    ENDED,
+    PAUSED,
+    READY,
+    RUNNING,
+    SLOW,
+    Contender,
+    Flight,
+    Status,
+    Timing,
+    World,
+)
+
+#: More calls without any passage of time count as an endless loop.
+MAX_CALLS_IN_INSTANT = 500
+
+
+class CallFault(Enum):
+    """A fault that strikes one call."""
+
+    CRASH = ("crashes", True, "crashes after this call")
+    PAUSE_BEFORE = ("pauses", False, "is paused before this call")
+    PAUSE_AFTER = ("pauses", True, "is paused before it reads the reply")
+    LOST_REQUEST = ("lost_calls", False, "the request is lost")
+    LOST_REPLY = ("lost_calls", True, "the reply is lost")
+    SLOW_REQUEST = ("slow_calls", False, "the request is delayed")
+    SLOW_REPLY = ("slow_calls", True, "the reply is delayed")
+    CANCEL = ("cancellations", True, "main is cancelled before it reads the reply")
+
+    def __init__(self, budget: str, is_served: bool, text: str) -> None:
+        self.budget = budget
+        #: Whether the store executes the request before the fault strikes.
+        self.is_served = is_served
+        self.text = text
+
+
+class Listener:
+    """Is told what happens in a run. This one ignores it."""
+
+    def on_call(self, world: World, flight: Flight, remark: str = "", fault: str = "") -> None:
+        """A call has been answered or blocked, or a fault has struck it."""
+
+    def on_write(self, world: World, call: Call, before: Any) -> None:
+        """A call has changed the data of its store."""
+
+    def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
+        """Something else has happened to a contender or a store."""
+
+
+class Steps:
+    """The steps of one program. Each public method changes a world in place."""
+
+    def __init__(self, program: Program, timing: Timing, listener: Listener | None = None) -> None:
+        self._program = program
+        self._timing = timing
+        self._listener = listener or Listener()
+
+    def begin(self, world: World, late: tuple[int, ...], skews_ms: tuple[int, ...]) -> None:
+        """Set the wall clocks, and start all contenders but the late ones."""
+        world.has_begun = True
+        world.budgets.pop("clock_skews", None)
+        for index, contender in enumerate(world.contenders):
+            if skew_ms := skews_ms[index]:
+                world.has_fault = True
+                contender.identity = contender.identity._replace(skew_ms=skew_ms)
+                self._event(world, contender, skew_text(skew_ms), is_fault=True)
+            if index not in late:
+                self._launch(contender)
+
+    def start(self, world: World, index: int) -> None:
+        """Start a late contender, or restart a crashed one."""
+        contender = world.contenders[index]
+        text = "starts"
+        if contender.status is CRASHED:
+            self._spend(world, "restarts")
+            identity = contender.identity
+            contender.identity = identity._replace(restarts=identity.restarts + 1)
+            text = "restarts"
+        self._launch(contender)
+        world.active = index
+        self._event(world, contender, text)
+
+    def wake(self, world: World, index: int) -> None:
+        """Fire the timers of a contender."""
+        self._run(world, index, Input(world.now_ms))
+
+    def pause(self, world: World, index: int) -> None:
+        """Stop all threads of a contender just before a timer fires."""
+        self._spend(world, "pauses")
+        self._suspend(world, index)
+        self._event(world, world.contenders[index], "is paused", is_fault=True)
+
+    def resume(self, world: World, index: int) -> None:
+        """End a pause. A reply that has arrived is read before any timeout is noticed."""
+        contender = world.contenders[index]
+        assert contender.history
+        duration = seconds_text(world.now_ms - contender.fault_ms)
+        contender.status = RUNNING
+        contender.timer_ms = contender.history.observation.next_timer_ms
+        contender.pause_grace_ms = world.now_ms + self._timing.grace_ms
+        self._recover(world, index, f"resumes after {duration}")
+        for flight in world.flights:
+            if flight.sender == index and flight.stage is READY and flight.reply is not None:
+                self.call(world, flight)
+                break
+
+    def cancel(self, world: World, index: int) -> None:
+        """Cancel an async `main` just before a timer fires."""
+        self._spend(world, "cancellations")
+        self._event(world, world.contenders[index], "main is cancelled", is_fault=True)
+        self._run(world, index, Input(world.now_ms, cancels=True))
+
+    def call(self, world: World, flight: Flight) -> None:
+        """Execute a call and deliver its reply."""
+        self._take(world, flight)
+        flight = self._send(world, flight)
+        self._listener.on_call(world, flight, "blocks" if flight.stage is BLOCKED else "")
+        self._deliver(world, flight)
+
+    def outage_reply(self, world: World, flight: Flight) -> Reply | None:
+        """The reply to a request that an outage keeps from its store."""
+        reply = world.contenders[flight.sender].outage_reply
+        if reply is None or flight.reply is not None:
+            return None
+        if reply in self._program.stores[flight.call.store].outage_replies:
+            return reply
+        return Failure.RESET
+
+    def strike(self, world: World, flight: Flight, fault: CallFault) -> None:
+        """Let a fault strike a call."""
+        self._take(world, flight)
+        self._spend(world, fault.budget)
+        if fault.is_served:
+            flight = self._send(world, flight)
+        match fault:
+            case CallFault.CRASH:
+                self._stop(world, flight.sender, CRASHED)
+            case CallFault.PAUSE_BEFORE | CallFault.PAUSE_AFTER:
+                world.flights.append(flight)
+                self._suspend(world, flight.sender)
+            case CallFault.SLOW_REQUEST | CallFault.SLOW_REPLY:
+                world.flights.append(flight._replace(stage=SLOW, since_ms=world.now_ms))
+        self._listener.on_call(world, flight, fault=fault.text)
+        match fault:
+            case CallFault.LOST_REQUEST | CallFault.LOST_REPLY:
+                self._deliver(world, flight._replace(stage=READY, reply=Failure.RESET))
+            case CallFault.CANCEL:
+                world.flights.append(flight)
+                self._run(world, flight.sender, Input(world.now_ms, cancels=True))
+
+    def arrive(self, world: World, flight: Flight) -> None:
+        """End the delay of a slow request or reply."""
+        self._take(world, flight)
+        contender = world.contenders[flight.sender]
+        if flight.is_awaited and not contender.holds:
+            contender.delay_grace_ms = world.now_ms + self._timing.grace_ms
+        world.vacant_ms = 0
+        _mark_event(world)
+        part = "request" if flight.reply is None else "reply"
+        remark = f"the {part} arrives {seconds_text(world.now_ms - flight.since_ms)} late"
+        flight = self._serve(world, flight._replace(stage=READY, since_ms=0))
+        self._listener.on_call(world, flight, fault=remark)
+        self._deliver(world, flight)
+
+    def disconnect(self, world: World, flight: Flight, reply: Reply) -> None:
+        """Begin an outage, in which this call and all later ones of its contender fail."""
+        self._take(world, flight)
+        self._spend(world, "outages")
+        contender = world.contenders[flight.sender]
+        contender.outage_reply = reply
+        contender.fault_ms = world.now_ms
+        flight = flight._replace(reply=reply)
+        self._listener.on_call(world, flight, fault="an outage begins")
+        self._deliver(world, flight)
+
+    def reconnect(self, world: World, index: int) -> None:
+        """End an outage."""
+        world.contenders[index].outage_reply = None
+        self._recover(world, index, "the outage ends")
+
+    def fail_over(self, world: World, store: str) -> None:
+        """Promote a replica that lacks the last write."""
+        self._spend(world, "failovers")
+        replica = world.replicas.pop(store)
+        if "failovers" not in world.budgets:
+            world.replicas.clear()
+        world.data[store] = self._program.stores[store].expire(replica, world.now_ms)
+        self._listener.on_event(world, store, "fails over and loses its last write", is_fault=True)
+        self._serve_blocked(world)
+
+    def advance(self, world: World, time_ms: int, is_deadline: bool) -> None:
+        """Let time pass. Nothing may be due before `time_ms`."""
+        if world.is_vacant():
+            world.vacant_ms += time_ms - world.now_ms
+        else:
+            world.vacant_ms = 0
+        world.now_ms = time_ms
+        world.active = -1
+        world.calls_in_instant = 0
+        world.is_turning_point = is_deadline
+        for name, store in self._program.stores.items():
+            if store.next_expiry_ms(world.data[name]) <= time_ms:
+                world.data[name] = store.expire(world.data[name], time_ms)
+                _mark_event(world)
+                self._listener.on_event(world, name, "a key expires")
+        for contender in world.contenders:
+            if contender.holds:
+                self._update_holding(world, contender)
+        for flight in tuple(world.flights):
+            if flight.stage is BLOCKED and not world.contenders[flight.sender].holds:
+                world.contenders[flight.sender].is_waiting = True
+            if self.timeout_ms(flight) <= time_ms:
+                self._time_out(world, flight)
+
+    def timeout_ms(self, flight: Flight) -> int:
+        """The time at which the client or the store gives up on a call."""
+        if flight.stage is READY or not flight.is_awaited:
+            return NEVER
+        duration_ms = flight.call.timeout_ms
+        if flight.stage is BLOCKED:
+            store = self._program.stores[flight.call.store]
+            duration_ms = min(duration_ms, store.block_timeout(flight.call.request)[0])
+        return flight.since_ms + duration_ms
+
+    def _time_out(self, world: World, flight: Flight) -> None:
+        reply: Reply = Failure.TIMEOUT
+        if flight.stage is BLOCKED:
+            store = self._program.stores[flight.call.store]
+            duration_ms, empty_reply = store.block_timeout(flight.call.request)
+            if duration_ms < flight.call.timeout_ms:
+                reply = empty_reply
+        else:
+            world.vacant_ms = 0
+            _mark_event(world)
+            contender = world.contenders[flight.sender]
+            if not contender.holds:
+                contender.delay_grace_ms = world.now_ms + self._timing.grace_ms
+        self._abandon(world, flight)
+        world.flights.append(Flight(flight.sender, flight.call, READY, reply))
+
+    def _take(self, world: World, flight: Flight) -> None:
+        world.flights.remove(flight)
+        world.active = flight.sender
+        world.is_turning_point = False
+        world.calls_in_instant += 1
+        if world.calls_in_instant > MAX_CALLS_IN_INSTANT:
+            raise ModelError(
+                f"{flight.call.site}: {world.contenders[flight.sender].identity.name} repeats"
+                f" {self._program.call_text(flight.call)} in an endless loop in which no time"
+                " passes: sleep between attempts, also after an error"
+            )
+
+    def _send(self, world: World, flight: Flight) -> Flight:
+        if reply := self.outage_reply(world, flight):
+            return flight._replace(reply=reply)
+        return self._serve(world, flight)
+
+    def _serve(self, world: World, flight: Flight) -> Flight:
+        """The call after the store has seen it: answered or blocked."""
+        if flight.reply is not None:
+            return flight
+        call = flight.call
+        before = world.data[call.store]
+        data, reply, defect = self._program.serve(before, call, world.now_ms)
+        if reply is None:
+            return flight._replace(stage=BLOCKED, since_ms=world.now_ms)
+        if defect and not world.error:
+            world.error = f"{call.store} raises {defect} ({call.site})"
+        if data != before:
+            world.data[call.store] = data
+            if "failovers" in world.budgets and self._program.stores[call.store].loses_writes:
+                world.replicas[call.store] = before
+            self._listener.on_write(world, call, before)
+            self._serve_blocked(world)
+        return Flight(flight.sender, call, READY, reply, 0, flight.is_awaited)
+
+    def _serve_blocked(self, world: World) -> None:
+        """Answer the blocked calls that can now proceed, the oldest first."""
+        for flight in world.flights:
+            if flight.stage is not BLOCKED:
+                continue
+            data = world.data[flight.call.store]
+            if self._program.serve(data, flight.call, world.now_ms).reply is not None:
+                world.flights.remove(flight)
+                world.flights.append(self._serve(world, flight))
+                self._serve_blocked(world)
+                return
+
+    def _deliver(self, world: World, flight: Flight) -> None:
+        if not flight.is_awaited:
+            return
+        if flight.stage is BLOCKED or world.contenders[flight.sender].status is PAUSED:
+            world.flights.append(flight)
+        else:
+            self._run(world, flight.sender, Input(world.now_ms, flight.call.number, flight.reply))
+
+    def _run(self, world: World, index: int, given: Input) -> None:
+        """Give a contender an input, and apply what it does."""
+        contender = world.contenders[index]
+        assert contender.history
+        contender.history = self._program.histories.after(contender.history, given)
+        observation = contender.history.observation
+        contender.timer_ms = observation.next_timer_ms
+        if contender.holds or observation.holds_until_ms:
+            self._update_holding(world, contender)
+        for call in observation.sent:
+            world.flights.append(Flight(index, call))
+            if not contender.holds and world.now_ms > contender.released_ms:
+                contender.is_waiting = True
+                contender.released_ms = -1
+        for number in observation.abandoned:
+            for flight in tuple(world.flights):
+                if flight.sender == index and flight.call.number == number:
+                    self._abandon(world, flight)
+        for uncaught in observation.uncaught:
+            if not world.error and (uncaught.is_defect or not world.has_fault):
+                world.error = f"{contender.identity.name} raises {uncaught.text}"
+            self._event(world, contender, f"raises {uncaught.text}")
+        if observation.has_ended:
+            self._stop(world, index, ENDED)
+            self._event(world, contender, "exits")
+
+    def _update_holding(self, world: World, contender: Contender) -> None:
+        holds = contender.holds_until_ms > world.now_ms
+        if holds == contender.holds:
+            return
+        contender.holds = holds
+        contender.is_waiting = False
+        if holds:
+            name = contender.identity.name
+            world.never_held = tuple(other for other in world.never_held if other != name)
+            self._event(world, contender, "holds the lock")
+        else:
+            contender.released_ms = world.now_ms
+            self._event(world, contender, "stops holding")
+
+    def _abandon(self, world: World, flight: Flight) -> None:
+        """Nobody will read the reply, but a request that has been sent can still take effect."""
+        world.flights.remove(flight)
+        if flight.reply is None and flight.stage is not BLOCKED:
+            world.flights.append(flight._replace(is_awaited=False))
+
+    def _launch(self, contender: Contender) -> None:
+        contender.status = RUNNING
+        contender.history = self._program.histories.root(contender.identity)
+        contender.timer_ms = 0
+
+    def _suspend(self, world: World, index: int) -> None:
+        contender = world.contenders[index]
+        contender.status = PAUSED
+        contender.timer_ms = NEVER
+        contender.fault_ms = world.now_ms
+
+    def _stop(self, world: World, index: int, status: Status) -> None:
+        contender = world.contenders[index]
+        world.contenders[index] = Contender(contender.identity, status)
+        for flight in tuple(world.flights):
+            if flight.sender != index:
+                continue
+            if flight.stage is READY and (status is CRASHED or contender.outage_reply):
+                world.flights.remove(flight)
+            else:
+                self._abandon(world, flight)
+
+    def _recover(self, world: World, index: int, text: str) -> None:
+        world.contenders[index].fault_ms = 0
+        world.active = index
+        world.vacant_ms = 0
+        self._event(world, world.contenders[index], text)
+
+    def _spend(self, world: World, budget: str) -> None:
+        world.budgets[budget] -= 1
+        if not world.budgets[budget]:
+            del world.budgets[budget]
+        world.has_fault = True
+        world.fault_ms = world.now_ms
+        world.vacant_ms = 0
+        _mark_event(world)
+
+    def _event(self, world: World, contender: Contender, text: str, is_fault: bool = False) -> None:
+        _mark_event(world)
+        self._listener.on_event(world, contender.identity.name, text, is_fault)
+
+
+def _mark_event(world: World) -> None:
+    """The situation has changed, so no later step is a repetition of an earlier one."""
+    world.step_counts.clear()
+    world.is_turning_point = True
+
+
+def skew_text(skew_ms: int) -> str:
+    """The error of a wall clock, as a verb phrase."""
+    direction = "ahead" if skew_ms > 0 else "behind"
+    return f"has a clock that is {seconds_text(abs(skew_ms))} {direction}"

@@ -1,0 +1,81 @@
+"""The interface of a store."""
+
+from abc import ABC, abstractmethod
+from typing import Any, NamedTuple
+
+from splitbrain.locks.runtime.calls import Failure, Reply, Session
+from splitbrain.locks.runtime.process import Process
+from splitbrain.locks.units import NEVER
+
+
+class Served(NamedTuple):
+    """The result of a request."""
+
+    data: Any
+    #: None while the request blocks.
+    reply: bytes | None
+    #: The failed assertion or other defect in the store's own code, if any.
+    defect: str = ""
+
+
+class Store(ABC):
+    """A linearizable server. Its data and requests are hashable values with a complete repr."""
+
+    #: The data at the start of a run.
+    initial: Any
+    #: The scheme of its URL.
+    scheme = "tcp"
+    #: Whether a failover can lose an acknowledged write.
+    loses_writes = False
+    #: The ways in which calls fail during an outage.
+    outage_replies: tuple[Reply, ...] = (Failure.RESET,)
+
+    @abstractmethod
+    def client(self, process: Process, name: str, /) -> Any:
+        """A client for a contender. Subclasses add keyword options."""
+
+    def session(self, process: Process, name: str) -> Session:
+        """The server's end of a new connection."""
+        process.refuse(f"connects to {name}, which has no wire protocol: call node.{name}()")
+
+    @abstractmethod
+    def serve(self, data: Any, request: Any, now_ms: int) -> Served:
+        """Execute a request atomically. Raises UnsupportedError."""
+
+    def block_timeout(self, request: Any) -> tuple[int, bytes]:
+        """The milliseconds for which a request blocks at most, and its reply after them."""
+        return NEVER, b""
+
+    def next_expiry_ms(self, data: Any) -> int:
+        """The next time at which the data change without a request."""
+        return NEVER
+
+    def expire(self, data: Any, now_ms: int) -> Any:
+        """The data without the parts that have expired."""
+        return data
+
+    def lease_ms(self, before: Any, after: Any, now_ms: int) -> int | None:
+        """The duration of the lease that a write grants, if the store can see one."""
+        return None
+
+    @abstractmethod
+    def operation(self, request: Any) -> str:
+        """A request without the values that differ between polls, such as tokens and times."""
+
+    @abstractmethod
+    def request_text(self, request: Any) -> str:
+        """A request in one short line."""
+
+    @abstractmethod
+    def reply_text(self, reply: bytes) -> str:
+        """A reply in a few words."""
+
+    @abstractmethod
+    def data_text(self, data: Any) -> str:
+        """The data in one line."""
+
+
+def abbreviated(text: str, width: int) -> str:
+    """Text in one line of at most this width."""
+    text = " ".join(text.split())
+    return text if len(text) <= width else text[: width - 1] + "…"

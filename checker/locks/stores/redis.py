@@ -1,0 +1,146 @@
+"""A Redis server."""
+
+import re
+from importlib import import_module
+from typing import Any, NamedTuple
+
+from splitbrain.locks.runtime.process import Process
+from splitbrain.locks.runtime.sockets import host_of
+from splitbrain.locks.stores.base import Served, Store, abbreviated
+from splitbrain.locks.stores.redis_backend import Key, backends
+from splitbrain.locks.stores.redis_protocol import (
+    BLOCKING_COMMANDS,
+    OK,
+    Command,
+    RedisSession,
+    Request,
+    null_array,
+)
+from splitbrain.locks.units import NEVER, seconds_text, to_ms
+
+
+class _Watch(NamedTuple):
+    watcher: str
+    database: int
+    name: bytes
+    has_changed: bool = False
+
+
+class _Data(NamedTuple):
+    keys: tuple[Key, ...] = ()
+    watches: tuple[_Watch, ...] = ()
+
+
+class Redis(Store):
+    """A Redis server with Lua, behind its wire protocol. For Redlock, declare several."""
+
+    initial = _Data()
+    scheme = "redis"
+    loses_writes = True
+
+    def __init__(self) -> None:
+        backends()
+
+    def client(self, process: Process, name: str, /, aio: bool = False, **options: Any) -> Any:
+        """`redis.Redis(**options)`, or with `aio` that of `redis.asyncio`."""
+        module = import_module("redis.asyncio" if aio else "redis")
+        # Before redis-py 3, only this name had today's order of arguments.
+        return module.StrictRedis(**options | {"host": host_of(name)})
+
+    def session(self, process: Process, name: str) -> RedisSession:
+        shared = process.session_data.setdefault(name, {"connections": 0, "scripts": {}})
+        shared["connections"] += 1
+        identity = process.identity
+        connection = f"{identity.name} {identity.restarts} {shared['connections']}"
+        return RedisSession(connection, shared["scripts"])
+
+    def serve(self, data: _Data, request: Request, now_ms: int) -> Served:
+        name, *arguments = (b"EXEC",) if request.is_transaction else request.commands[0]
+        if name == b"WATCH":
+            added = [_Watch(request.watcher, request.database, key) for key in arguments]
+            return Served(_Data(data.keys, tuple(sorted({*data.watches, *added}))), OK)
+        if name in (b"EXEC", b"UNWATCH"):
+            own = [watch for watch in data.watches if watch.watcher == request.watcher]
+            data = _Data(data.keys, tuple(watch for watch in data.watches if watch not in own))
+            if name == b"EXEC" and any(watch.has_changed for watch in own):
+                return Served(data, null_array(request.protocol))
+        if name in BLOCKING_COMMANDS and arguments[1:]:
+            existing = {key.name for key in data.keys if key.database == request.database}
+            if not re.fullmatch(rb"[0-9]*\.?[0-9]+(e-?[0-9]+)?", arguments[-1]):
+                return Served(data, b"-ERR timeout is not a float or out of range\r\n")
+            if existing.isdisjoint(arguments[:-1]):
+                return Served(data, None)
+        result = backends()[request.protocol].execute(data.keys, request, now_ms)
+        written = {(request.database, key) for key in result.written}
+        return Served(_Data(result.keys, _notified(data.watches, written)), result.reply)
+
+    def block_timeout(self, request: Request) -> tuple[int, bytes]:
+        seconds = float(request.commands[0][-1])
+        return to_ms(seconds or None), null_array(request.protocol)
+
+    def next_expiry_ms(self, data: _Data) -> int:
+        return min([key.expiry_ms for key in data.keys], default=NEVER)
+
+    def expire(self, data: _Data, now_ms: int) -> _Data:
+        expired = {(key.database, key.name) for key in data.keys if key.expiry_ms <= now_ms}
+        keys = tuple(key for key in data.keys if key.expiry_ms > now_ms)
+        return _Data(keys, _notified(data.watches, expired))
+
+    def lease_ms(self, before: _Data, after: _Data, now_ms: int) -> int | None:
+        new = [key for key in after.keys if key.expiry_ms < NEVER and key not in before.keys]
+        return max((key.expiry_ms - now_ms for key in new), default=None)
+
+    def operation(self, request: Request) -> str:
+        return repr([command[:2] for command in request.commands])
+
+    def request_text(self, request: Request) -> str:
+        text = "; ".join(map(_command_text, request.commands))
+        return f"MULTI; {text}; EXEC" if request.is_transaction else text
+
+    def reply_text(self, reply: bytes) -> str:
+        words = []
+        while reply:
+            line, _, reply = reply.partition(b"\r\n")
+            if line in (b"_", b"$-1", b"*-1"):
+                words.append("nil")
+            elif line.startswith(b"$"):
+                length = int(line[1:])
+                words.append(_word(reply[:length]))
+                reply = reply[length + 2 :]
+            elif not line.startswith((b"*", b"%")):
+                words.append(line[1:].decode(errors="replace"))
+        return abbreviated(" ".join(words), 60) or "empty"
+
+    def data_text(self, data: _Data) -> str:
+        texts = []
+        for key in data.keys:
+            value = f"={_word(key.value)}" if key.is_string else ""
+            expiry = f"until {seconds_text(key.expiry_ms)}"
+            if key.expiry_ms == NEVER:
+                expiry = "without expiry"
+            texts.append(f"{_word(key.name)}{value} {expiry}")
+        return ", ".join(texts)
+
+
+def _notified(watches: tuple[_Watch, ...], keys: set[tuple[int, bytes]]) -> tuple[_Watch, ...]:
+    return tuple(
+        watch._replace(has_changed=True) if (watch.database, watch.name) in keys else watch
+        for watch in watches
+    )
+
+
+def _command_text(command: Command) -> str:
+    words = [_word(word) for word in command]
+    if command[0] == b"EVAL" and command[1:]:
+        called = re.findall(rb"""call\(\s*["'](\w+)""", command[1])
+        words[1:3] = [f"({b' '.join(dict.fromkeys(called)).decode().lower()})"]
+    return " ".join(words)
+
+
+def _word(value: bytes) -> str:
+    """An argument or value. A token is shortened like a commit id."""
+    text = value.decode(errors="replace")
+    if not text.isprintable() or "\ufffd" in text:
+        return abbreviated(value.hex(), 7)
+    is_token = re.fullmatch(r"[0-9a-f-]{20,}|[A-Za-z0-9+/=]{20,}", text)
+    return abbreviated(text, 7 if is_token else 32)

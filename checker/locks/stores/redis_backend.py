@@ -1,0 +1,109 @@
+"""Executes Redis commands on immutable data. This is the only user of fakeredis's private names."""
+
+import pickle
+from functools import cache
+from typing import Any, NamedTuple
+
+from splitbrain.locks.extra import require
+from splitbrain.locks.stores.redis_protocol import COMMANDS, Raw, Request, encode, unsupported
+from splitbrain.locks.units import NEVER, UNIX_START_SECONDS
+
+
+class Key(NamedTuple):
+    """A key. value: a string itself, or the pickle of a collection."""
+
+    database: int
+    name: bytes
+    value: bytes
+    is_string: bool
+    expiry_ms: int
+
+
+class Executed(NamedTuple):
+    """The result of a request. written: the names of the keys whose watchers must abort."""
+
+    keys: tuple[Key, ...]
+    reply: bytes
+    written: frozenset[bytes]
+
+
+class Backend:
+    """One fakeredis connection, whose database is replaced before each request."""
+
+    def __init__(self, protocol: int) -> None:
+        fakeredis = require("fakeredis")
+        require("lupa")
+        self._helpers = require("fakeredis._helpers")
+        server = fakeredis.FakeServer(version=(7,))
+        self._client = fakeredis.FakeRedis(server=server, protocol=protocol)
+        # This starts Lua outside the sandbox, and leaves an item whose class is needed below.
+        self._client.eval("return redis.call('set', 'key', 1)", 0)
+        self._socket = self._client.connection_pool.get_connection()._sock
+        self._database = self._socket._db
+        self._item_class = type(self._database[b"key"])
+        self._written: set[bytes] = set()
+        self._replies: list[Any] = []
+        self._names: list[bytes] = []
+        self._find_command = self._socket._name_to_func
+        self._socket._name_to_func = self._record_command
+        self._socket._decode_result = self._plain
+        self._socket.put_response = self._replies.append
+        self._database.notify_watch = self._written.add
+
+    def execute(self, keys: tuple[Key, ...], request: Request, now_ms: int) -> Executed:
+        """Execute a request that does not block. `time.time` must give the simulated time."""
+        self._load([key for key in keys if key.database == request.database])
+        commands = request.commands
+        if request.is_transaction:
+            commands = ((b"MULTI",), *commands, (b"EXEC",))
+        for command in commands:
+            self._socket._process_command(list(command))
+        for name in self._names:
+            if name not in COMMANDS and name not in (b"MULTI", b"EXEC"):
+                raise unsupported(name + b" from a script")
+        after = [key for key in keys if key.database != request.database]
+        after += [key for key in self._keys(request.database) if key.expiry_ms > now_ms]
+        reply = encode(self._replies[-1], request.protocol)
+        return Executed(tuple(sorted(after)), reply, frozenset(self._written))
+
+    def _load(self, keys: list[Key]) -> None:
+        self._written.clear()
+        self._replies.clear()
+        self._names.clear()
+        self._database._dict.clear()
+        self._database._expiry_heap.clear()
+        for key in keys:
+            item = self._item_class(key.value if key.is_string else pickle.loads(key.value))
+            if key.expiry_ms < NEVER:
+                item.expireat = UNIX_START_SECONDS + key.expiry_ms / 1000
+            self._database._dict[key.name] = item
+
+    def _keys(self, database: int) -> list[Key]:
+        keys = []
+        for name, item in self._database._dict.items():
+            is_string = isinstance(item.value, bytes)
+            value = item.value if is_string else pickle.dumps(item.value)
+            expiry_ms = NEVER
+            if item.expireat is not None:
+                expiry_ms = round((item.expireat - UNIX_START_SECONDS) * 1000)
+            keys.append(Key(database, name, value, is_string, expiry_ms))
+        return keys
+
+    def _record_command(self, name: str) -> Any:
+        self._names.append(name.upper().encode())
+        return self._find_command(name)
+
+    def _plain(self, result: Any) -> Any:
+        if isinstance(result, self._helpers.SimpleError):
+            return Raw(b"-%s\r\n" % " ".join(result.value.split()).encode())
+        if isinstance(result, self._helpers.SimpleString):
+            return Raw(b"+%s\r\n" % result.value)
+        if isinstance(result, list):
+            return [self._plain(item) for item in result]
+        return result.encode() if isinstance(result, str) else result
+
+
+@cache
+def backends() -> dict[int, Backend]:
+    """The backend for each version of the protocol. Call it first outside the sandbox."""
+    return {protocol: Backend(protocol) for protocol in (2, 3)}

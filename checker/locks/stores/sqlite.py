@@ -1,0 +1,88 @@
+"""An SQL database, as an object for `Plain`."""
+
+import os
+import random
+import sqlite3
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from datetime import UTC, datetime
+from functools import partial
+from typing import Any
+
+from splitbrain.locks.runtime.calls import UnsupportedError
+
+#: The functions that can read the clock, each with the position of its time argument.
+_TIME_FUNCTIONS = {
+    "date": 0, "time": 0, "datetime": 0, "julianday": 0, "unixepoch": 0, "timediff": 0, "strftime": 1,
+}  # fmt: skip
+_TIME_KEYWORDS = {"current_date": "date", "current_time": "time", "current_timestamp": "datetime"}
+
+
+class Rows(list[Any]):
+    """The rows of a result, which can also be read like a cursor."""
+
+    rowcount = -1
+    lastrowid: int | None = None
+
+    def fetchone(self) -> Any:
+        return self.pop(0) if self else None
+
+    def fetchall(self) -> list[Any]:
+        return list(self)
+
+
+class SQLite:
+    """A database in which each statement commits by itself. Its time functions are simulated.
+
+    script: the statements that create the tables and their first rows.
+    """
+
+    def __init__(self, script: str) -> None:
+        with closing(sqlite3.connect(":memory:")) as database:
+            # Every state has a copy of the file, so its pages are as small as possible.
+            database.executescript(f"PRAGMA page_size = 512; PRAGMA user_version = 1; {script}")
+            self._file = database.serialize()
+
+    def execute(self, statement: str, parameters: Any = ()) -> Rows:
+        """Execute one statement, like `sqlite3.Connection.execute`."""
+        with self._opened() as database:
+            cursor = database.execute(statement, parameters)
+            rows = Rows(cursor)
+            rows.rowcount = cursor.rowcount
+            rows.lastrowid = cursor.lastrowid
+            if database.in_transaction:
+                raise UnsupportedError(
+                    "begins an SQL transaction, which is not simulated: use single statements"
+                )
+            self._file = database.serialize()
+        return rows
+
+    @contextmanager
+    def _opened(self) -> Iterator[sqlite3.Connection]:
+        with closing(sqlite3.connect(":memory:", isolation_level=None)) as database:
+            database.deserialize(self._file)
+            for name in _TIME_FUNCTIONS:
+                database.create_function(name, -1, partial(_at_simulated_time, name))
+            for keyword, name in _TIME_KEYWORDS.items():
+                database.create_function(keyword, 0, partial(_at_simulated_time, name))
+            database.create_function("random", 0, lambda: random.getrandbits(64) - 2**63)
+            database.create_function("randomblob", 1, os.urandom)
+            yield database
+
+    def __str__(self) -> str:
+        with self._opened() as database:
+            inserts = [line for line in database.iterdump() if line.startswith("INSERT")]
+        return " ".join(line.partition("VALUES")[2].rstrip(";") for line in inserts)
+
+
+def _at_simulated_time(name: str, *arguments: Any) -> Any:
+    """Call SQLite's own function, with the simulated time in the place of 'now'."""
+    values = list(arguments)
+    position = _TIME_FUNCTIONS[name]
+    if len(values) == position or str(values[position]).lower().startswith("subsec"):
+        values.insert(position, "now")
+    now = datetime.now(UTC).isoformat()
+    values = [now if str(value).lower() == "now" else value for value in values]
+    with closing(sqlite3.connect(":memory:")) as database:
+        query = f"SELECT {name}({', '.join('?' for _ in values)})"
+        return database.execute(query, values).fetchone()[0]

@@ -1,0 +1,79 @@
+"""The capabilities of a lock."""
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Any
+
+from attrs import evolve
+
+from splitbrain.errors import UsageError
+from splitbrain.locks import narration, scope
+from splitbrain.locks.deepening import fill_table
+from splitbrain.locks.fault_table import FaultTable
+from splitbrain.locks.faults import BUDGET_PARAMETERS, FAULT_PARAMETERS
+from splitbrain.locks.model import LockModel
+from splitbrain.locks.runtime.histories import close_processes
+from splitbrain.locks.runtime.sandbox import sandbox
+from splitbrain.spec.subject import Subject
+from splitbrain.traces.timeline import Timeline
+
+
+class LockSubject(Subject):
+    """Its states are keys into a graph that belongs to one instance of the model."""
+
+    has_plain_states = False
+    is_pure = False
+    needs_decorator = False
+    failure = "a failure in the code"
+    model: LockModel
+
+    def with_faults(self, rules: Mapping[str, Any]) -> tuple[LockModel, Mapping[str, Any]]:
+        values: dict[str, Any] = {}
+        rest = {}
+        for name, value in rules.items():
+            parameter = BUDGET_PARAMETERS.get(name, name)
+            if parameter not in FAULT_PARAMETERS:
+                rest[name] = value
+            elif type(value) is int and value >= 0:
+                values[parameter] = value
+            else:
+                raise UsageError(f"{name}: {value!r} is not a number of faults: write 1 or 2")
+        return (evolve(self.model, **values) if values else self.model), rest
+
+    def scope_text(self) -> str:
+        return scope.scope_text(self.model)
+
+    def size_text(self) -> str:
+        return scope.size_text(self.model)
+
+    def timeline(self, run: Any) -> Timeline:
+        return narration.timeline(self.model, [state.locals[0].key for _, state in run])
+
+    def has_fault_table(self) -> bool:
+        return not self.model.fault_budgets
+
+    def fault_table(
+        self, plan: Any, given: Collection[str], show: Callable[[str], None]
+    ) -> FaultTable:
+        try:
+            return fill_table(plan, given, show)
+        finally:
+            self.close()
+
+    def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
+        """Repeat the runs on new processes, and watch every step for real clocks."""
+        worlds = self.model.state_graph.worlds
+        with sandbox():
+            for run in runs:
+                last = {}
+                for _, state in run:
+                    for contender in worlds[state.locals[0].key].contenders:
+                        if contender.history:
+                            last[contender.identity] = contender.history
+                for history in last.values():
+                    self.model.program.histories.confirm(history)
+        self.close()
+        return scope.timing_text(self.model), scope.PAUSE_CAVEAT, scope.UNEXPLORED
+
+    def close(self) -> None:
+        with sandbox():
+            close_processes()
