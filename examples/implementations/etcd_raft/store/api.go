@@ -13,8 +13,10 @@ type (
 	snapshot = *pb.Snapshot
 )
 
-func encode(m message) []byte   { return must(proto.Marshal(m)) }
-func receiver(m message) uint64 { return m.GetTo() }
+func encode(m message) []byte       { return must(proto.Marshal(m)) }
+func receiver(m message) uint64     { return m.GetTo() }
+func isSnapshot(m message) bool     { return m.GetType() == pb.MsgSnap }
+func responses(m message) []message { return m.Responses }
 
 func decode(wire []byte) message {
 	m := &pb.Message{}
@@ -26,9 +28,15 @@ func entryOf(e *pb.Entry) entry {
 	return entry{e.GetTerm(), e.GetType() != pb.EntryNormal, e.GetData()}
 }
 
-func termAndVote(raw *raft.RawNode) (uint64, uint64) {
+func currentTerm(raw *raft.RawNode) uint64 {
 	status := raw.BasicStatus()
-	return status.GetTerm(), status.GetVote()
+	return status.GetTerm()
+}
+
+func storedState(disk raft.Storage) (term, vote, commit uint64) {
+	state, _, err := disk.InitialState()
+	check(err)
+	return state.GetTerm(), state.GetVote(), state.GetCommit()
 }
 
 func membersOf(s snapshot) *pb.ConfState { return s.GetMetadata().GetConfState() }
@@ -39,6 +47,8 @@ func firstSnapshot(voters []uint64) snapshot {
 }
 
 func newRawNode(config *raft.Config) *raft.RawNode { return must(raft.NewRawNode(config)) }
+
+func learnersOf(members *pb.ConfState) []uint64 { return members.Learners }
 
 func votersOf(members *pb.ConfState) (incoming, outgoing []uint64) {
 	return members.Voters, members.VotersOutgoing

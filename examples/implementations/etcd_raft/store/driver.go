@@ -22,6 +22,16 @@ type parameters struct {
 	Config        string
 	Joint         bool
 	Changes       *int // Only membership.py has it.
+
+	ElectionTicks       int `json:"election_ticks"`
+	Inflight            int
+	MessageBytes        uint64 `json:"message_bytes"`
+	ApplyBytes          uint64 `json:"apply_bytes"`
+	UncommittedBytes    uint64 `json:"uncommitted_bytes"`
+	LimitsInflightBytes bool   `json:"limits_inflight_bytes"`
+	Forwards            bool
+	LateFlush           bool `json:"late_flush"`
+	LateApply           bool `json:"late_apply"`
 }
 
 type input struct {
@@ -78,7 +88,11 @@ func (n *node) step(in input, target uint64) {
 	case "start ":
 		n.start()
 	case "message ":
-		_ = n.raw.Step(decode(in.Message))
+		n.receive(decode(in.Message))
+	case "timeout flush":
+		n.flush()
+	case "timeout apply":
+		n.applyCommitted()
 	case "request put", "request get", "request compare_and_set":
 		in.Operation.Name = in.Name
 		n.call(&in.Operation)
@@ -114,6 +128,8 @@ func (n *node) enabled(all names) (events []string) {
 	status, leads := n.raw.Status(), n.leads()
 	allow(!leads, "campaign")
 	allow(leads, "heartbeat")
+	allow(len(n.appends) > 0, "flush")
+	allow(n.canApply(), "apply")
 	allow(leads && n.Changes != nil, "add", "demote", "remove")
 	allow(status.Lead != raft.None, "put", "get", "compare_and_set")
 	allow(status.Lead != raft.None && n.overdue() != nil, "retry")
@@ -153,14 +169,20 @@ func (n *node) view(all names) object {
 			committed = append(committed, []any{i + 1, shown[i]})
 		}
 	}
-	term, vote := termAndVote(n.raw)
+	// A crash may lose a term that is not yet flushed, so the view shows neither it nor its leader.
+	term, vote, _ := storedState(n.disk)
+	leader := n.raw.Status().Lead
+	if term != currentTerm(n.raw) {
+		leader = raft.None
+	}
 	view := object{
-		"leads": n.leads(), "term": term, "follows": all.name(n.raw.Status().Lead), "voted": all.name(vote),
+		"leads": n.leads() && leader == n.id, "term": term, "follows": all.name(leader), "voted": all.name(vote),
 		"log": shown, "version": len(committed), "committed": committed,
 	}
 	if n.Changes != nil {
 		incoming, outgoing := votersOf(n.members)
 		view["voters"], view["outgoing"] = all.list(incoming), all.list(outgoing)
+		view["learners"] = all.list(learnersOf(n.members))
 	}
 	return view
 }

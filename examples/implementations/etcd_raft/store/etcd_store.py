@@ -1,10 +1,10 @@
 """A key-value store on etcd's raft 3.7.0, for `--search hunt`. Needs Go 1.26.
 
 Writes go through the log, and reads through `ReadIndex`, at any node that knows a leader. Not explored:
-asynchronous storage writes, delayed application of entries, and several inputs in one `Ready`.
+lease-based reads, which rely on clocks, and several inputs in one `Ready`.
 """
 
-from splitbrain import Recovery, Subprocess, bound, request, timeout
+from splitbrain import Recovery, Subprocess, bound, option, request, timeout
 from splitbrain.properties.objects import KeyValue
 from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
@@ -20,10 +20,28 @@ class EtcdStore(Subprocess):
     #: How often each node compacts its log, transfers its leadership, and reports each kind of failure.
     chores: int = 2
     #: `raft.Config.PreVote`.
-    pre_vote: bool = False
+    pre_vote: bool = option(False, True)
     #: `raft.Config.CheckQuorum`.
-    check_quorum: bool = False
-    #: Other fields of `raft.Config`, as in "MaxInflightMsgs=1 MaxSizePerMsg=1".
+    check_quorum: bool = option(False, True)
+    #: `raft.Config.ElectionTick`: the heartbeats between two checks of the quorum.
+    election_ticks: int = option(10, 10, 3)
+    #: `raft.Config.MaxInflightMsgs`.
+    inflight: int = option(8, 8, 1, 1, 2)
+    #: `raft.Config.MaxSizePerMsg`. A message has at least one entry, and a write has about 70 bytes.
+    message_bytes: int = option(1 << 20, 1 << 20, 1, 1, 160)
+    #: Whether `raft.Config.MaxInflightBytes` has its lowest value, the size of a message.
+    limits_inflight_bytes: bool = option(False, False, True)
+    #: `raft.Config.MaxCommittedSizePerReady`. 0 is the size of a message.
+    apply_bytes: int = option(0, 0, 1)
+    #: `raft.Config.MaxUncommittedEntriesSize`. 0 is no limit.
+    uncommitted_bytes: int = option(0, 0, 0, 1, 160)
+    #: The opposite of `raft.Config.DisableProposalForwarding`.
+    forwards: bool = option(True, True, True, False)
+    #: Whether writes wait for `flush`, with `raft.Config.AsyncStorageWrites`.
+    late_flush: bool = option(False, False, False, True)
+    #: Whether committed entries wait for `apply`, with `raft.Config.AsyncStorageWrites`.
+    late_apply: bool = option(False, False, False, True)
+    #: Fields of `raft.Config` that override those above, as in "MaxInflightMsgs=1 MaxSizePerMsg=1".
     config: str = ""
     #: False plants a bug in the driver: a leader reads without `ReadIndex`.
     confirms_reads: bool = True
@@ -38,7 +56,9 @@ class EtcdStore(Subprocess):
     properties = RAFT
     clients = KeyValue()
     recovery = Recovery(
-        periodic=("heartbeat", "retry", "snapshot_failed"), election="campaign", write="put"
+        periodic=("heartbeat", "retry", "snapshot_failed", "flush", "apply"),
+        election="campaign",
+        write="put",
     )
 
     @timeout(times="campaigns")
@@ -68,6 +88,14 @@ class EtcdStore(Subprocess):
     @timeout(times="chores")
     def transfer(self, target):
         """The leader hands over to a follower."""
+
+    @timeout()
+    def flush(self):
+        """A node makes its writes durable, and sends the messages that waited for that."""
+
+    @timeout()
+    def apply(self):
+        """A node applies its committed entries."""
 
     @request()
     def put(self, operation):

@@ -7,7 +7,7 @@ Not explored: changes of several nodes at once, and explicit transitions out of 
 import attrs
 from etcd_store import EtcdStore
 
-from splitbrain import Id, bound, timeout
+from splitbrain import Id, bound, option, timeout
 from splitbrain.properties.replication import committed_entries_are_durable
 from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
@@ -19,6 +19,7 @@ class MemberView(LogView):
 
     voters: frozenset[Id] = frozenset()
     outgoing: frozenset[Id] = frozenset()
+    learners: frozenset[Id] = frozenset()
 
 
 def is_voter(self, target):
@@ -37,7 +38,7 @@ class EtcdMembership(EtcdStore):
     #: No change leaves fewer voters.
     least_voters: int = 1
     #: Whether each change passes through a joint configuration.
-    joint: bool = False
+    joint: bool = option(False, True)
     #: `raft.Config.StepDownOnRemoval`. Releases before 3.6 need False.
     steps_down: bool = True
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"math"
 	"slices"
 	"strings"
 
@@ -24,6 +23,7 @@ type entry struct {
 type node struct {
 	parameters
 	store
+	backlog
 	id      uint64
 	disk    *raft.MemoryStorage
 	config  *raft.Config
@@ -59,9 +59,24 @@ func (n *node) configure(name, value string) {
 	}
 }
 
-func (n *node) start() {
+func (n *node) setConfig() {
 	n.config = newConfig(n.id, n.disk)
 	n.config.PreVote, n.config.CheckQuorum = n.PreVote, n.CheckQuorum
+	n.config.ElectionTick = n.ElectionTicks
+	n.config.MaxInflightMsgs = n.Inflight
+	n.config.MaxSizePerMsg = n.MessageBytes
+	if n.ApplyBytes > 0 {
+		n.configure("MaxCommittedSizePerReady", fmt.Sprint(n.ApplyBytes))
+	}
+	if n.UncommittedBytes > 0 {
+		n.configure("MaxUncommittedEntriesSize", fmt.Sprint(n.UncommittedBytes))
+	}
+	if !n.Forwards {
+		n.configure("DisableProposalForwarding", "true")
+	}
+	if n.isAsync() {
+		n.configure("AsyncStorageWrites", "true")
+	}
 	if n.StepsDown {
 		n.configure("StepDownOnRemoval", "true")
 	}
@@ -69,7 +84,16 @@ func (n *node) start() {
 		name, value, _ := strings.Cut(setting, "=")
 		n.configure(name, value)
 	}
-	n.raw, n.store = newRawNode(n.config), store{}
+	if n.LimitsInflightBytes && !strings.Contains(n.Config, "MaxInflightBytes") {
+		n.configure("MaxInflightBytes", fmt.Sprint(n.config.MaxSizePerMsg))
+	}
+}
+
+func (n *node) start() {
+	n.setConfig()
+	n.raw = newRawNode(n.config)
+	n.store = store{}
+	n.backlog = backlog{}
 	n.restore(must(n.disk.Snapshot()))
 }
 
@@ -123,41 +147,4 @@ func (n *node) restore(s snapshot) {
 func (n *node) compact() {
 	must(n.disk.CreateSnapshot(n.appliedIndex(), n.members, must(json.Marshal(n.applied))))
 	check(n.disk.Compact(n.appliedIndex()))
-}
-
-// settle handles each Ready, and then answers gets.
-func (n *node) settle() {
-	isReconfigured := false
-	for n.raw.HasReady() {
-		ready := n.raw.Ready()
-		if !raft.IsEmptySnap(ready.Snapshot) {
-			check(n.disk.ApplySnapshot(ready.Snapshot))
-			n.restore(ready.Snapshot)
-		}
-		if !raft.IsEmptyHardState(ready.HardState) {
-			check(n.disk.SetHardState(ready.HardState))
-		}
-		check(n.disk.Append(ready.Entries))
-		n.sent = append(n.sent, ready.Messages...)
-		for _, committed := range ready.CommittedEntries {
-			e := entryOf(committed)
-			n.apply(e)
-			if e.IsChange {
-				n.members, isReconfigured = n.raw.ApplyConfChange(decodeChange(e.Data)), true
-			}
-		}
-		for _, state := range ready.ReadStates {
-			n.confirm(string(state.RequestCtx), state.Index)
-		}
-		n.raw.Advance(ready)
-	}
-	// A new member rejects a snapshot that does not list it.
-	if isReconfigured && must(n.disk.FirstIndex()) > 2 {
-		n.compact()
-	}
-	if n.AwaitsIndex {
-		n.read(n.appliedIndex())
-	} else {
-		n.read(math.MaxUint64)
-	}
 }

@@ -17,6 +17,24 @@ SERIES = {
     "3.6": (CURRENT, JOINT),
     "3.7": (CURRENT, ("api.go",)),
 }
+#: The first of these series that supports each option.
+INTRODUCED = {
+    "forwards": "3.3",
+    "apply_bytes": "3.5",
+    "uncommitted_bytes": "3.5",
+    "joint": "3.5",
+    "limits_inflight_bytes": "3.6",
+    "late_flush": "3.6",
+    "late_apply": "3.6",
+}
+
+
+def without_newer_options(adapter: str, series: str) -> str:
+    """Replace each option that the series lacks with its default, so that no hunt varies it."""
+    for name, first in INTRODUCED.items():
+        if series < first:
+            adapter = re.sub(rf"( {name}: \w+ = )option\((\w+),.*", r"\1\2", adapter)
+    return adapter
 
 
 def port(release: str, folder: Path) -> None:
@@ -24,6 +42,7 @@ def port(release: str, folder: Path) -> None:
     folder.mkdir(parents=True)
     for name in "etcd_store.py", "membership.py":
         text = (HERE / name).read_text().replace('("go", "run", ".")', '("./store",)')
+        text = without_newer_options(text, release[:3])
         (folder / name).write_text(text.replace("raft 3.7.0", f"raft {release}"))
     for file in {*HERE.glob("*.go")} - {HERE / "api.go"} | {HERE / name for name in api}:
         (folder / file.name).write_text(file.read_text().replace(CURRENT, package))

@@ -10,6 +10,8 @@ import (
 func newMembers(voters []uint64) pb.ConfState      { return pb.ConfState{Voters: voters} }
 func newRawNode(config *raft.Config) *raft.RawNode { return must(raft.NewRawNode(config)) }
 
+func learnersOf(members *pb.ConfState) []uint64 { return members.Learners }
+
 func votersOf(members *pb.ConfState) (incoming, outgoing []uint64) {
 	return members.Voters, members.VotersOutgoing
 }

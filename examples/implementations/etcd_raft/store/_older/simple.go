@@ -13,6 +13,8 @@ import (
 func newMembers(voters []uint64) pb.ConfState      { return pb.ConfState{Nodes: voters} }
 func newRawNode(config *raft.Config) *raft.RawNode { return must(raft.NewRawNode(config, nil)) }
 
+func learnersOf(members *pb.ConfState) []uint64 { return nil }
+
 func votersOf(members *pb.ConfState) (incoming, outgoing []uint64) { return members.Nodes, nil }
 
 func newChange(text string, isJoint bool) pb.ConfChange {

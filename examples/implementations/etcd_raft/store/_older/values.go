@@ -3,6 +3,8 @@
 package main
 
 import (
+	"reflect"
+
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 )
@@ -14,6 +16,12 @@ type (
 
 func encode(m message) []byte   { return must(m.Marshal()) }
 func receiver(m message) uint64 { return m.To }
+func isSnapshot(m message) bool { return m.Type == pb.MsgSnap }
+
+// responses uses reflection, because the field is new in 3.6.
+func responses(m message) []message {
+	return reflect.ValueOf(m).FieldByName("Responses").Interface().([]message)
+}
 
 func decode(wire []byte) (m message) {
 	check(m.Unmarshal(wire))
@@ -22,9 +30,15 @@ func decode(wire []byte) (m message) {
 
 func entryOf(e pb.Entry) entry { return entry{e.Term, e.Type != pb.EntryNormal, e.Data} }
 
-func termAndVote(raw *raft.RawNode) (uint64, uint64) {
+func currentTerm(raw *raft.RawNode) uint64 {
 	status := raw.Status()
-	return status.Term, status.Vote
+	return status.Term
+}
+
+func storedState(disk raft.Storage) (term, vote, commit uint64) {
+	state, _, err := disk.InitialState()
+	check(err)
+	return state.Term, state.Vote, state.Commit
 }
 
 func membersOf(s snapshot) *pb.ConfState { return &s.Metadata.ConfState }
