@@ -14,7 +14,7 @@ from pysyncobj.journal import MemoryJournal
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
-from splitbrain import Environment, Implementation, Recovery, bound, request, timeout
+from splitbrain import Environment, Implementation, Recovery, bound, option, request, timeout
 from splitbrain.properties.replication import match_index_never_falls
 from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import ReplicaView
@@ -22,6 +22,8 @@ from splitbrain.properties.views.logs import ReplicaView
 logging.getLogger("pysyncobj").setLevel(logging.CRITICAL + 1)
 # The library has no option for another journal, so `journalFile` carries the journal itself.
 library.createJournal = lambda journal: journal
+# The pipe only wakes the thread of `autoTick`, which does not run here.
+library.PIPE_NOTIFIER_ENABLED = False
 
 
 class Counter(SyncObj):
@@ -48,7 +50,9 @@ class Server(Implementation):
     #: Heartbeats of each node, besides the one that follows its election.
     beats: int = bound(1)
     #: appendEntriesBatchSizeBytes. A write has 6 bytes here, so 7 stands for writes that fill a batch.
-    batch: int = 65536
+    batch: int = option(65536, 65536, 7)
+    #: appendEntriesUseBatch. Without it, a write is sent at once instead of with the next heartbeat.
+    use_batch: bool = option(True, False)
 
     environment = Environment(network="fifo")
     properties = (*RAFT, match_index_never_falls)
@@ -59,7 +63,10 @@ class Server(Implementation):
     def __init__(self, id, peers, disk, send):
         self.wire, self.journal = Wire(send), disk.setdefault("journal", MemoryJournal())
         conf = SyncObjConf(
-            autoTick=False, journalFile=self.journal, appendEntriesBatchSizeBytes=self.batch
+            autoTick=False,
+            journalFile=self.journal,
+            appendEntriesBatchSizeBytes=self.batch,
+            appendEntriesUseBatch=self.use_batch,
         )
         self.raft = Counter(Node(id), [Node(peer) for peer in peers], conf, transport=self.wire)
         for peer in peers:

@@ -2,12 +2,12 @@
 
 Each node is a key-value store with the library's default timeouts, under the harness of
 ../starters/go_threads. Not explored: races and crashes within one input, pipelining, the TCP
-transport, failing stores, `Restore`, `RestoreCommittedLogs`, and servers that join with an empty disk.
+transport, failing stores, `Restore`, old protocol versions, and servers that join with an empty disk.
 """
 
 from attrs import frozen
 
-from splitbrain import Id, Recovery, Subprocess, bound, request, timeout
+from splitbrain import Id, Recovery, Subprocess, bound, option, request, timeout
 from splitbrain.properties import election, replication
 from splitbrain.properties.objects import KeyValue
 from splitbrain.properties.views.logs import LogView
@@ -15,9 +15,10 @@ from splitbrain.properties.views.logs import LogView
 
 @frozen(kw_only=True, cache_hash=True, slots=False)
 class ServerView(LogView):
-    """voters: those of the node's latest configuration."""
+    """voters, learners: those of the node's latest configuration."""
 
     voters: frozenset[Id] = frozenset()
+    learners: frozenset[Id] = frozenset()
 
 
 class Hashicorp(Subprocess):
@@ -34,11 +35,19 @@ class Hashicorp(Subprocess):
     #: Membership changes of each kind and node.
     changes: int = bound(0)
     #: TrailingLogs. With the library's default, no short run would send a snapshot.
-    trailing: int = 0
+    trailing: int = option(0, 2, 10240)
     #: MaxAppendEntries.
-    batch: int = 64
+    batch: int = option(64, 64, 1, 1, 2)
     #: The opposite of PreVoteDisabled.
-    prevote: bool = True
+    prevote: bool = option(True, False)
+    #: BatchApplyCh.
+    batch_apply: bool = option(False, False, True)
+    #: RestoreCommittedLogs.
+    restores_committed: bool = option(False, False, False, True)
+    #: Whether the store is a MonotonicLogStore, which the library empties when it installs a snapshot.
+    monotonic: bool = option(False, True)
+    #: Whether each committed write waits for `apply`.
+    late_apply: bool = option(False, False, False, True)
     #: Whether a read calls VerifyLeader, after one Barrier in each term. Otherwise it calls Barrier.
     verify_reads: bool = False
     #: False plants a bug in the store: a restart forgets the vote.
@@ -51,7 +60,7 @@ class Hashicorp(Subprocess):
     view_class = ServerView
     clients = KeyValue()
     recovery = Recovery(
-        periodic=("tick", "fail_calls"),
+        periodic=("tick", "fail_calls", "apply"),
         election="campaign",
         write="put",
         voters=lambda view: [view.voters],
@@ -80,6 +89,10 @@ class Hashicorp(Subprocess):
     @timeout(times="failures")
     def fail_calls(self):
         """The calls that have waited for at least 250 ms time out."""
+
+    @timeout()
+    def apply(self):
+        """The state machine applies the next committed write."""
 
     @timeout(times="snapshots")
     def snapshot(self):

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -16,6 +17,23 @@ type Machine struct {
 	mutex   sync.Mutex
 	store   *Store
 	applied []Entry
+	gate    *gate // nil unless writes are applied late.
+}
+
+// gate blocks the library's FSM goroutine until an apply event.
+type gate struct {
+	permits   chan struct{}
+	crashed   <-chan struct{}
+	isWaiting atomic.Bool
+}
+
+func (g *gate) wait() {
+	g.isWaiting.Store(true)
+	defer g.isWaiting.Store(false)
+	select {
+	case <-g.permits:
+	case <-g.crashed:
+	}
 }
 
 // Entry is a log entry as views show it.
@@ -61,6 +79,9 @@ func (m *Machine) version() uint64 {
 }
 
 func (m *Machine) Apply(log *raft.Log) any {
+	if m.gate != nil {
+		m.gate.wait()
+	}
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	m.applied = append(m.applied, entry(log))

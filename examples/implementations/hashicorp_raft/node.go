@@ -15,11 +15,15 @@ import (
 const tick = 250 * time.Millisecond
 
 type Parameters struct {
-	Trailing    uint64
-	Batch       int
-	Prevote     bool
-	VerifyReads bool `json:"verify_reads"`
-	StoresVote  bool `json:"stores_vote"`
+	Trailing          uint64
+	Batch             int
+	Prevote           bool
+	VerifyReads       bool `json:"verify_reads"`
+	StoresVote        bool `json:"stores_vote"`
+	BatchApply        bool `json:"batch_apply"`
+	RestoresCommitted bool `json:"restores_committed"`
+	Monotonic         bool
+	LateApply         bool `json:"late_apply"`
 }
 
 type Node struct {
@@ -39,6 +43,7 @@ type View struct {
 	Follows   raft.ServerID   `json:"follows,omitempty"`
 	Version   uint64          `json:"version"`
 	Voters    []raft.ServerID `json:"voters,omitempty"`
+	Learners  []raft.ServerID `json:"learners,omitempty"`
 	Log       [][2]any        `json:"log"`
 	Committed [][2]any        `json:"committed,omitempty"`
 }
@@ -50,11 +55,17 @@ func start(cx *harness.Context) harness.Node {
 	n := &Node{cx: cx, store: store, machine: &Machine{store: store}}
 	n.Transport = &Transport{cx: cx, inbox: make(chan raft.RPC)}
 	harness.Decode(cx.Parameters, &n.Parameters)
+	store.isMonotonic = n.Monotonic
+	if n.LateApply {
+		n.machine.gate = &gate{permits: make(chan struct{}), crashed: cx.Crashed}
+	}
 
 	config := raft.DefaultConfig()
 	config.LocalID, config.Logger = raft.ServerID(cx.ID), hclog.NewNullLogger()
 	config.TrailingLogs, config.MaxAppendEntries, config.PreVoteDisabled = n.Trailing, n.Batch, !n.Prevote
 	config.SnapshotInterval, config.ShutdownOnRemove = 1000*time.Hour, false
+	config.BatchApplyCh = n.BatchApply
+	config.RestoreCommittedLogs = n.RestoresCommitted
 	if store.term() == 0 {
 		var members raft.Configuration
 		for _, id := range cx.Nodes {
@@ -82,6 +93,8 @@ func (n *Node) Timeout(event harness.Event) {
 		time.Sleep(tick)
 	case "fail_calls":
 		n.cx.FailCalls(tick)
+	case "apply":
+		n.machine.gate.permits <- struct{}{}
 	case "snapshot":
 		go n.raft.Snapshot()
 	case "transfer":
@@ -135,6 +148,9 @@ func (n *Node) Enabled() []string {
 	if n.raft.State() == raft.Leader {
 		events = []string{"tick", "put", "get", "transfer", "add_voter", "demote", "remove"}
 	}
+	if n.LateApply && n.machine.gate.isWaiting.Load() {
+		events = append(events, "apply")
+	}
 	if n.cx.HasCalls(tick) {
 		events = append(events, "fail_calls")
 	}
@@ -151,6 +167,8 @@ func (n *Node) View() any {
 	for _, server := range n.raft.GetConfiguration().Configuration().Servers {
 		if server.Suffrage == raft.Voter {
 			view.Voters = append(view.Voters, server.ID)
+		} else {
+			view.Learners = append(view.Learners, server.ID)
 		}
 	}
 	for _, e := range n.store.wholeLog() {

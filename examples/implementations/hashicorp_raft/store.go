@@ -17,8 +17,10 @@ import (
 
 // Store is the log store, the stable store and the snapshot store.
 type Store struct {
-	writing sync.Mutex
-	disk    *harness.Disk
+	writing      sync.Mutex
+	disk         *harness.Disk
+	isMonotonic  bool
+	stagedCommit uint64
 }
 
 type logs = map[uint64]raft.Log
@@ -79,10 +81,24 @@ func (s *Store) GetLog(index uint64, out *raft.Log) error {
 	return nil
 }
 
+func (s *Store) IsMonotonic() bool { return s.isMonotonic }
+
+// StageCommitIndex keeps the index in memory until the next StoreLogs.
+func (s *Store) StageCommitIndex(index uint64) error {
+	s.stagedCommit = index
+	return nil
+}
+
+func (s *Store) GetCommitIndex() (uint64, error) {
+	last, err := s.LastIndex()
+	return min(harness.Get[uint64](s.disk, "commit"), last), err
+}
+
 func (s *Store) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
 func (s *Store) StoreLogs(added []*raft.Log) error {
 	return s.update(func(stored logs) {
+		s.disk.Put("commit", s.stagedCommit)
 		for _, log := range added {
 			stored[log.Index] = *log
 		}

@@ -5,7 +5,7 @@ extern crate raft_old as raft;
 
 use protobuf::Message as _;
 use raft::prelude::ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
-use raft::prelude::{ConfChangeSingle, ConfChangeV2, EntryType};
+use raft::prelude::{ConfChangeSingle, ConfChangeV2, EntryType, MessageType};
 use raft::prelude::{ConfState, Config, Entry, HardState, Message, RawNode, Snapshot};
 use raft::{RaftState, SnapshotStatus, StateRole, Storage, StorageError};
 use serde_json::{json, Value};
@@ -163,6 +163,7 @@ struct Node {
     disk: Rc<RefCell<Disk>>,
     /// The number of each `Ready` that is not yet flushed, and the messages that wait for it.
     unflushed: Vec<(u64, Vec<Message>)>,
+    unapplied: Vec<Entry>,
     calls: BTreeMap<String, Call>,
 }
 
@@ -172,18 +173,30 @@ impl Node {
         if store.dirty.applied == 0 {
             store.dirty.members = ConfState::from((1..=cx.nodes.len() as u64, []));
         }
+        let limit = |name: &str| match cx.parameters[name].as_u64() {
+            None | Some(0) => raft::NO_LIMIT,
+            Some(bytes) => bytes,
+        };
+        let uncommitted_bytes = limit("uncommitted_bytes");
         let config = Config {
             heartbeat_tick: 1,
             election_tick: cx.parameters["election_ticks"].as_u64().unwrap_or(10) as usize,
             max_inflight_msgs: cx.parameters["inflight"].as_u64().unwrap_or(256) as usize,
             applied: store.dirty.applied,
             pre_vote: cx.parameters["pre_vote"] == true,
-            max_size_per_msg: if cx.parameters["batches"] == true { raft::NO_LIMIT } else { 0 },
+            max_size_per_msg: if cx.parameters["batches"] == true { uncommitted_bytes } else { 0 },
+            max_uncommitted_size: uncommitted_bytes,
+            max_committed_size_per_ready: limit("apply_bytes"),
+            check_quorum: cx.parameters["check_quorum"] == true,
+            skip_bcast_commit: cx.parameters["skip_bcast_commit"] == true,
+            batch_append: cx.parameters["batch_append"] == true,
+            priority: if cx.parameters["priorities"] == true { cx.id as _ } else { 0 },
             ..Config::new(cx.id)
         };
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let raw = must(RawNode::new(&config, store, &logger));
-        let mut node = Node { raw, disk, unflushed: vec![], calls: BTreeMap::new() };
+        let mut node =
+            Node { raw, disk, unflushed: vec![], unapplied: vec![], calls: BTreeMap::new() };
         node.handle_ready(cx);
         node
     }
@@ -191,9 +204,15 @@ impl Node {
     fn event(&mut self, cx: &mut Context, input: &Value) {
         let (raw, name) = (&mut self.raw, text(input, "name"));
         match name {
-            "campaign" => must(raw.campaign()),
+            "campaign" => {
+                // The leader's lease ends, also at a learner. `tick` would campaign at a random time.
+                raw.raft.election_elapsed = raw.raft.election_timeout();
+                if raw.raft.promotable() {
+                    must(raw.campaign());
+                }
+            }
             "heartbeat" => drop(raw.tick()),
-            "propose" => must(raw.propose(vec![], format!("w{}", cx.id).into())),
+            "propose" => may_drop(raw.propose(vec![], format!("w{}", cx.id).into())),
             "transfer" => raw.transfer_leader(cx.id % cx.nodes.len() as u64 + 1),
             "compact" => raw.mut_store().dirty.compacted = raw.store().dirty.applied,
             // The library may refuse the request.
@@ -208,6 +227,7 @@ impl Node {
                 }
             }
             "flush" => self.flush(cx),
+            "apply" => self.apply_committed(),
             "put" | "get" => {
                 let (operation, id) = (input["operation"].clone(), text(&input["operation"], "id"));
                 let mut call = Call { operation, attempts: 0, read_index: None };
@@ -234,7 +254,7 @@ impl Node {
                 } else {
                     format!("conf AddLearnerNode {id}")
                 };
-                must(raw.propose_conf_change(vec![], parse_change(&change).unwrap()));
+                may_drop(raw.propose_conf_change(vec![], parse_change(&change).unwrap()));
             }
             _ => fail(format!("unknown event {name}")),
         }
@@ -243,10 +263,12 @@ impl Node {
 
     fn receive(&mut self, cx: &mut Context, _from: u64, message: &Value) {
         let bytes: Vec<u8> = must(serde_json::from_value(message.clone()));
-        match self.raw.step(must(Message::parse_from_bytes(&bytes))) {
-            Err(raft::Error::ProposalDropped | raft::Error::StepPeerNotFound) => {}
-            result => must(result),
+        let message = must(Message::parse_from_bytes(&bytes));
+        // A snapshot replaces the membership at once, so no older change may be applied after it.
+        if message.msg_type == MessageType::MsgSnapshot {
+            self.apply_committed();
         }
+        may_drop(self.raw.step(message));
         self.handle_ready(cx);
     }
 
@@ -277,18 +299,31 @@ impl Node {
                     call.read_index.get_or_insert(read.index);
                 }
             }
-            let committed = ready.take_committed_entries();
+            self.unapplied.extend(ready.take_committed_entries());
             self.unflushed.push((ready.number(), ready.take_persisted_messages()));
             self.raw.advance_append_async(ready);
-            committed.iter().for_each(|entry| self.apply(entry));
+            if cx.parameters["late_apply"] != true {
+                self.apply_entries();
+            }
             if has_snapshot || cx.parameters["async_writes"] != true {
                 self.flush(cx);
             }
-            self.raw.advance_apply();
+            self.raw.advance_apply_to(self.raw.store().dirty.applied);
         }
         let dirty = &self.raw.store().dirty;
         self.calls
             .retain(|id, call| call.result(dirty).map(|result| cx.answer(id, result)).is_none());
+    }
+
+    fn apply_committed(&mut self) {
+        self.apply_entries();
+        self.raw.advance_apply_to(self.raw.store().dirty.applied);
+    }
+
+    fn apply_entries(&mut self) {
+        for entry in std::mem::take(&mut self.unapplied) {
+            self.apply(&entry);
+        }
     }
 
     fn apply(&mut self, entry: &Entry) {
@@ -317,8 +352,9 @@ impl Node {
         let accepts = leads && raft.lead_transferee.is_none();
         let has_clients = cx.parameters["has_clients"] == true;
         let may_change = has_clients && accepts && !raft.has_pending_conf();
+        let has_lease = raft.check_quorum && raft.election_elapsed < raft.election_timeout();
         let events = [
-            ("campaign", !leads && raft.promotable()),
+            ("campaign", !leads && (raft.promotable() || has_lease)),
             ("heartbeat", leads),
             ("propose", accepts),
             ("transfer", leads),
@@ -326,6 +362,7 @@ impl Node {
             ("request_snapshot", !leads && raft.leader_id != 0 && dirty.applied > 0),
             ("report_failure", leads),
             ("flush", !self.unflushed.is_empty()),
+            ("apply", !self.unapplied.is_empty()),
             ("put", has_clients),
             ("get", has_clients),
             ("retry", self.calls.values().any(Call::may_retry)),
@@ -338,11 +375,12 @@ impl Node {
     fn view(&self, cx: &Context) -> Value {
         let (raft, log) = (&self.raw.raft, &self.raw.store().dirty.log);
         let committed: Vec<_> = (1..=raft.raft_log.committed).zip(log).collect();
+        // A crash may lose a term that is not yet flushed. A sole voter can lead in such a term.
+        let term = self.disk.borrow().hard_state.term;
         let mut view = json!({
             "id": cx.name(cx.id),
-            "leads": raft.state == StateRole::Leader,
-            // A crash may lose a term that is not yet flushed, and no message has revealed it.
-            "term": self.disk.borrow().hard_state.term,
+            "leads": raft.state == StateRole::Leader && raft.term == term,
+            "term": term,
             "follows": (raft.leader_id != 0).then(|| cx.name(raft.leader_id)),
             "log": log,
             "committed": committed,
@@ -350,9 +388,11 @@ impl Node {
         });
         if cx.parameters["has_clients"] == true {
             let members = &self.raw.store().dirty.members;
-            for (field, ids) in
-                [("voters", &members.voters), ("outgoing", &members.voters_outgoing)]
-            {
+            for (field, ids) in [
+                ("voters", &members.voters),
+                ("outgoing", &members.voters_outgoing),
+                ("learners", &members.learners),
+            ] {
                 view[field] = ids.iter().map(|&id| cx.name(id).clone()).collect();
             }
         }
@@ -367,6 +407,14 @@ impl Node {
 
 fn must<T>(result: Result<T, impl std::fmt::Display>) -> T {
     result.unwrap_or_else(|error| fail(error))
+}
+
+/// Ignores the errors by which the library drops a proposal, or a message from a removed node.
+fn may_drop(result: raft::Result<()>) {
+    match result {
+        Err(raft::Error::ProposalDropped | raft::Error::StepPeerNotFound) => {}
+        result => must(result),
+    }
 }
 
 fn send(cx: &mut Context, messages: Vec<Message>) {

@@ -1,11 +1,11 @@
 """The crate `raft` (raft-rs) 0.7.0, checked through `driver.rs`. Needs Cargo.
 
 The driver has no key, so use `--search hunt`. Each node is a `RawNode` whose `Ready` is handled after
-every event. `raft_rs_store.py` adds clients and membership changes. Not explored: CheckQuorum, leases,
-priorities, asynchronous applying and fetching of entries, and several inputs in one `Ready`.
+every event. `raft_rs_store.py` adds clients and membership changes. Not explored: lease-based reads,
+asynchronous fetching of entries, and several inputs in one `Ready`.
 """
 
-from splitbrain import Recovery, Subprocess, bound, request, timeout
+from splitbrain import Recovery, Subprocess, bound, option, request, timeout
 from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
 
@@ -24,15 +24,29 @@ class RaftRs(Subprocess):
     #: Transport failures that each node reports.
     reports: int = bound(1)
     #: `Config::pre_vote`.
-    pre_vote: bool = False
+    pre_vote: bool = option(False, True)
     #: Whether a message can have several entries.
-    batches: bool = False
+    batches: bool = option(False, True)
     #: Whether writes become durable only at a later `flush`.
-    async_writes: bool = False
+    async_writes: bool = option(False, False, False, True)
+    #: Whether committed entries wait for `apply`.
+    late_apply: bool = option(False, False, False, True)
     #: `Config::election_tick`: the heartbeats after which a leader abandons a transfer.
-    election_ticks: int = 10
+    election_ticks: int = option(10, 10, 3)
     #: `Config::max_inflight_msgs`.
-    inflight: int = 256
+    inflight: int = option(256, 256, 1, 1, 2)
+    #: `Config::check_quorum`.
+    check_quorum: bool = option(False, True)
+    #: `Config::skip_bcast_commit`.
+    skip_bcast_commit: bool = option(False, False, True)
+    #: `Config::batch_append`.
+    batch_append: bool = option(False, False, True)
+    #: Whether `Config::priority` is the number of the node.
+    priorities: bool = option(False, False, False, True)
+    #: `Config::max_committed_size_per_ready`. 0 is no limit.
+    apply_bytes: int = option(0, 0, 1)
+    #: `Config::max_uncommitted_size`, which also limits a message. 0 is no limit.
+    uncommitted_bytes: int = option(0, 0, 0, 1, 32)
 
     command = ("cargo", "run", "--quiet")
     # The first reply waits for the compiler.
@@ -40,7 +54,9 @@ class RaftRs(Subprocess):
     view_class = LogView
     properties = RAFT
     recovery = Recovery(
-        periodic=("heartbeat", "report_failure", "flush"), election="campaign", write="propose"
+        periodic=("heartbeat", "report_failure", "flush", "apply"),
+        election="campaign",
+        write="propose",
     )
 
     @timeout(times="campaigns")
@@ -74,3 +90,7 @@ class RaftRs(Subprocess):
     @timeout()
     def flush(self):
         """A node makes its writes durable, and sends the messages that waited for that."""
+
+    @timeout()
+    def apply(self):
+        """A node applies its committed entries."""

@@ -20,6 +20,7 @@ class MemberView(LogView):
 
     voters: frozenset[Id]
     outgoing: frozenset[Id]
+    learners: frozenset[Id] = frozenset()
 
 
 class Store(raft_rs.RaftRs):
