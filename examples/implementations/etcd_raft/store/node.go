@@ -14,6 +14,9 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 )
 
+// Unlimited retries would append entries faster than slow storage handles them.
+const maxAsyncAttempts = 3
+
 type entry struct {
 	Term     uint64
 	IsChange bool
@@ -121,10 +124,22 @@ func (n *node) call(op *operation) {
 
 // submit uses the same context for each attempt at a get.
 func (n *node) submit(op *operation) error {
+	op.attempts++
 	if op.Name != "get" {
 		return n.raw.Propose(must(json.Marshal(op)))
 	}
 	n.raw.ReadIndex([]byte(op.ID))
+	return nil
+}
+
+// overdue returns the oldest operation that raft may have dropped, or nil.
+func (n *node) overdue() *operation {
+	for _, op := range n.waiting {
+		isAbandoned := n.isAsync() && op.attempts >= maxAsyncAttempts
+		if op.readIndex == 0 && !isAbandoned {
+			return op
+		}
+	}
 	return nil
 }
 

@@ -11,6 +11,7 @@ type operation struct {
 	ID, Name, Key   string
 	Value, Expected any
 	readIndex       uint64 // 0 until raft has confirmed a get.
+	attempts        int
 }
 
 type store struct {
@@ -58,14 +59,4 @@ func (s *store) read(applied uint64) {
 			s.answer(op.ID, "result", s.values[op.Key])
 		}
 	}
-}
-
-// overdue returns the oldest operation that raft may have dropped, or nil.
-func (s *store) overdue() *operation {
-	for _, op := range s.waiting {
-		if op.readIndex == 0 {
-			return op
-		}
-	}
-	return nil
 }
