@@ -71,7 +71,7 @@ def without_fault(trace: Trace, control: Model, library: str = "") -> str:
         raise ValueError(f"cannot replay {trace.property} without the fault: {outcome.why}")
     if replayed and len(replayed.steps) > schedule.length:
         return "passes"
-    if resembles_known_bug(library, trace.property, tuple(schedule.steps)):
+    if resembles_known_bug(library, trace.property, dump(trace)):
         return "may be a known bug"
     return "diverges"
 

@@ -6,22 +6,22 @@ the fault did not cause the violation.
 
 import re
 
-_LEADER_LEAVES = r"^\W*(n\d+) .*\b(remove|demote)\(\1\)"
-#: For each bug, patterns for the property and for a step that the bug needs.
+_LEADER_LEAVES = r" (n\d+) (remove|demote)\(\1\)"
+#: For each bug, patterns for the property and for a step or setting in the stored trace.
 KNOWN_BUGS = {
     "etcd": [("recovers", _LEADER_LEAVES)],
-    "raft-rs": [(".*", r"\brequest_snapshot\b")],
+    "raft-rs": [(".*", r" n\d+ request_snapshot\b")],
     "hashicorp": [
         ("election_safety", r"\bheartbeat\("),
         ("recovers", _LEADER_LEAVES),
-        ("recovers", r"\bsnapshot\b"),
+        ("recovers", r" n\d+ snapshot\b"),
     ],
 }
 
 
-def resembles_known_bug(library: str, property_name: str, steps: tuple[str, ...]) -> bool:
+def resembles_known_bug(library: str, property_name: str, trace_text: str) -> bool:
     """Whether a known bug could explain the violation."""
     return any(
-        re.match(name, property_name) and any(re.search(needed, step) for step in steps)
+        re.match(name, property_name) and re.search(needed, trace_text)
         for name, needed in KNOWN_BUGS.get(library, [])
     )

@@ -7,7 +7,7 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
-from benchmarks.hunt import ROWS, plan_of
+from benchmarks.recall.rows import TUNED_ROWS, plan_of
 from splitbrain.checks import hunt_workers, hunting
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import change_environment
@@ -101,7 +101,7 @@ def test_a_bug_is_found_among_seven_nodes_and_no_step_can_go(row):
 
 
 @pytest.mark.sampled(2, extended=6)
-@pytest.mark.parametrize("row", ROWS)
+@pytest.mark.parametrize("row", TUNED_ROWS)
 def test_a_control_is_never_violated_and_never_holds(row):
     report = hunted(row, 5, walks=40, control=True)
     assert (report.verdict, report.exploration.counts.walks) == ("undetermined", 40)

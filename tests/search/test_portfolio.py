@@ -5,7 +5,7 @@ from itertools import accumulate
 import attrs
 import pytest
 
-from benchmarks.hunt import plan_of
+from benchmarks.recall.rows import plan_of
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
