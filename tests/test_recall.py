@@ -34,7 +34,7 @@ def test_an_edit_that_does_not_fit_is_an_error(tmp_path, text):
 def test_a_finding_is_judged_by_its_replay(monkeypatch):
     plan, _ = plan_of(ROW, 3)
     control, _ = plan_of(ROW, 3, control=True)
-    report = check(plan.searched(engine="reference"))
+    report = check(plan.searched(search="hunt"))
     trace = record(report, report.decisive[0])
     assert without_fault(trace, plan.model) == "persists"
     assert without_fault(trace, control.model) == "diverges"

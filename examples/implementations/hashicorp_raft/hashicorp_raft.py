@@ -64,6 +64,7 @@ class Hashicorp(Subprocess):
         election="campaign",
         write="put",
         voters=lambda view: [view.voters],
+        learners=lambda view: view.learners,
     )
     # The other properties of Raft assume fixed members or a durable state machine.
     properties = (

@@ -41,6 +41,7 @@ class Store(raft_rs.RaftRs):
         raft_rs.RaftRs.recovery,
         periodic=(*raft_rs.RaftRs.recovery.periodic, "retry"),
         voters=lambda view: [view.voters, view.outgoing],
+        learners=lambda view: view.learners,
     )
 
     @request()

@@ -45,7 +45,11 @@ class EtcdMembership(EtcdStore):
     view_class = MemberView
     # That property counts a majority of all nodes.
     properties = tuple(p for p in RAFT if p is not committed_entries_are_durable)
-    recovery = attrs.evolve(EtcdStore.recovery, voters=lambda view: [view.voters, view.outgoing])
+    recovery = attrs.evolve(
+        EtcdStore.recovery,
+        voters=lambda view: [view.voters, view.outgoing],
+        learners=lambda view: view.learners,
+    )
 
     @timeout(times="changes", when=lambda self, target: not is_voter(self, target))
     def add(self, target):
