@@ -85,6 +85,11 @@ def _installation() -> str:
 
 
 def failure_of(error: BaseException) -> Failure:
+    if isinstance(error, ModelError) and error.exit_code == ModelError.exit_code:
+        # Needed only after an error.
+        from splitbrain.loading.blame import located_message
+
+        return Failure(error.exit_code, located_message(error))
     if isinstance(error, SplitbrainError):
         return Failure(error.exit_code, str(error))
     if isinstance(error, TraceError):

@@ -17,6 +17,7 @@ from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
+from splitbrain.spec.locations import class_location, has_location
 from splitbrain.spec.protocol import Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
@@ -98,7 +99,9 @@ class Model:
                 try:
                     check_value(knob, knob.default)
                 except UsageError as error:
-                    raise ModelError(f"{_where(self.protocol)}: the default of {error}") from error
+                    raise ModelError(
+                        f"{class_location(self.protocol, knob.name)}: the default of {error}"
+                    ) from error
         chosen: dict[str, Any] = {}
         for name, value in values.items():
             knob = self.knob(name)
@@ -265,30 +268,33 @@ def _checked(cls: type[Protocol]) -> type[Protocol]:
         return cls
     if "__attrs_attrs__" not in vars(cls) and subject_class(cls).needs_decorator:
         raise ModelError(
-            f"{_where(cls)}: {cls.__name__} is not decorated: write @attrs.frozen above the class"
+            f"{class_location(cls)}: {cls.__name__} is not decorated: write @attrs.frozen above"
+            " the class"
         )
     for name in ("properties", "environment"):
         if any(field.name == name for field in attrs.fields(cls)):
             raise ModelError(
-                f"{_where(cls)}: {cls.__name__}.{name} has an annotation, which makes it a"
+                f"{class_location(cls)}: {cls.__name__}.{name} has an annotation, which makes it a"
                 f" parameter: write {name} = ... without one"
             )
     for field in attrs.fields(cls):
         if inspect.isfunction(vars(Protocol).get(field.name)):
             raise ModelError(
-                f"{_where(cls)}: the parameter {cls.__name__}.{field.name} shadows a method of"
+                f"{class_location(cls)}: the parameter {cls.__name__}.{field.name} shadows a method of"
                 " Protocol: rename it"
             )
         # An unhashable default is mutable.
         if getattr(type(field.default), "__hash__", None) is None:
             raise ModelError(
-                f"{_where(cls)}: the parameter {cls.__name__}.{field.name} has the mutable default"
-                f" {field.default!r}: use a tuple or a frozenset"
+                f"{class_location(cls)}: the parameter {cls.__name__}.{field.name} has the mutable"
+                f" default {field.default!r}: use a tuple or a frozenset"
             )
     try:
         handlers(cls)
     except ModelError as error:
-        raise ModelError(f"{_where(cls)}: {error}") from error
+        if has_location(str(error)):
+            raise
+        raise ModelError(f"{class_location(cls)}: {error}") from error
     check_signatures(cls)
     for base in cls.__mro__:
         if not is_engine(base.__module__) and base is not object:
@@ -317,12 +323,9 @@ def _check_names(cls: type[Protocol]) -> None:
         near = get_close_matches(name, alike, n=1, cutoff=0.75)
         if near and name not in names_used(cls):
             raise ModelError(
-                f"{_where(cls)}: unused attribute {cls.__name__}.{name}{did_you_mean(name, near)}"
+                f"{class_location(cls)}: unused attribute {cls.__name__}.{name}"
+                f"{did_you_mean(name, near)}"
             )
-
-
-def _where(cls: type[Protocol]) -> str:
-    return f"{inspect.getfile(cls)}:{inspect.getsourcelines(cls)[1]}"
 
 
 def _protocols_in(module: ModuleType) -> list[type[Protocol]]:
@@ -378,11 +381,11 @@ def _module(path: Path) -> ModuleType:
         exec(compile(text, str(path), "exec"), vars(module))
     except SyntaxError as error:
         # A binary file has no line number.
-        where = f"{error.filename}:{error.lineno}" if error.lineno else path
+        where = f"{error.filename}:{error.lineno}" if error.lineno else f"{path}:1"
         raise ModelError(f"{where}: {error.msg}") from error
     except ModelError as error:
         # A signature error already has a location.
-        placed = str(error).startswith(f"{path}:")
+        placed = has_location(str(error))
         raise ModelError(str(error) if placed else f"{_place_in(path, error)}: {error}") from error
     except (Exception, SystemExit) as error:
         what = f"{type(error).__name__}: {error}"
@@ -403,7 +406,16 @@ def _place_in(path: Path, error: BaseException) -> str:
     from traceback import extract_tb
 
     lines = [f.lineno for f in extract_tb(error.__traceback__) if f.filename == str(path)]
-    return f"{path}:{lines[-1]}" if lines else str(path)
+    return f"{path}:{lines[-1]}" if lines else f"{path}:1"
+
+
+def is_model_module(name: str) -> bool:
+    """Whether a module is a user's file, or part of an installed model."""
+    # Whole packages, because a model may span several files.
+    packages = (
+        entry.module.rpartition(".")[0] or entry.module for entry in entry_points().values()
+    )
+    return name.startswith((_USER, *packages))
 
 
 def blamed(error: BaseException) -> str:
@@ -411,14 +423,10 @@ def blamed(error: BaseException) -> str:
     # Needed only after an error.
     from traceback import walk_tb
 
-    # Whole packages, because a model may span several files.
-    models = tuple(
-        entry.module.rpartition(".")[0] or entry.module for entry in entry_points().values()
-    )
     for frame, line in reversed(list(walk_tb(error.__traceback__))):
         name = str(frame.f_globals.get("__name__", ""))
         if is_engine(name):
             return ""
-        if name.startswith((_USER, *models)):
+        if is_model_module(name):
             return f"{frame.f_code.co_filename}:{line}"
     return ""

@@ -12,6 +12,7 @@ from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.spec.locality import Fields, projection_key
+from splitbrain.spec.locations import class_location, has_location
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED, Envelope
 from splitbrain.spec.values import Id
@@ -73,7 +74,10 @@ def find_failure(system: System, monitor: Monitor, run: Run) -> Failure | None:
     except CallError as error:
         if run:
             last = (failed_action(error, system, run[-1][1]), run[-1][1])
-            return Failure((*run, last), error.place, error.what, str(error))
+            message = str(error)
+            if not has_location(message):
+                message = f"{class_location(type(system.protocol))}: {message}"
+            return Failure((*run, last), error.place, error.what, message)
     return None
 
 

@@ -84,13 +84,22 @@ def raised(
         raise error
     if isinstance(error, KeyboardInterrupt) and not _raises_itself(error):
         raise error
+    if isinstance(error, CallError):
+        return error.copy()
     if explanation := missing_family(function, error):
         return CallError("", explanation)
     # Needed only after an error.
-    from traceback import extract_tb
+    from traceback import extract_tb, walk_tb
 
     frames = extract_tb(error.__traceback__)
     own = [f for f in frames if f.filename == getsourcefile(unwrap(function))]
+    if not own or is_engine(getattr(function, "__module__", None) or ""):
+        # A built-in property calls the user's specification or sequential object.
+        modules = (
+            str(frame.f_globals.get("__name__")) for frame, _ in walk_tb(error.__traceback__)
+        )
+        outside = [f for f, module in zip(frames, modules, strict=True) if not is_engine(module)]
+        own = [f for f in outside if f.filename == outside[0].filename] or own
     if not own:
         # The call failed on its arguments, before entering the function.
         return misused(function, f"cannot be called: {error}", name)

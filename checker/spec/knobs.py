@@ -11,6 +11,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin, get_typ
 import attrs
 
 from splitbrain.errors import ModelError, UsageError, did_you_mean
+from splitbrain.spec.locations import class_location
 from splitbrain.spec.protocol import BODY, BOUND, SETTING, AtLeast, Protocol
 
 
@@ -80,7 +81,7 @@ def _knobs_of(protocol: type[Protocol]) -> tuple[Knob, ...]:
         hints = get_type_hints(protocol, include_extras=True)
     except NameError as error:
         raise ModelError(
-            f"{inspect.getfile(protocol)}: cannot resolve the type of a parameter: {error}"
+            f"{class_location(protocol)}: cannot resolve the type of a parameter: {error}"
         ) from error
     # A model that overrides `nodes` usually omits `AtLeast`.
     least = {"nodes": 1}
@@ -115,10 +116,10 @@ def check_overrides(protocol: type[Protocol]) -> None:
                 break
             value = vars(cls).get(BODY, vars(cls)).get(field.name, field.default)
             if value != field.default and type(value) is not MemberDescriptorType:
-                file = getattr(inspect.getmodule(cls), "__file__", cls.__module__)
+                location = class_location(cls, field.name)
                 kind = getattr(field.type, "__name__", "...").replace("Annotated", "int")
                 raise ModelError(
-                    f"{file}: {cls.__name__}.{field.name} does not override the parameter, so the"
+                    f"{location}: {cls.__name__}.{field.name} does not override the parameter, so the"
                     f" check would use {field.default!r}: decorate {cls.__name__} with @frozen and"
                     f" annotate every parameter in it, as in `{field.name}: {kind} = ...`"
                 )

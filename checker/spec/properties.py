@@ -186,7 +186,11 @@ def make_property(
     words, others = _words_of(function)
     if "action" in words and kind != "step":
         raise ModelError(f"property {name} takes an action: only a @step property has one")
-    blind = bool(words) and others == len(folds) and kind != "step"
+    blind = bool(words) and len(others) == len(folds) and kind != "step"
+    if blind and "views" in others and all(fold.name != "views" for fold in folds):
+        raise ModelError(
+            f"property {name} would get a history as `views`: add a parameter for each of its folds"
+        )
     views = [] if blind else ["before", "after"] if kind == "step" else ["views"]
     fields = declared_fields(fields)
     _check_locality(name, kind, over, fields, words)
@@ -194,6 +198,7 @@ def make_property(
         views = ["view"] if over == "process" else ["first view", "second view"]
     taken = [*views, *(fold.name for fold in folds), *words]
     check_signature(function, f"property {name}", ", ".join(taken))
+    _check_named_arguments(f"property {name}", others, taken)
     doc = " ".join((getdoc(function) or untitled).split())
     if not doc:
         raise ModelError(
@@ -238,16 +243,26 @@ def _check_locality(
         )
 
 
-def _words_of(function: Callable[..., Any]) -> tuple[tuple[Word, ...], int]:
-    """The trailing optional arguments of a property, and the number of parameters before them."""
+def _words_of(function: Callable[..., Any]) -> tuple[tuple[Word, ...], list[str]]:
+    """The trailing optional arguments of a property, and the parameters before them."""
     try:
         names = list(signatures.signature(function).parameters)
     except (TypeError, ValueError):
-        return (), 0
+        return (), []
     words: list[Word] = []
     while names and names[-1] in get_args(Word):
         words.insert(0, names.pop())  # type: ignore[arg-type]
-    return tuple(words), len(names)
+    return tuple(words), names
+
+
+def _check_named_arguments(subject: str, leading: list[str], taken: list[str]) -> None:
+    """Raise ModelError if a parameter would not get the value that its name stands for.
+
+    leading: the parameters before the optional arguments. taken: the arguments of a call.
+    """
+    for name in leading[len(taken) :]:
+        if name in get_args(Word):
+            raise ModelError(f"{subject} would never get `{name}`: make it the last parameter")
 
 
 def with_parentheses(decorator: Callable[P, T]) -> Callable[P, T]:
@@ -401,7 +416,9 @@ def _bound(method: Callable[..., bool], name: str) -> Property:
             f"the bound {name} asks for an action: a bound applies to states, not steps"
         )
     blind = bool(words) and not others
-    check_signature(method, f"the bound {name}", ", ".join([*([] if blind else ["views"]), *words]))
+    taken: list[str] = [*words] if blind else ["views", *words]
+    check_signature(method, f"the bound {name}", ", ".join(taken))
+    _check_named_arguments(f"the bound {name}", others, taken)
     about = " ".join((getdoc(method) or "").split())
     return Property(method.__name__, "invariant", method, about, "", words=words, blind=blind)
 

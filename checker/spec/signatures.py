@@ -6,6 +6,7 @@ from typing import Any
 
 from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.spec.components import components
+from splitbrain.spec.locations import class_location
 from splitbrain.spec.protocol import Kind, Protocol, handlers
 from splitbrain.spec.roles import method_of
 
@@ -27,6 +28,8 @@ TAKEN: dict[Kind, str] = {
     "poll": "s, replies",
     "meet": "s, t",
 }
+#: A parameter with a default receives the sender of a message only under these names.
+SENDER_NAMES = {"src", "sender"}
 #: The methods that a model may override.
 METHODS = {
     "initial": "id",
@@ -49,6 +52,8 @@ def check_signatures(protocol: type[Protocol]) -> None:
             taken = ", ".join([TAKEN[handler.kind], *shares])
             known = [component.name for component in components(protocol)]
             _check_method(protocol, handler.name, taken, known)
+            if handler.kind == "deliver":
+                _check_sender(protocol, handler.name)
             names = [*inspect.signature(method).parameters]
             if shares and names[-len(shares) :] != shares:
                 raise ModelError(
@@ -76,6 +81,20 @@ def check_signatures(protocol: type[Protocol]) -> None:
         _check_method(protocol, name, taken)
 
 
+def _check_sender(protocol: type[Protocol], name: str) -> None:
+    """Raise ModelError if the sender of a message would replace the default of another parameter."""
+    method = method_of(protocol, name)
+    parameters = [*inspect.signature(method).parameters.values()]
+    if len(parameters) < 3:
+        return  # The handler takes *args.
+    receiver = parameters[2]
+    if receiver.default is not receiver.empty and receiver.name not in SENDER_NAMES:
+        raise ModelError(
+            f"{_place(method)}{protocol.__name__}.{name} would get the sender as `{receiver.name}`:"
+            " name that parameter `src`, or remove it"
+        )
+
+
 def takes_model(guard: Callable[..., Any]) -> bool:
     """Whether a guard is written (self, s) instead of (s)."""
     try:
@@ -87,13 +106,14 @@ def takes_model(guard: Callable[..., Any]) -> bool:
 
 def takes_sender(method: Callable[..., Any], shares: int = 0, bound: bool = True) -> bool:
     """Whether a message handler takes `src`. shares: the number of its shared components."""
+    leading = ["s", "msg"] if bound else ["self", "s", "msg"]
     if shares:
-        return len(inspect.signature(method).parameters) > 2 + shares + (not bound)
+        return len(inspect.signature(method).parameters) > len(leading) + shares
     try:
-        inspect.signature(method).bind(*["self", "s", "msg"][bound:])
+        inspect.signature(method).bind(*leading)
     except TypeError:
         return True
-    return not {"src", "sender"}.isdisjoint(inspect.signature(method).parameters)
+    return not SENDER_NAMES.isdisjoint(inspect.signature(method).parameters)
 
 
 def _place(function: Callable[..., Any]) -> str:
@@ -107,10 +127,9 @@ def _check_method(
 ) -> None:
     method = method_of(protocol, name)
     if not callable(method):
-        file, (_, line) = inspect.getfile(protocol), inspect.getsourcelines(protocol)
         raise ModelError(
-            f"{file}:{line}: {protocol.__name__}.{name} is {method!r}: write a method of (self"
-            f"{', ' if taken else ''}{taken})"
+            f"{class_location(protocol, name)}: {protocol.__name__}.{name} is {method!r}: write a"
+            f" method of (self{', ' if taken else ''}{taken})"
         )
     check_signature(method, f"{protocol.__name__}.{name}", taken, known)
 
@@ -136,6 +155,14 @@ def check_signature(
         raise ModelError(
             f"{where}{name} takes {signature}, but is called with ({taken}){hint}"
         ) from error
+    for receiver, argument in given.items():
+        parameter = signature.parameters[receiver]
+        is_displaced = argument != receiver and argument in signature.parameters
+        if is_displaced and parameter.default is not parameter.empty:
+            raise ModelError(
+                f"{where}{name} takes {signature}, but is called with ({taken}), so `{receiver}`"
+                f" would get the value of `{argument}`: remove `{receiver}`"
+            )
     # A single mismatch may be an abbreviation.
     if len([name for name in names if given.get(name, name) != name]) > 1:
         raise ModelError(

@@ -264,7 +264,7 @@ def test_a_property_with_a_wrong_signature_is_named_with_its_line_once(
 def test_a_model_that_is_no_text_is_named(command: Command, tmp_path: Path) -> None:
     (tmp_path / "wide.py").write_text("x = 1", "utf-16")
     assert command("check", tmp_path / "wide.py") == 75
-    assert f"error: {tmp_path / 'wide.py'}: " in command.err
+    assert f"error: {tmp_path / 'wide.py'}:1: " in command.err
     assert "source code string cannot contain null bytes" in command.err
 
 

@@ -168,7 +168,7 @@ def test_a_file_may_import_what_stands_beside_it(tmp_path: Path) -> None:
 def test_a_knob_of_an_unknown_type_is_an_error_of_the_model(tmp_path: Path) -> None:
     name = write_model(tmp_path, ("rounds: int = 1", 'rounds: "Nonsense" = 1'))
     with pytest.raises(
-        ModelError, match=r"ring.py: cannot resolve the type of a parameter: .*Nonsense"
+        ModelError, match=r"ring.py:[0-9]+: cannot resolve the type of a parameter: .*Nonsense"
     ):
         find(name).knobs()
 

@@ -112,7 +112,8 @@ def test_a_function_that_cannot_be_called_is_told_when_the_model_is_loaded(
     assert command("show", ring) == 75
     assert message in command.err
     lines = (tmp_path / "ring.py").read_text().splitlines()
-    near = [at for at, line in enumerate(lines, 1) if wrong in line or "class Ring" in line]
+    first = wrong.partition("\n")[0]
+    near = [at for at, line in enumerate(lines, 1) if first in line or "class Ring" in line]
     # A decorator counts as the first line of its method, and of its class.
     places = [f"{tmp_path / 'ring.py'}:{at - above}: " for at in near for above in (0, 1)]
     assert any(place in command.err for place in places)
