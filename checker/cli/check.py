@@ -174,7 +174,9 @@ def check_command(
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr):
         selected, search = (
-            _continued(start, options) if start else (choose(**options, request=request), check)
+            _continued(start, options, request)
+            if start
+            else (choose(**options, request=request), check)
         )
     plan = (
         attrs.evolve(selected.plan, request=request)
@@ -224,12 +226,20 @@ def check_command(
     return code
 
 
-def _continued(file: str, options: dict[str, Any]) -> tuple[Selection, Callable[..., Report]]:
+def _continued(
+    file: str, options: dict[str, Any], request: SearchRequest
+) -> tuple[Selection, Callable[..., Report]]:
     """The selection of a stored run, and the search from its end."""
     from splitbrain.cli.stored_run import stored_run
     from splitbrain.runs.continuation import check_from
+    from splitbrain.spec.recovery import RECOVERS
 
     selected, simulation = stored_run(file, **options)
+    plan = selected.plan
+    if request.search == "hunt" and plan.subject.recovery and not options["properties"]:
+        # The stored run sets the scope, so the hunt has not added its default property.
+        plan = attrs.evolve(plan, properties=(*plan.properties, RECOVERS))
+        selected = selected._replace(plan=plan)
     return selected, partial(check_from, simulation.run)
 
 

@@ -154,9 +154,12 @@ def walk_again(system: System, prop: Property, run: Run) -> None:
                 f" {prop.name} was found, but step {number} ({action and action.name}) did not"
                 " occur on replay"
             )
-        decided = (
-            monitor.on_step(before, state, action) if number else monitor.on_start(state)
-        ) + monitor.on_state(state)
+        if number:
+            decided = monitor.on_step(before, state, action)
+        elif len(system.from_start(run[:1])) == 1:
+            # With --from, the run begins at the end of a stored run, which is no initial state.
+            decided = monitor.on_start(state)
+        decided += monitor.on_state(state)
         before = state
     if prop.is_liveness or prop.kind == "recovery":
         return  # The caller tests the whole lasso, or the phase.

@@ -2,16 +2,17 @@
 
 import inspect
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Set
+from collections.abc import Callable, Iterable, Mapping
 from functools import wraps
 from typing import Any
 
 import attrs
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.factories import make_specification, model_parameter
 from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.signatures import check_signature
-from splitbrain.spec.values import Id
+from splitbrain.spec.state_text import change_text, hidden_difference, state_text
 
 #: The most alternatives that a violation lists.
 MOST_LISTED = 8
@@ -34,8 +35,8 @@ class Refinement(Property):
     def spec_for(self, model: Any) -> Any:
         """The specification with the parameters of a model. Raises ModelError."""
         spec = self.spec
-        if isinstance(spec, type) or not hasattr(spec, "initial"):
-            spec = spec(model) if inspect.signature(spec).parameters else spec()
+        if _is_factory(spec):
+            spec = make_specification(spec, model)
         _check_methods(spec)
         return spec
 
@@ -46,8 +47,9 @@ def refines(
     """The property that a model refines a specification. Its default name is `refines_SPEC`.
 
     spec: an object with `initial()`, which yields states, and either `steps(state)`, which yields
-    (action, next state), or `allows(old, new)`. A class or function is called with the model to
-    make one. mapping: (views, *histories) -> a state. A last parameter `spec` gets the specification.
+    (action, next state), or `allows(old, new)`. A class or function is called to make one. It gets
+    the model in its only required parameter, or in `model=None`; other parameters keep their defaults.
+    mapping: (views, *histories) -> a state. A last parameter `spec` gets the specification.
     """
     folds, title = tuple(folds), getattr(spec, "__name__", type(spec).__name__)
     name = name or f"refines_{re.sub('(?<=[a-z])(?=[A-Z])', '_', title).lower()}"
@@ -59,27 +61,30 @@ def refines(
         )
     if isinstance(spec, type) or not callable(spec):
         _check_methods(spec)
+    if _is_factory(spec):
+        model_parameter(spec)
     takes_spec = [*inspect.signature(mapping).parameters][-1:] == ["spec"]
-    taken = ["views", *(fold.name for fold in folds), *["spec"] * takes_spec]
+    taken = ["views", *(fold.name for fold in folds)]
+    if takes_spec:
+        taken.append("spec")
     check_signature(mapping, f"the mapping of {name}", ", ".join(taken))
 
     @wraps(mapping)
     def judge(
         before: Any, after: Any, *seen: Any, spec: Any, on_action: Callable[[str], object] = len
     ) -> Any:
-        extra, title = [spec] * takes_spec, type(spec).__name__
+        extra = [spec] if takes_spec else []
+        title = type(spec).__name__
         new = mapping(after, *seen[len(folds) :], *extra)
         if before is None:
-            return any(new == state for state in spec.initial()) or (
-                f"{title} cannot start in {_text(new)}, only in {_some(map(_text, spec.initial()))}"
-            )
+            return _judge_initial(spec, new)
         if (old := mapping(before, *seen[: len(folds)], *extra)) == new:
             return True
         action, why = _action(spec, old, new)
         if old != mapping(before, *seen[: len(folds)], *extra):
             raise ValueError(f"{title} has modified a state: it must return a changed copy")
         if action is None:
-            return f"{title} rejects the change {_change(old, new)}{why and f'; {why}'}"
+            return _joined(f"{title} rejects the change {change_text(old, new)}", why)
         on_action(action)
         return True
 
@@ -88,6 +93,22 @@ def refines(
     return Refinement(
         name, "step", judge, sentence, "Abadi and Lamport 1991", folds=folds, spec=spec
     )
+
+
+def _is_factory(spec: Any) -> bool:
+    return isinstance(spec, type) or not hasattr(spec, "initial")
+
+
+def _judge_initial(spec: Any, mapped: Any) -> bool | str:
+    states = spec.initial()
+    if isinstance(states, Mapping | str):
+        # Iteration would take its keys or characters for states.
+        raise TypeError(f"initial returned {states!r}: yield each state, or return a list of them")
+    if any(mapped == state for state in states):
+        return True
+    allowed = _some(map(state_text, spec.initial()))
+    reason = f"{type(spec).__name__} cannot start in {state_text(mapped)}, only in {allowed}"
+    return _joined(reason, hidden_difference(mapped, spec.initial()))
 
 
 def _check_methods(spec: Any) -> None:
@@ -106,7 +127,7 @@ def _action(spec: Any, old: Any, new: Any) -> tuple[str | None, str]:
                 f"allows returned {result!r}: return True, False or the rule that is broken"
             )
         rule = result or " ".join((spec.allows.__doc__ or "").split())
-        return (_change(old, new), "") if result is True else (None, str(rule))
+        return (change_text(old, new), "") if result is True else (None, str(rule))
     steps = [*spec.steps(old)]
     if not all(
         type(step) is tuple and len(step) == 2 and isinstance(step[0], str) for step in steps
@@ -116,46 +137,19 @@ def _action(spec: Any, old: Any, new: Any) -> tuple[str | None, str]:
         )
     if actions := [action for action, state in steps if state == new]:
         return min(actions), ""
-    return None, f"it allows {_some(action for action, _ in steps) or 'no step'}"
+    allowed = _some(action for action, _ in steps) or "no step"
+    return None, _joined(
+        f"it allows {allowed}", hidden_difference(new, (state for _, state in steps))
+    )
 
 
 def _some(texts: Iterable[str]) -> str:
     every = sorted({*texts})
-    more = [f"{len(every) - MOST_LISTED} more"] * (len(every) > MOST_LISTED)
-    return " | ".join(every[:MOST_LISTED] + more)
+    listed = every[:MOST_LISTED]
+    if len(every) > MOST_LISTED:
+        listed.append(f"{len(every) - MOST_LISTED} more")
+    return " | ".join(listed)
 
 
-def _change(old: Any, new: Any) -> str:
-    return ", ".join(_differences(old, new, ""))
-
-
-def _differences(old: Any, new: Any, path: str) -> Iterator[str]:
-    before, after = _parts(old), _parts(new)
-    if before and type(old) is type(new) and before.keys() == after.keys():
-        for name in (name for name in before if before[name] != after[name]):
-            yield from _differences(before[name], after[name], f"{path}{name} ")
-    elif isinstance(old, Set) and isinstance(new, Set):
-        signed = ("-", old - new), ("+", new - old)
-        yield path + " ".join(
-            sign + text for sign, items in signed for text in sorted(map(_text, items))
-        )
-    else:
-        yield f"{path}{_text(old)} → {_text(new)}"
-
-
-def _parts(value: Any) -> Mapping[Any, Any]:
-    if isinstance(value, Id):
-        return {}
-    if attrs.has(type(value)):
-        return attrs.asdict(value, recurse=False)
-    if hasattr(value, "_fields"):
-        return dict(zip(value._fields, value, strict=True))
-    return value if isinstance(value, Mapping) else {}
-
-
-def _text(value: Any) -> str:
-    if parts := _parts(value):
-        return f"({', '.join(f'{name} {_text(part)}' for name, part in parts.items())})"
-    if isinstance(value, Set):
-        return f"{{{', '.join(sorted(map(_text, value)))}}}"
-    return f"({', '.join(map(_text, value))})" if type(value) in (tuple, list) else str(value)
+def _joined(*clauses: str) -> str:
+    return "; ".join(filter(None, clauses))

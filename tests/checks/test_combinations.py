@@ -49,12 +49,83 @@ class Lamp(Implementation):
     def view(self):
         return LeaderView(id=self.id, leads=self.on, term=1)
 '''
+#: The first step leaves the initial state of the specification, and the second violates it.
+PERMITS = """
+from attrs import frozen
+from splitbrain import Id, Outcome, Protocol, refines, timeout
+
+@frozen
+class Node:
+    id: Id
+    permits: int = 0
+
+class Mutex:
+    def initial(self):
+        yield 0
+
+    def allows(self, old, new):
+        return new <= 1
+
+@frozen
+class Permits(Protocol):
+    properties = (refines(Mutex, lambda views: sum(view.permits for view in views)),)
+
+    def initial(self, id):
+        return Node(id)
+
+    def symmetric(self):
+        return (self.processes(),)
+
+    @timeout()
+    def take(self, s):
+        return Outcome(Node(s.id, 1))
+"""
+#: Each node has its own log, so appends at two nodes are not linearizable.
+LOCAL_LOGS = """
+from splitbrain import Budget, Environment, Implementation, request
+from splitbrain.properties.objects import Log
+from splitbrain.properties.views.leaders import LeaderView
+
+class LocalLogs(Implementation):
+    clients = Log()
+    environment = Environment(budget=Budget(requests=2))
+
+    def __init__(self, id, peers, disk, send):
+        self.length = 0
+
+    @request()
+    def append(self, operation):
+        self.length += 1
+        self.answer(operation["id"], self.length)
+
+    def receive(self, src, message):
+        pass
+
+    def view(self):
+        return LeaderView(id=self.id)
+"""
+#: Both lamps lead, so they never agree on a leader.
+STUCK_LAMP = f"""from splitbrain import Recovery{LAMP}
+    properties = (terms_never_fall,)
+    recovery = Recovery(periodic="switch", rounds=15)
+"""
+SOURCES = {
+    "implementation": LAMP,
+    "refinement": PERMITS,
+    "clients": LOCAL_LOGS,
+    "recovery": STUCK_LAMP,
+}
+#: In these models, the result of a hunt does not depend on its strategies.
+HUNTED = ("refinement", "clients", "recovery")
 #: Each model with a recoverability or liveness property, or else another one.
 MODELS = {
     "raft-election": "a_leader_is_eventually_elected",
     "paxos": "learners_agree",
     "two-phase-commit": "everybody_can_decide",
     "implementation": "leads",
+    "refinement": "refines_mutex",
+    "clients": "linearizable",
+    "recovery": "recovers",
 }
 #: The option of each feature, and its argument of `check()`; None if there is none.
 FEATURES = {
@@ -63,6 +134,7 @@ FEATURES = {
     "reduce": (("--reduce",), {"reduce": True}),
     "dfs": (("--search", "dfs"), {"search": "dfs"}),
     "random": (("--search", "random"), {"search": "random"}),
+    "hunt": (("--search", "hunt", "--walks", 30), {"search": "hunt", "walks": 30}),
     "reference": (("--engine", "reference"), {"engine": "reference"}),
     "table": (("--engine", "table"), {"engine": "table"}),
     "depth": (("--depth", 5), {"depth": 5}),
@@ -108,16 +180,21 @@ def through_the_function(model, arguments):
     return summary(report.exit_code, [r.verdict for r in report.results], searches, report.dropped)
 
 
+def features_of(name):
+    return [feature for feature in FEATURES if feature != "hunt" or name in HUNTED]
+
+
 @pytest.mark.sampled(1, extended=11)
-@pytest.mark.parametrize("first", [*FEATURES][:-1])
-@pytest.mark.parametrize("name", MODELS)
+@pytest.mark.parametrize(
+    ("name", "first"), [(name, first) for name in MODELS for first in features_of(name)[:-1]]
+)
 def test_each_pair_gives_the_recorded_result(command, tmp_path, monkeypatch, name, first):
     monkeypatch.setattr(long_search, "find_spec", lambda name: True)
     monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 20)
     model, folders, found = name, count(), []
-    if name == "implementation":
-        (tmp_path / "lamp.py").write_text(LAMP)
-        model = str(tmp_path / "lamp.py")
+    if name in SOURCES:
+        (tmp_path / "subject.py").write_text(SOURCES[name])
+        model = str(tmp_path / "subject.py")
     assert (
         command("simulate", model, "--nodes", 2, "--steps", 1, "--out", tmp_path / "start.trace")
         == 0
@@ -128,7 +205,8 @@ def test_each_pair_gives_the_recorded_result(command, tmp_path, monkeypatch, nam
         monkeypatch.chdir(folder)
         return run(*args)
 
-    for second in [*FEATURES][[*FEATURES].index(first) + (first != "plain") :]:
+    features = features_of(name)
+    for second in features[features.index(first) :]:
         (words, arguments), (more_words, more) = FEATURES[first], FEATURES[second]
         if words and words[:1] == more_words[:1]:
             continue

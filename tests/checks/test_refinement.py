@@ -12,6 +12,8 @@ from splitbrain.errors import ModelError
 from splitbrain.loading.registry import find
 from splitbrain.models.paxos import bugs
 from splitbrain.models.paxos.model import Paxos
+from splitbrain.spec.state_text import hidden_difference
+from splitbrain.traces.render import render
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 TWO_PHASE = str(EXAMPLES / "transaction_commit.py")
@@ -185,3 +187,100 @@ def test_a_specification_with_invalid_results_never_holds(rule):
         properties = (refines(spec, lambda views: views[0].value),)
 
     assert check(Model()).report.exit_code == 75
+
+
+class Semaphore:
+    def __init__(self, permits=2):
+        self.permits = permits
+
+    def initial(self):
+        yield 0
+
+    def steps(self, taken):
+        if taken != self.permits:
+            yield "take", taken + 1
+
+
+def taken(views):
+    return sum(view.value for view in views)
+
+
+def greedy(spec, mapping=taken):
+    """Each of three nodes takes a permit."""
+
+    @frozen
+    class Greedy(Protocol):
+        properties = (refines(spec, mapping, name="refined"),)
+
+        def initial(self, id):
+            return Cell(id)
+
+        @timeout()
+        def take(self, s):
+            return Outcome(evolve(s, value=1))
+
+    return Greedy()
+
+
+@pytest.mark.parametrize(
+    ("spec", "exit_code"),
+    [
+        (Semaphore, 12),
+        (lambda lax=False: Semaphore(3 if lax else 2), 12),
+        (lambda model="strict": Semaphore(2 if model == "strict" else 3), 12),
+        (lambda m: Semaphore(m.nodes), 0),
+        (lambda m: Semaphore(evolve(m, nodes=2).nodes), 12),
+        (lambda *args: Semaphore(args[0].nodes), 0),
+        (lambda model=None: Semaphore(model.nodes if model else 2), 0),
+        (lambda spare=1, *, model: Semaphore(model.nodes - spare), 12),
+        (lambda permits: Semaphore(permits=permits), 75),
+    ],
+)
+def test_the_model_never_stands_in_for_another_argument(spec, exit_code):
+    assert check(greedy(spec)).report.exit_code == exit_code
+
+
+@pytest.mark.parametrize(
+    ("spec", "mapping", "error"),
+    [
+        (lambda lax: Semaphore(3 if lax else 2), taken, "got the model as `lax`"),
+        (lambda limit=None: 0, taken, "unclear whether"),
+        (lambda model, permits: 0, taken, "needs model and permits"),
+        (Semaphore, lambda views, lax=False, spec=None: 0, "`lax` would get the value of `spec`"),
+    ],
+)
+def test_an_ambiguous_call_is_refused(spec, mapping, error):
+    with pytest.raises(ModelError, match=error):
+        check(greedy(spec, mapping))
+
+
+@pytest.mark.parametrize(
+    ("mapping", "text"),
+    [
+        (lambda views: str(taken(views)), "returns str('0'), and the specification has int(0)"),
+        (
+            lambda views: "1" if taken(views) else 0,
+            "returns str('1'), and the specification has int(1)",
+        ),
+        (lambda views: "0" if taken(views) else 0, "int(0) → str('0')"),
+    ],
+)
+def test_states_that_print_alike_show_their_types(mapping, text):
+    assert text in check(greedy(Semaphore, mapping)).traces["refined"].reason
+
+
+def test_a_hidden_difference_is_found_in_keys_and_containers():
+    assert "Id(n1)" in hidden_difference({Id("n", 1): 0, "x": 1}, [{"x": 1, "n1": 0}])
+    assert "list(int(1))" in hidden_difference([1], [(1,)])
+    assert not hidden_difference((1, 2), [(2, 1)])
+
+
+@pytest.mark.parametrize("search", ["bfs", "dfs", "random", "hunt"])
+def test_a_search_from_a_run_finds_a_violation(search, command, tmp_path):
+    simulation = Simulation(find(TWO_PHASE).protocol(missing=1))
+    simulation.timeout("rm1", "prepare")
+    render(simulation.trace(), tmp_path / "start.trace")
+    files = "--from", tmp_path / "start.trace", "--out", tmp_path / "found.trace"
+    assert command("check", TWO_PHASE, "--search", search, *files) == 12
+    assert "rejects the change" in command.out
+    assert command("replay", tmp_path / "found.trace", "--model", TWO_PHASE) == 0
