@@ -89,6 +89,8 @@ class Conflict:
         self._named = [named[word] for word in prop.words]
         self._function = Monitor(system, (), system.folds).function_of(prop)
         self._read: set[str] = set()
+        #: The changes that `needed_changes` has found to give the result by themselves.
+        self._sufficient: list[Change] = []
         self._final_histories = [state.history[system.folds.index(fold)] for fold in prop.folds]
         watched = {id(v): _EditedView(v, {}, self._read) for views in self.views for v in views}
         self._result = self._evaluate([[watched[id(v)] for v in views] for views in self.views])
@@ -131,6 +133,7 @@ class Conflict:
                 fewer = kept[:start] + kept[start + size :]
                 if self._result_of(fewer) == self._result:
                     kept = fewer
+        self._sufficient = kept
         # Some changes only supply a number for the explanation.
         needed = [
             change
@@ -139,16 +142,53 @@ class Conflict:
         ]
         return (needed or kept) if self._left > 0 else []
 
-    def repairs(self, views: Sequence[int]) -> Iterator[tuple[Cell, Any]]:
-        """Each final cell of these views that can reverse the result, with the value that does."""
-        for cell in self.cells if self._decides(self._result) else ():
+    def repairs(self, views: Sequence[int]) -> Iterator[Cell]:
+        """Each final cell of these views in which another value can reverse the result."""
+        if not self._decides(self._result):
+            return
+        for cell in self.cells:
             if cell[0] not in views or (cell[1] in STATUS_FIELDS and self.value(self.last, cell)):
                 continue
             for value in self._other_values(cell):
-                result = self._result_with(cell, value)
-                if result is not None and not self._decides(result):
-                    yield cell, value
+                if self._reverses(self._result_with(cell, value)):
+                    yield cell
                     break
+
+    def deciding_entry(self, cell: Cell) -> int | None:
+        """The index at which a final log must change to reverse the result; None if none is found.
+
+        As much of the log as possible is kept, and the rest is taken from another log.
+        """
+        log = self.value(self.last, cell) or ()
+        peers = [self.value(self.last, peer) for peer in self.cells if peer[1] == cell[1]]
+        replaced = []
+        removed = []
+        for other in dict.fromkeys([*peers, *self._other_values(cell), self.value(0, cell), ()]):
+            if other is None:
+                continue
+            for index in range(len(log), -1, -1):
+                is_same = log[index : index + 1] == other[index : index + 1]
+                if not is_same and self._is_repair(cell, log[:index] + other[index:]):
+                    if index < len(other):
+                        replaced.append(index)
+                    else:
+                        removed.append(index)
+                    break
+        # Removing an entry on which the logs agree can also end a conflict, as for Log Matching.
+        return min(replaced or removed, default=None)
+
+    def _is_repair(self, cell: Cell, value: Any) -> bool:
+        if self._reverses(self._result_with(cell, value)):
+            return True
+        # A third process or a history may keep up the conflict, so try again without other changes.
+        own = [change for change in self._sufficient if change.cell == cell]
+        if not own or not same(own[-1].value, self.value(self.last, cell)):
+            return False
+        edited = [c._replace(value=value) if c is own[-1] else c for c in self._sufficient]
+        return self._reverses(self._result_of(edited))
+
+    def _reverses(self, result: bool | str | None) -> bool:
+        return result is not None and not self._decides(result)
 
     def _other_values(self, cell: Cell) -> list[Any]:
         """The latest values of this field in any process."""

@@ -1,6 +1,6 @@
 """Derives the final table and the decisive steps of a run, for its diagram."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import suppress
 from time import monotonic
 from typing import Any
@@ -70,13 +70,11 @@ def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Ex
     ]
     latest = {change.cell: change for change in conflict.changes}
     needed = conflict.needed_changes()
-    # Each marked cell, with a value that would not be in conflict.
-    marked = {c.cell: conflict.value(c.step - 1, c.cell) for c in needed if latest[c.cell] is c}
+    marked = {change.cell for change in needed if latest[change.cell] is change}
     named = culprits(conflict.reason, lanes) or lanes
     acting = {c.cell[0] for c in conflict.changes if c.step == conflict.last}
-    marked |= conflict.repairs(
-        [at for at, lane in enumerate(lanes) if lane in named or at in acting]
-    )
+    suspects = [index for index, lane in enumerate(lanes) if lane in named or index in acting]
+    marked.update(conflict.repairs(suspects))
     earlier = [change for change in needed if latest[change.cell] is not change]
     decisive = sorted([*earlier, *(latest[cell] for cell in marked if cell in latest)])
     table = _Table(conflict, marked, earlier)
@@ -94,7 +92,7 @@ class _Table:
     """earlier: the decisive changes whose values were overwritten since."""
 
     conflict: Conflict
-    marked: Mapping[Cell, Any]
+    marked: set[Cell]
     earlier: list[Change]
 
     def is_informative(self, name: str) -> bool:
@@ -127,11 +125,10 @@ class _Table:
 
     def _entries(self, name: str, cells: list[Cell]) -> Iterator[TableRow]:
         logs = {cell: self.conflict.value(self.conflict.last, cell) or () for cell in cells}
-        conflicts = {
-            cell: _first_difference(log, self.marked[cell] or ())
-            for cell, log in logs.items()
-            if cell in self.marked
+        deciding = {
+            cell: self.conflict.deciding_entry(cell) for cell in cells if cell in self.marked
         }
+        conflicts = {cell: index for cell, index in deciding.items() if index is not None}
         size = max(*map(len, logs.values()), *(at + 1 for at in conflicts.values()), 0)
         start = max(0, min([size - MOST_ENTRIES, *(at - 1 for at in conflicts.values())]))
         for at in sorted({*range(size)[start : start + MOST_ENTRIES], *conflicts.values()}):
@@ -194,8 +191,3 @@ def _plain(value: Any) -> Any:
     except TypeError:
         # A computed attribute of a view may have any type.
         return str(value)
-
-
-def _first_difference(one: tuple[Any, ...], other: tuple[Any, ...]) -> int:
-    pairs = enumerate(zip(one, other, strict=False))
-    return next((at for at, (a, b) in pairs if a != b), min(len(one), len(other)))

@@ -1,5 +1,8 @@
 """The final table and the decisive steps are derived from the run, for any model."""
 
+from itertools import permutations
+from random import Random
+
 import pytest
 from attrs import evolve, frozen
 
@@ -129,3 +132,63 @@ def test_a_property_that_fails_on_edited_views_keeps_its_counterexample(hangs, m
     monkeypatch.setattr(explanation, "SECONDS", 0.05)
     trace = with_idle_crash(picky)
     assert not table(trace) and "picky is violated" in to_html(trace)
+
+
+@frozen
+class Replica:
+    id: sb.Id
+    log: tuple = ()
+
+
+def differing(one, other):
+    return [index for index in range(min(len(one), len(other))) if one[index] != other[index]]
+
+
+def differing_before_a_match(one, other):
+    equal = [index for index in range(min(len(one), len(other))) if one[index] == other[index]]
+    return [index for index in differing(one, other) if index < max(equal, default=0)]
+
+
+def differing_after_the_second(one, other):
+    return [index for index in differing(one, other) if index >= 2]
+
+
+@pytest.mark.parametrize("rule", [differing, differing_before_a_match, differing_after_the_second])
+def test_only_conflicting_entries_of_random_logs_are_marked(rule):
+    """A rule lists the indexes at which two logs conflict."""
+
+    @sb.invariant(over="pair")
+    def logs_agree(one, other):
+        """No entries conflict."""
+        return not rule(one.log, other.log)
+
+    @frozen
+    class Logs(sb.Protocol):
+        seed: int = 0
+        properties = (logs_agree,)
+
+        def initial(self, id):
+            return Replica(id)
+
+        @sb.timeout()
+        def append(self, s):
+            random = Random(f"{self.seed} {s}")
+            entries = random.choices("aaaaaabc", k=random.randint(1, 3))
+            return sb.Outcome(evolve(s, log=(*s.log, *entries)))
+
+    for seed in range(40):
+        random = Random(seed)
+        simulation = sb.Simulation(Logs(nodes=4, seed=seed))
+        while not simulation.violations:
+            simulation.step(random.choice(simulation.enabled()))
+        logs = [view.log for view in simulation.system.views(simulation.state)]
+        conflicts = {
+            (a, index) for a, b in permutations(range(4), 2) for index in rule(logs[a], logs[b])
+        }
+        marked = {
+            (column, int(row.name.split()[2]) - 1)
+            for row in simulation.trace().explanation.rows
+            for column, cell in enumerate(row.cells)
+            if cell.marked
+        }
+        assert len(marked) >= 2 and marked <= conflicts, (seed, logs)
