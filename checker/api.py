@@ -12,6 +12,7 @@ from splitbrain.checks.check import Report, check
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
 from splitbrain.errors import UsageError
+from splitbrain.host.signals import deferring_termination
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import record
 from splitbrain.search.api import ENDLESS, WALKS, Limits, Search
@@ -168,7 +169,9 @@ def check_model(
     found = Model(f"{file}:{cls.__name__}", cls)
     plan = requested_plan(found, model, request, world, properties, all_properties)
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
-    return CheckReport(check(with_storage(plan, _directory("spill", spill), cluster, *folders)))
+    plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
+    with deferring_termination():
+        return CheckReport(check(plan))
 
 
 def _directory(name: str, value: str | Path | None) -> Path | None:

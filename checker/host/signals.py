@@ -20,6 +20,8 @@ _CLOCKS = {
 }
 #: The seconds between two readings of the clock by that thread.
 _POLL = 0.05
+#: For each active `deferring_termination`, the signals that `on_interrupt` has handled.
+_deferred: list[list[int]] = []
 
 
 @contextmanager
@@ -39,12 +41,37 @@ def on_interrupt(handler: Handler) -> Iterator[None]:
     # The action under which a signal is left alone: a pool's worker leaves Ctrl-C to its parent, and
     # nohup ignores SIGHUP.
     unless = {"SIGINT": signal.SIG_DFL, "SIGHUP": signal.SIG_IGN, "SIGTERM": ..., "SIGBREAK": ...}
+
+    def handle(number: int, frame: FrameType | None) -> None:
+        if _deferred and number != signal.SIGINT:
+            _deferred[-1].append(number)
+        handler(frame)
+
     with ExitStack() as stack:
-        for name, action in unless.items() if current_thread() is main_thread() else ():
-            number = getattr(signal, name, None)
-            if number and signal.getsignal(number) is not action:
-                stack.enter_context(handling(number, lambda _, frame: handler(frame)))
+        if current_thread() is main_thread():
+            for name, action in unless.items():
+                number = getattr(signal, name, None)
+                if number and signal.getsignal(number) is not action:
+                    stack.enter_context(handling(number, handle))
         yield
+
+
+@contextmanager
+def deferring_termination() -> Iterator[None]:
+    """Send a request to terminate again after a block, if `on_interrupt` has handled it there.
+
+    A search can then save its checkpoint, and the calling program still ends or runs its own handler.
+    Ctrl-C stops only the search.
+    """
+    if current_thread() is not main_thread():
+        yield
+        return
+    _deferred.append([])
+    try:
+        yield
+    finally:
+        for number in dict.fromkeys(_deferred.pop()):
+            signal.raise_signal(number)
 
 
 def has_interval_timers() -> bool:

@@ -110,6 +110,9 @@ class Attempt:
             if checked.verdicts[broken] == "violated":
                 reason = f"an ordinary check with {model.nodes} nodes found this run"
                 raise _FinishedError(ProofReport(Verdict.VIOLATED, broken, reason, trace=trace))
+        if checked.report.exploration.interrupted:
+            # Ctrl-C has stopped only the check.
+            raise KeyboardInterrupt
 
     def _sample(self, encoding: Encoding, steps: dict[int, int], random: Random) -> list[Sample]:
         """Take random walks, and finish if one violates the property."""

@@ -112,6 +112,8 @@ def interrupted(directory):
         commit(self, waves)
         signal.raise_signal(signal.SIGTERM)
 
+    # `check` sends the signal again, which would end this process.
+    signal.signal(signal.SIGTERM, lambda *_: None)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Coordinator, "_commit", commit_and_signal)
         found = splitbrain.check(model, cluster="local", checkpoint=directory, **options)
