@@ -69,12 +69,9 @@ def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Sco
     fields = [field for field in attrs.fields(type(model)) if field.name != "nodes"]
     parameters = ", ".join(f"{field.name}={getattr(model, field.name)!r}" for field in fields)
     notes, bounds = encoding.notes, _bounds(type(model))
-    numbers = {field.name for field in fields if type(getattr(model, field.name)) is int}
-    # Unless the name of a parameter shows that it limits terms, any number may.
-    on_terms = numbers & {"terms", "epochs"} or numbers
-    terms = "" if on_terms & notes.parameters else ", with unbounded terms"
     covers = [
-        f"every number of nodes from {LEAST_NODES}{terms}",
+        # Any guard or handler may stop terms at a constant, so they cannot be called unbounded.
+        f"every number of nodes from {LEAST_NODES}, in runs of any length",
         "any timing, crashes, restarts, pauses, partitions and failure detector",
         "a network that loses, duplicates and reorders messages",
         "write-back and write-through storage" if write_back else "write-through storage",

@@ -89,20 +89,16 @@ def scope_of(module):
     ("parts", "read"),
     [
         ({}, []),
+        ({"guard": "s.term < 2"}, []),
         ({"guard": "s.term < self.terms"}, ["terms"]),
         ({"statement": "if s.term == self.terms: return ()"}, ["terms"]),
         ({"guard": "len(s.log) < self.entries"}, ["entries"]),
     ],
 )
-def test_terms_are_unbounded_only_if_their_bound_is_not_read(build, parts, read):
+def test_the_scope_names_the_bounds_that_are_read(build, parts, read):
     scope = scope_of(build(**parts))
-    assert ("unbounded terms" in scope.covers[0]) == (read != ["terms"])
+    assert scope.covers[0] == "every number of nodes from 2, in runs of any length"
     assert [text.split()[-1] for text in scope.excludes if "bounds" in text] == read
-
-
-def test_a_bound_with_another_name_may_limit_terms(tmp_path):
-    text = MODEL.format(**PARTS | {"guard": "s.term < self.terms"}).replace("terms", "most")
-    assert "unbounded" not in scope_of(load(tmp_path, text)).covers[0]
 
 
 @pytest.mark.parametrize(
