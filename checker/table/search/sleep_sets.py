@@ -1,5 +1,6 @@
 """The sleeping and idle units of each state: see splitbrain.table.kernels.sleep_sets."""
 
+from splitbrain.host.memory import obtainable
 from splitbrain.host.pages import LARGE_PAGE
 from splitbrain.table.encoding.capacities import Capacities
 from splitbrain.table.native.buffer import Block
@@ -7,11 +8,15 @@ from splitbrain.table.search.state_store import enlarged
 
 #: Blocks of up to this many masks serve several levels, because the system must clear fresh pages.
 REUSED = 1 << 22
+#: Untouched pages count against `ulimit -v`, so such a block is reserved only if this much is left.
+AMPLE_BYTES = 1 << 30
 
 
 def _rounded(room: int) -> int:
     """The length of a block for `room` masks. From a large page on, it suffices for later levels."""
-    return REUSED if LARGE_PAGE // 16 <= room < REUSED else room
+    if LARGE_PAGE // 16 <= room < REUSED and obtainable() >= AMPLE_BYTES:
+        return REUSED
+    return room
 
 
 class SleepSets:
