@@ -15,6 +15,7 @@ from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.events import Variant
 from splitbrain.implementation.node import Answer, Input, Observation
 from splitbrain.implementation.views import json_value, view_fields
+from splitbrain.spec.answers import has_type
 from splitbrain.spec.clients import ClientEvent
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import history
@@ -104,7 +105,7 @@ class Clients:
     def _check_result(self, call: ClientEvent, answer: Answer) -> None:
         assert self._service
         classes = self._service.results.get(call.name)
-        if classes and type(answer.result) not in classes:
+        if classes and not has_type(answer.result, classes):
             names = " or ".join(cls.__name__.removesuffix("Type") for cls in classes)
             raise ValueError(
                 f"answers operation {answer.operation_id}, {call}, with {answer.result!r}: it must"

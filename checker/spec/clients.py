@@ -7,7 +7,8 @@ from typing import Any, Literal
 
 import attrs
 
-from splitbrain.spec.linearization import Operation, apply, conflict, is_linearizable
+from splitbrain.spec.answers import matches
+from splitbrain.spec.linearization import LONG_HISTORY, Operation, apply, conflict, is_linearizable
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Fold, Property, make_property
 from splitbrain.spec.values import Id
@@ -74,7 +75,9 @@ def linearizability(service: SequentialObject, fold: Fold) -> Linearizability:
     def a_read_sees_a_write(views: Any, history: History) -> bool:
         """A read sees a write."""
         return any(
-            e.result != apply(service, service.initial, Operation(e.name, e.arguments, 0))[1]
+            not matches(
+                apply(service, service.initial, Operation(e.name, e.arguments, 0))[1], e.result
+            )
             for e in history
             if e.outcome == "done"
         )
@@ -106,7 +109,11 @@ def _keys(history: History) -> Iterator[Any]:
 
 
 def _sentence(history: History, operations: Sequence[Operation]) -> str:
-    text, answered = "no sequential order explains that ", [op for op in operations if op.end < inf]
+    text = "no sequential order explains that "
+    answered = [op for op in operations if op.end < inf]
+    if len(answered) > LONG_HISTORY:
+        last = history[int(max(op.end for op in answered))]
+        return f"{text}{last} at {last.node}, together with {len(answered) - 1} earlier answers"
     for at, op in enumerate(answered):
         if at:
             text += ", and then " if answered[at - 1].end < op.begin else ", while "

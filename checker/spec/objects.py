@@ -7,7 +7,7 @@ from typing import Any, ClassVar
 class SequentialObject:
     """Each operation is a method (self, state, *arguments) that returns the next state and a result.
 
-    States and results are immutable values. For real code, the checker generates two arguments by
+    States are immutable values. For real code, the checker generates two arguments by
     name: `value` is a new integer, and `expected` is the last value that the client has seen.
     """
 
@@ -24,6 +24,20 @@ class SequentialObject:
     def may_return(self, state: Any, name: str, result: Any) -> bool:
         """Whether an operation can have this result in this state or a later one.
 
-        Override it to speed up the test of an object whose state only grows.
+        Override it to speed up the test of an object whose state only grows. A subclass does not
+        inherit this shortcut, or `is_data_independent`.
         """
         return True
+
+
+def declares(service: SequentialObject, shortcut: str) -> bool:
+    """Whether an object declares a shortcut itself. That of a base class may not hold for it."""
+    if shortcut in vars(service):
+        return True
+    for cls in type(service).__mro__:
+        if shortcut in vars(cls):
+            return cls is not SequentialObject
+        # Each key has its own state, so adding keys changes no behaviour.
+        if any(name != "keys" and not name.startswith("__") for name in vars(cls)):
+            break
+    return False

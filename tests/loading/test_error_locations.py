@@ -88,8 +88,8 @@ MISTAKES = [
         "@invariant(folds=[history(0)(max)]) # here\ndef p(views, messages): ...",
         "history as `views`",
     ),
-    (ADAPTER, "clients = Register # here", "is a class"),
-    (ADAPTER, "properties = [anything] # here", "as a list"),
+    (ADAPTER, "clients = Register", "is a class"),
+    (ADAPTER, "properties = [anything]", "must be tuples"),
     (
         ADAPTER,
         "class R(Register):\n def read(self, s): 1 / 0 # here\nclients = R()",

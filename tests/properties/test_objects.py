@@ -1,5 +1,6 @@
 """The linearizability tester, against trying every order and against `linearizable_register`."""
 
+import json
 from itertools import combinations, permutations
 from math import inf
 from pathlib import Path
@@ -9,10 +10,28 @@ import pytest
 from attrs import frozen
 
 from splitbrain import check
+from splitbrain.implementation.views import make_value
 from splitbrain.loading.registry import find
 from splitbrain.properties.linearizability import linearizable_register
 from splitbrain.properties.objects import Log, Register, linearizable
-from splitbrain.spec.linearization import Operation, TooManyOrdersError, conflict, is_linearizable
+from splitbrain.spec.answers import has_type
+from splitbrain.spec.linearization import (
+    WORK_PER_EXPLANATION,
+    Operation,
+    TooManyOrdersError,
+    conflict,
+    is_linearizable,
+)
+
+
+class ClearableLog(Log):
+    def clear(self, state):
+        return (), True
+
+
+class SummingLog(Log):
+    def total(self, state):
+        return state, sum(state) + 10
 
 
 def by_every_order(service, history):
@@ -46,6 +65,8 @@ def random_history(service, arities, random):
     [
         (Register(), {"read": 0, "write": 1, "compare_and_set": 2}),
         (Log(), {"read": 0, "append": 1}),
+        (ClearableLog(), {"read": 0, "append": 1, "clear": 0}),
+        (SummingLog(), {"append": 1, "total": 0}),
     ],
 )
 def test_the_verdict_is_that_of_trying_every_order(service, arities):
@@ -90,3 +111,41 @@ def test_a_model_uses_the_same_objects(write_back, verdict):
     report = check(Both(write_back=write_back), go_on=True)
     assert [*report.verdicts.values()] == [verdict] * 2
     assert len({trace.length for trace in report.traces.values()}) == (not write_back)
+
+
+RESULTS = [[1, 2], [2, 1, 1], [[1], 2], {1: [2]}, {1: [3]}, [{4, 5}], {6, 7}, {6}, 0.5]
+
+
+@pytest.mark.parametrize("through_json", [False, True])
+def test_ordinary_data_matches_only_its_own_answer(through_json):
+    class Results(Register):
+        def read(self, state):
+            return state, RESULTS[state]
+
+    for index, result in enumerate(RESULTS):
+        sent = json.loads(json.dumps(result, default=list)) if through_json else result
+        answer = make_value(sent)
+        history = [Operation("read", (), 0, 1, answer)]
+        assert [n for n in range(len(RESULTS)) if is_linearizable(Results(n), history)] == [index]
+        assert has_type(answer, [type(result)])
+
+
+@pytest.mark.parametrize(
+    "result", [70, pytest.param(80, marks=pytest.mark.extended)], ids=["stale", "future"]
+)
+def test_a_long_history_is_explained_with_limited_work(result):
+    class Counting(Register):
+        calls = 0
+
+        def write(self, state, value):
+            self.calls += 1
+            assert self.calls <= WORK_PER_EXPLANATION
+            return value, True
+
+    history = []
+    for value in range(1, 81):
+        history.append(Operation("write", (value,), 4 * value, 4 * value + 1, True))
+        history.append(Operation("read", (), 4 * value + 2, 4 * value + 3, value))
+    history[151] = history[151]._replace(result=result)
+    found = conflict(Counting(), history)
+    assert history[151] in found and len(found) <= 3
