@@ -31,12 +31,12 @@ class CheckReport:
     report: Report
 
     def __repr__(self) -> str:
-        told = [
+        details = [
             f"{self.distinct:,} distinct states",
             "complete" if self.complete else "not complete",
         ]
         broken = [name for name, verdict in self.verdicts.items() if verdict is Verdict.VIOLATED]
-        return f"<{self.verdict}: {', '.join([*broken, *told])}>"
+        return f"<{self.verdict}: {', '.join([*broken, *details])}>"
 
     def __bool__(self) -> bool:
         """Always true, as in earlier releases, so a report that does not hold warns."""

@@ -21,7 +21,7 @@ def test_a_violation_is_raised_with_its_run() -> None:
         report.assert_holds()
 
 
-def test_it_goes_on_after_the_first_violation_where_that_is_asked_for() -> None:
+def test_go_on_continues_after_the_first_violation() -> None:
     names = ("no_lasting_split_brain", "one_leader")
     first = check(Bully(quorum="off"), properties=names)
     assert list(first.verdicts.values()) == ["undetermined", "violated"]

@@ -115,7 +115,7 @@ def _sends(
 
 
 def _parts(value: Any) -> Iterator[Any]:
-    """Yield a constant and what it contains."""
+    """Yield a constant and its contents."""
     if isinstance(value, dict):
         value = tuple(value.values())
     if isinstance(value, (tuple, list, frozenset)):

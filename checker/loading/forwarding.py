@@ -32,21 +32,23 @@ def _holders(classes: list[Any], function: Any, messages: tuple[type, ...]) -> d
     """The fields whose annotation names a message class, by name."""
     found: dict[str, Classes] = {}
     for cls in (*classes, *getattr(function, "__globals__", {}).values()):
-        for field in attrs.fields(cls) if isinstance(cls, type) and attrs.has(cls) else ():
-            words = re.findall(r"\w+", str(field.type))
-            named = {message for message in messages if message.__name__ in words}
-            found[field.name] = found.get(field.name, _NONE) | named
+        if isinstance(cls, type) and attrs.has(cls):
+            for field in attrs.fields(cls):
+                words = re.findall(r"\w+", str(field.type))
+                named = {message for message in messages if message.__name__ in words}
+                found[field.name] = found.get(field.name, _NONE) | named
     return found
 
 
 class _Flow:
     def __init__(self, protocol: type[Protocol], holders: Mapping[str, Classes]) -> None:
-        self._protocol, self._holders = protocol, holders
+        self._protocol = protocol
+        self._holders = holders
         self._returned: dict[tuple[Any, ...], Classes] = {}
         self.sent: set[type] = set()
 
     def call(self, function: Any, args: list[Classes], named: Mapping[str, Classes]) -> Classes:
-        """Follow a call with these arguments, and return what its result may be."""
+        """Follow a call with these arguments, and return the messages that it may return."""
         node = tree_of(function)
         if not isinstance(node, ast.FunctionDef):
             return _NONE
@@ -73,9 +75,11 @@ class _Flow:
                 case ast.Assign(targets=targets, value=value):
                     pass
                 case ast.AnnAssign() | ast.AugAssign() | ast.NamedExpr() if part.value:
-                    targets, value = [part.target], part.value
+                    targets = [part.target]
+                    value = part.value
                 case ast.For() | ast.comprehension():
-                    targets, value = [part.target], part.iter
+                    targets = [part.target]
+                    value = part.iter
                 case _:
                     continue
             if found := self._value(function, value, names):
@@ -118,7 +122,9 @@ class _Flow:
                 "self",
                 "super()",
             )
-            return self.call(callee, [_NONE] * is_method + args, named)
+            if is_method:
+                args = [_NONE, *args]
+            return self.call(callee, args, named)
         # A copy or a selection: evolve(msg, ...), min(queue), msg.hop(), type(msg)(...).
         is_attribute = isinstance(node.func, ast.Attribute) and node.func.attr != "__class__"
         receiver = node.func.value if is_attribute else node.func  # type: ignore[attr-defined]

@@ -150,14 +150,15 @@ def _capped(guard: ast.AST) -> set[str]:
     }
 
 
-# -- what takes part in a step ---------------------------------------------------------------
+# -- participants of a step ---------------------------------------------------------------
 
 
 def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
     """Changes to a component or peer that no outcome returns."""
     for handler in table:
         function = getattr(protocol, handler.name)
-        tree, taken = tree_of(function), {share.name for share in handler.shares}
+        tree = tree_of(function)
+        taken = {share.name for share in handler.shares}
         if handler.kind == "meet" and not handler.reply:
             taken.add(tuple(inspect.signature(function).parameters)[2])
         if tree is None or not taken:
@@ -263,7 +264,9 @@ def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Itera
     """Handlers for a role that no annotation of `initial` or of a component names."""
     begins = classes_in(protocol.initial)
     shared = [classes_in(getattr(protocol, each.name)) for each in components(protocol)]
-    for handler in table if all(shared) else ():
+    if not all(shared):
+        return
+    for handler in table:
         if any(belongs(cls, handler.roles) for classes in shared for cls in classes):
             continue
         if begins and handler.roles and not any(belongs(cls, handler.roles) for cls in begins):

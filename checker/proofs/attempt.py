@@ -34,8 +34,10 @@ TEST_STEPS = dict.fromkeys(range(2, 8), 120)
 SAMPLE_STEPS = {2: 700, 3: 2500, 4: 1800, 5: 3000}
 #: The number of real steps of each kind that are compared with the translation, for each size.
 _TESTED_STEPS = 1
-#: The states of the first ordinary check, and of one that runs when a proof has failed.
-_FIRST_STATES, _TRACE_STATES = 2_000, 20_000
+#: The state limit of the first ordinary check.
+_FIRST_STATES = 2_000
+#: The state limit of the check that looks for a trace after a proof has failed.
+_TRACE_STATES = 20_000
 _UNEXERCISED = "the property was never exercised in sampling, so it may hold vacuously"
 
 
@@ -61,7 +63,9 @@ class Attempt:
         time_limit: float | None,
         progress: Callable[[str], None] | None,
     ) -> None:
-        self._model, self._property, self._world = model, prop, world
+        self._model = model
+        self._property = prop
+        self._world = world
         self._deadline = None if time_limit is None else monotonic() + time_limit
         self._progress = progress
         self._status = ""
@@ -117,7 +121,10 @@ class Attempt:
     def _sample(self, encoding: Encoding, steps: dict[int, int], random: Random) -> list[Sample]:
         """Take random walks, and finish if one violates the property."""
         samples = []
-        for model in [m for m in self._instances if m.nodes in steps] or self._instances[:1]:
+        models = [model for model in self._instances if model.nodes in steps]
+        if not models:
+            models = self._instances[:1]
+        for model in models:
             walker = Walker(model, self._write_back, random)
             sampler = Sampler(encoding, self._property, walker, random)
             sample = sampler.run(steps.get(model.nodes, min(steps.values())), self._interrupt)
@@ -179,9 +186,11 @@ class Attempt:
         """Verify lemmas. This is the only source of the verdict "proved"."""
         self._report("checking the proof obligations")
         verification = verify(encoding, lemmas, self._interrupt)
-        name, texts = self._property.name, tuple(map(str, lemmas))
+        name = self._property.name
+        texts = tuple(map(str, lemmas))
         if verification.failed is not None:
-            obligations, violation = Obligations(encoding), None
+            obligations = Obligations(encoding)
+            violation = None
             if source != "shipped":
                 claims = [obligations.claim(lemma) for lemma in (None, *lemmas)]
                 violation = counterexamples.Finder(obligations).find(verification.failed, claims)
@@ -206,7 +215,8 @@ class Attempt:
         )
 
     def _failed(self, obligations: Obligations, failure: Failure, reason: str) -> ProofReport:
-        claim, step = failure.obligation.claim, failure.obligation.step
+        claim = failure.obligation.claim
+        step = failure.obligation.step
         violation = failure.violation
         return attrs.evolve(
             self._not_proved(reason),
@@ -222,7 +232,8 @@ class Attempt:
             "a value has no translation": self._notes.untranslated,
         }
         notes = tuple(f"{cause} at {scope.lines(at)}" for cause, at in causes.items() if at)
-        name, steps = self._property.name, self._validated_steps
+        name = self._property.name
+        steps = self._validated_steps
         return ProofReport(Verdict.NOT_PROVED, name, reason, validated_steps=steps, notes=notes)
 
     def _report(self, status: str) -> None:

@@ -50,10 +50,8 @@ class Finder:
             solver.set(rlimit=_EFFORT, ctrl_c=False)
             solver.add(self._universe(*size).restrict(query))
             if solver.check() == z3.sat:
-                state, cases = (
-                    SolverState(self._obligations.encoding, solver.model()),
-                    obligation.cases,
-                )
+                state = SolverState(self._obligations.encoding, solver.model())
+                cases = obligation.cases
                 case = next((case for case in cases[:-1] if state.holds(case[1])), cases[-1])
                 return Violation(obligation, state, *case)
         return None
@@ -61,7 +59,8 @@ class Finder:
 
 def describe(obligations: Obligations, violation: Violation) -> Counterexample:
     """Return the event of a violation, and the part of its state that the obligation reads."""
-    state, step = violation.state, violation.obligation.step
+    state = violation.state
+    step = violation.obligation.step
     vocabulary = obligations.encoding.vocabulary
     names = obligations.symbols(violation.formula) - {"owns"}
     event = "the initial state"

@@ -29,7 +29,8 @@ def is_exercised(sample: Sample, prop: Property) -> bool:
 
     Without one, whether a random combination of the sampled values of fields violates the property.
     """
-    walker, states = sample.walker, [sample.initial, *(move.after for move in sample.moves)]
+    walker = sample.walker
+    states = [sample.initial, *(move.after for move in sample.moves)]
     if prop.about and not (prop.about.folds or prop.about.words):
         return any(walker.satisfies(state, prop.about) for state in states)
     seen: dict[type, dict[Any, dict[Any, None]]] = defaultdict(lambda: defaultdict(dict))
@@ -53,12 +54,14 @@ def violating_trace(
     sample: Sample, prop: Property, write_back: bool, interrupt: Callable[[], None]
 ) -> Trace:
     """Return a short run to a sample's violation. It may exceed a `limit` of the model."""
-    walker, start = sample.walker, sample.violation
+    walker = sample.walker
+    start = sample.violation
     assert start is not None
     leading = {id(move.after): move for move in sample.moves}
     moves: list[Move] = []
     while move := leading.get(id(start)):
-        moves, start = [move, *moves], move.before
+        moves = [move, *moves]
+        start = move.before
     for at in [*reversed(range(len(moves)))] * 2:
         interrupt()
         if at < len(moves):
@@ -89,7 +92,8 @@ def violating_trace(
 
 
 def _action(move: Move) -> Action:
-    kind, effect = "timeout" if move.event == "flush" else move.event, move.effect
+    kind = "timeout" if move.event == "flush" else move.event
+    effect = move.effect
     name = move.label[1] if kind in (*NAMED, "deliver") else kind
     peer = move.peer if kind in ("suspect", "trust", "meet") else None
     return Action(

@@ -15,7 +15,8 @@ from splitbrain.proofs.trusted.lemmas import Lemma, LemmaError, parse
 from splitbrain.proofs.trusted.obligations import Verification
 from splitbrain.spec.protocol import Protocol
 
-FORMAT, VERSION = "splitbrain-proof", 1
+FORMAT = "splitbrain-proof"
+VERSION = 1
 SHIPPED = Path(__file__).with_name("shipped")
 _MAX_BYTES = 1 << 20
 
@@ -83,7 +84,8 @@ def smtlib_text(verification: Verification, property: str) -> str:
     for obligation, formulas in verification.queries:
         solver = z3.Solver()
         solver.add(*formulas)
-        claim, step = obligation.claim.lemma or property, obligation.step
+        claim = obligation.claim.lemma or property
+        step = obligation.step
         title = json.dumps(f"{step.name if step else 'initial state'}: {claim}")
         problems.append(f"; {title}\n(set-logic ALL)\n{solver.sexpr()}(check-sat)\n(reset)\n")
     return "".join(problems)

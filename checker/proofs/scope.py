@@ -65,10 +65,11 @@ def ordinary_world(model: Protocol, changes: Mapping[str, Any]) -> dict[str, Any
 
 
 def describe_scope(model: Protocol, encoding: Encoding, write_back: bool) -> Scope:
-    """Return what a proof about this encoding covers."""
+    """Return the scope of a proof about this encoding."""
     fields = [field for field in attrs.fields(type(model)) if field.name != "nodes"]
     parameters = ", ".join(f"{field.name}={getattr(model, field.name)!r}" for field in fields)
-    notes, bounds = encoding.notes, _bounds(type(model))
+    notes = encoding.notes
+    bounds = _bounds(type(model))
     covers = [
         # Any guard or handler may stop terms at a constant, so they cannot be called unbounded.
         f"every number of nodes from {LEAST_NODES}, in runs of any length",

@@ -40,7 +40,8 @@ def epoch_parts(epoch: Epoch) -> tuple[int, Id | None]:
 
 def local_facts(encoding: Encoding, local: Any, up: bool) -> list[Fact]:
     """Return the facts about one process of a real state."""
-    vocabulary, state = encoding.vocabulary, memory(local)
+    vocabulary = encoding.vocabulary
+    state = memory(local)
     disk = local.disk if isinstance(local, Unflushed) else state
     facts: list[Fact] = [(vocabulary.up.name, (state.id,), up)]
     for copy, symbols in ((state, vocabulary.memory), (disk, vocabulary.disk)):
@@ -55,7 +56,8 @@ def local_facts(encoding: Encoding, local: Any, up: bool) -> list[Fact]:
 
 def message_fact(encoding: Encoding, envelope: Envelope) -> Fact:
     """Return the fact that a real message was sent."""
-    message, vocabulary = envelope.message, encoding.vocabulary
+    message = envelope.message
+    vocabulary = encoding.vocabulary
     payload = [getattr(message, name) for name in vocabulary.payload[type(message)]]
     return vocabulary.sent[type(message)].name, (envelope.src, envelope.dst, *payload), True
 
@@ -64,8 +66,10 @@ class SolverState:
     """A model of the solver, with an id for each process and an integer for each number."""
 
     def __init__(self, encoding: Encoding, model: z3.ModelRef) -> None:
-        self._encoding, self._model = encoding, model
-        nodes, numbers = self._universe(NODE), self._universe(NUMBER)
+        self._encoding = encoding
+        self._model = model
+        nodes = self._universe(NODE)
+        numbers = self._universe(NUMBER)
         processes = encoding.processes
         fixed = {self._evaluate(processes.term(id)).get_id(): id for id in processes.fixed}
         members = [each for each in nodes if each.get_id() not in fixed]

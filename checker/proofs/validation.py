@@ -58,7 +58,8 @@ class Validator:
         }
         self._group = [term for id, term in self._nodes.items() if id.kind == known.group]
         self._numbers: dict[int, Expr] = {}
-        nodes, x = [logic.NO_NODE, *self._nodes.values()], logic.constant("x", NODE)
+        nodes = [logic.NO_NODE, *self._nodes.values()]
+        x = logic.constant("x", NODE)
         self._cluster = z3.And(
             encoding.constants(),
             z3.Distinct(*nodes),
@@ -115,7 +116,8 @@ class Validator:
 
     def _describe(self, locals_: Iterable[Any], down: frozenset[Id]) -> list[Expr]:
         """Return the formulas that some processes have exactly these local states."""
-        vocabulary, formulas = self._encoding.vocabulary, []
+        vocabulary = self._encoding.vocabulary
+        formulas = []
         for local in locals_:
             facts = local_facts(self._encoding, local, local.id not in down)
             owner = self._nodes[local.id]
@@ -129,7 +131,8 @@ class Validator:
 
     def _sent(self, envelopes: Iterable[Envelope]) -> list[Expr]:
         """Return the formulas that these messages are in the network."""
-        vocabulary, formulas = self._encoding.vocabulary, []
+        vocabulary = self._encoding.vocabulary
+        formulas = []
         for envelope in envelopes:
             if symbol := vocabulary.sent.get(type(envelope.message)):
                 _, row, _ = message_fact(self._encoding, envelope)
@@ -139,7 +142,8 @@ class Validator:
     def _relation(self, symbol: Symbol, facts: list[Fact], owner: Expr | None = None) -> Expr:
         """Return the formula that a relation has exactly these rows, for one process or for all."""
         skipped = 0 if owner is None else 1
-        parameters, shapes = symbol.parameters[skipped:], symbol.arguments[skipped:]
+        parameters = symbol.parameters[skipped:]
+        shapes = symbol.arguments[skipped:]
         rows = [
             map(self._term, shapes, row[skipped:]) for name, row, _ in facts if name == symbol.name
         ]

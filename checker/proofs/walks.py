@@ -76,7 +76,8 @@ class Walker:
 
     def initial_state(self) -> State:
         """Return a random initial state."""
-        beginnings, choice = self._cache.beginnings, self._random.choice
+        beginnings = self._cache.beginnings
+        choice = self._random.choice
         if type(self.model).clusters is Protocol.clusters:
             locals_ = tuple(choice(beginnings.initial(id)) for id in self.processes)
             return State(locals_, frozenset(), ())
@@ -120,7 +121,8 @@ class Walker:
         random = self._random
         weights = [random.choice(_WEIGHTS[event]) for event in self._events]
         liking: dict[Any, float] = defaultdict(lambda: random.choice((0.02, 1, 1)))
-        recent, requests = random.choice((4, 10, 1000)), 0
+        recent = random.choice((4, 10, 1000))
+        requests = 0
         for _ in range(length):
             for event in random.choices(self._events, weights, k=_ATTEMPTS):
                 move = (
@@ -132,20 +134,23 @@ class Walker:
                     break
             else:
                 return
-            requests += event == "request"
+            if event == "request":
+                requests += 1
             yield move
             state = move.after
 
     def _try(self, state: State, event: str, recent: int) -> Move | None:
         """Return a random step of this event, or None if the chosen one changes nothing."""
         random = self._random
-        process, peer = random.choice(self.processes), random.choice(self.processes)
+        process = random.choice(self.processes)
+        peer = random.choice(self.processes)
         envelope = handler = None
         if event == "deliver":
             if not state.sent:
                 return None
             envelope = random.choice(state.sent[-recent:] if random.random() < 0.8 else state.sent)
-            process, peer = envelope.dst, envelope.src or peer
+            process = envelope.dst
+            peer = envelope.src or peer
         elif self._handlers[event]:
             handler = random.choice(self._handlers[event])
         return self._take(state, event, handler, (process, peer), envelope)
@@ -189,7 +194,8 @@ class Walker:
         pair: tuple[Id, Id],
         envelope: Envelope | None,
     ) -> tuple[Effect, ...]:
-        cache, (process, peer) = self._cache, pair
+        cache = self._cache
+        process, peer = pair
         local = self.local(state, process)
         if envelope is not None:
             return tuple(cache.deliver(local, envelope))

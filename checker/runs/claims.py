@@ -29,7 +29,7 @@ def supported_claim(
 ) -> Claim | str:
     """The claim about `prop` that a run supports, or a message explaining why it supports none.
 
-    trap: the trap that the run is said to end in. action: the last action, for a step property.
+    trap: the claimed trap at the end of the run. action: the last action, for a step property.
     """
     # Use a monitor, so that replay and search evaluate properties identically.
     monitor = Monitor(system, [prop], system.folds)
@@ -118,7 +118,8 @@ def _not_trapped(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
 
 def _not_suspect(goal: Goal, trap: Trap, run: Sequence[ClusterState]) -> str:
     """Why a run does not end in a suspected trap with these bounds, or "" if it does."""
-    state, beyond = run[-1], BeyondBounds(goal)
+    state = run[-1]
+    beyond = BeyondBounds(goal)
     if not goal.is_asked(state.world) or beyond.reaches(state):
         return f"after the last step {goal.prop.name} is still reachable, or does not apply"
     if (names := beyond.bounds(state)) != trap.bounds:
@@ -144,7 +145,7 @@ def _way_out(goal: Goal, state: ClusterState) -> str:
 
 
 def culprits(reason: str, lanes: Iterable[str]) -> tuple[str, ...]:
-    """The lanes that the reason names."""
+    """The processes that the reason names."""
     lanes = tuple(lanes)
     # A name may contain a hyphen, and another name may be its prefix.
     names = "|".join(map(re.escape, sorted(lanes, key=len, reverse=True)))

@@ -41,7 +41,9 @@ class _EditedView:
     """A view with some values replaced. It records the names of the fields that are read."""
 
     def __init__(self, view: Any, values: Mapping[str, Any], read: set[str]) -> None:
-        self.__view, self.__values, self.__read = view, values, read
+        self.__view = view
+        self.__values = values
+        self.__read = read
 
     @property  # type: ignore[misc]
     def __class__(self) -> type:
@@ -75,12 +77,14 @@ class Conflict:
     """The part of a run's views that violates a property, or reaches a goal."""
 
     def __init__(self, system: System, prop: Property, run: Run) -> None:
-        self._prop, self._left = prop, MOST_VIEWS
+        self._prop = prop
+        self._left = MOST_VIEWS
         self.views = [system.views(state) for _, state in run]
         self.last = len(run) - 1
         # A step property sees the histories, messages and faults before its step.
-        self._seen = self.last - (prop.kind == "step")
-        action, state = run[-1][0], run[self._seen][1]
+        self._seen = self.last - 1 if prop.kind == "step" else self.last
+        action = run[-1][0]
+        state = run[self._seen][1]
         named = {
             "messages": state.flight,
             "world": system.situation(state),

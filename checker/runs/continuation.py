@@ -30,7 +30,8 @@ class _ContinuedSystem(System):
     prefix: Run
 
     def initial_states(self) -> Iterator[ClusterState]:
-        end, dead = self._end, self.dead_messages
+        end = self._end
+        dead = self.dead_messages
         yield attrs.evolve(end, flight=dead.live(end.locals, end.flight)) if dead else end
 
     def from_start(self, run: Run) -> Run:
@@ -90,7 +91,8 @@ def check_from(
     whole, prefix = _most_reduced(plan, run)
     # The key of the table cache does not include the initial states.
     fields = attrs.asdict(plan.searched(cache=False), recurse=False)
-    monitor, states = Monitor(whole, (), whole.folds), [state for _, state in prefix]
+    monitor = Monitor(whole, (), whole.folds)
+    states = [state for _, state in prefix]
     # The goal of a cause that is still unanswered must be reached from the end of the run.
     owed = {
         prop: attrs.evolve(prop, name=f"{prop.name} (pending)", kind="eventually", about=None)
@@ -124,7 +126,8 @@ def check_from(
 def _most_reduced(plan: Plan, run: Run) -> tuple[System, Run]:
     """The system with all reductions that hide no step of the run, and the run in that system."""
     usual = plan.system()
-    messages, stuttering = Observes.MESSAGES, Observes.STUTTERING
+    messages = Observes.MESSAGES
+    stuttering = Observes.STUTTERING
     for more in Observes.NOTHING, messages, stuttering, messages | stuttering:
         system = System(plan.protocol, plan.environment, usual.folds, False, usual.observed | more)
         if end := retrace(Position.initial(Recorder(system, ())), run):

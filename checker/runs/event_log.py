@@ -85,7 +85,8 @@ class _Reader:
     def __init__(self, start: Simulation) -> None:
         self._start = start
         self._ids = {str(id): id for id in start.processes}
-        handlers, faults = start.system.model_cache.table, allowed_faults(start.system)
+        handlers = start.system.model_cache.table
+        faults = allowed_faults(start.system)
         self._messages = {h.message.__name__: h.message for h in handlers if h.message}
         ends = (_ENDS[name] for name in faults if name in _ENDS)
         self._events = [*dict.fromkeys((*map(action_name, handlers), *faults, *ends))]
@@ -107,7 +108,8 @@ class _Reader:
             if not isinstance(value, _KEYS[key][0]):
                 raise ValueError(f"{key!r} is not {_KEYS[key][1]}")
         node, peer = (self._process(data.get(key)) for key in ("node", "from"))
-        event, message = data.get("event"), data.get("message", {})
+        event = data.get("event")
+        message = data.get("message", {})
         fields = {(part, n): v for part in ("state", "view") for n, v in data.get(part, {}).items()}
         if event is not None:
             _require(event, self._events, "the model and its fault budgets have no event")

@@ -54,7 +54,9 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
         for fault, is_needed in try_faults(system, prop, run, trap):
             if is_needed is not None:
                 untested = tuple(step for step in found.untested if step != fault)
-                found = evolve(found, untested=untested, faults=(fault,) * is_needed + found.faults)
+                found = evolve(found, untested=untested)
+                if is_needed:
+                    found = evolve(found, faults=(fault, *found.faults))
             if monotonic() > deadline:
                 break
     return found
@@ -106,7 +108,9 @@ class _Table:
 
     def rows(self, name: str) -> Iterator[TableRow]:
         cells = [(index, name) for index in range(len(self.conflict.views[-1]))]
-        for change in (change for change in self.earlier if change.cell[1] == name):
+        for change in self.earlier:
+            if change.cell[1] != name:
+                continue
             texts = (TableCell(self._text(change.step, c), c == change.cell) for c in cells)
             yield TableRow(f"{name} after step {change.step}", tuple(texts))
         last = self.conflict.last

@@ -29,7 +29,8 @@ _FONT = "Helvetica"
 _LEADS = "#d5efe8"
 _BREAK = '<BR ALIGN="LEFT"/>'
 #: Characters in a line of a box.
-_WIDEST, _WIDEST_COMPACT = 64, 30
+_WIDEST = 64
+_WIDEST_COMPACT = 30
 #: In a larger graph a box shows only the step that first reaches it, and the changes of that step.
 MOST_DETAILED = 30
 
@@ -207,7 +208,8 @@ def _box(title: str, node: Attributes, facts: Facts, width: int) -> str:
     for (about, name), fact in facts.items():
         lines.setdefault(about, []).append(f"{name} {fact}".strip())
     marks += [f"{about}: {', '.join(words)}" for about, words in lines.items()]
-    marks += ["..."] * (not node["expanded"])
+    if not node["expanded"]:
+        marks.append("...")
     # A line has one style, because SVG viewers disagree on the space between two spans.
     texts = [f"<B>{_html(printable(title))}</B>"]
     for text in map(printable, marks):

@@ -15,11 +15,13 @@ Cursor = tuple[int, ...]
 
 
 class Matcher:
-    """A log is complete in what it mentions: in a node that has lines, every change of a mentioned
+    """A log is assumed to be complete: in a node that has lines, every change of a mentioned
     field and every mentioned event has a line. With `gaps`, any step may be missing."""
 
     def __init__(self, system: System, logs: Sequence[Sequence[Line]], gaps: bool) -> None:
-        self._system, self.logs, self._gaps = system, logs, gaps
+        self._system = system
+        self.logs = logs
+        self._gaps = gaps
         lines = [line for log in logs for line in log]
         self._index = {id: at for at, id in enumerate(system.ids)}
         self._nodes = [id for id in system.ids if any(line.node == id for line in lines)]
@@ -66,18 +68,23 @@ class Matcher:
 
     def changed(self, step: Step) -> set[Id]:
         """The running nodes in which a step changes a mentioned field. A crash writes no line."""
-        before, after, changed = step.origin.state, step.state, set()
+        before = step.origin.state
+        after = step.state
+        changed = set()
         for id in self._nodes:
             at = self._index[id]
             if before.locals[at] is not after.locals[at] and id not in after.world.down:
-                old, new = self.values(before, id), self.values(after, id)
+                old = self.values(before, id)
+                new = self.values(after, id)
                 if not all(same(old[field], new[field]) for field in old):
                     changed.add(id)
         return changed
 
     def values(self, state: ClusterState, id: Id) -> dict[tuple[str, str], Any]:
         """The mentioned fields that a node has."""
-        local, cache, values = state.locals[self._index[id]], self._system.model_cache, {}
+        local = state.locals[self._index[id]]
+        cache = self._system.model_cache
+        values = {}
         for part, name in self._fields:
             holder = (
                 memory(local) if part == "state" else cache.view(local, id not in state.world.down)

@@ -15,8 +15,10 @@ from splitbrain.semantics.world import HARMS
 from splitbrain.spec.properties import Property
 from splitbrain.traces.trace import Trap
 
-#: The number of steps that all repetitions may take, in a model and in real code.
-MOST_STEPS, MOST_REAL_STEPS = 20_000, 2_000
+#: The number of steps that all repetitions may take in a model.
+MOST_STEPS = 20_000
+#: Real code is slower, so its repetitions get fewer steps.
+MOST_REAL_STEPS = 2_000
 #: The number of states in which quiescence or recovery is sought after a repetition.
 MOST_FOLLOWING = 200
 
@@ -75,7 +77,8 @@ def _repeat(system: System, state: ClusterState, original: Move) -> Move | None:
 
 
 def _holds(system: System, prop: Property, run: Run, trap: Trap | None) -> bool | None:
-    monitor, states = Monitor(system, [prop], system.folds), [state for _, state in run]
+    monitor = Monitor(system, [prop], system.folds)
+    states = [state for _, state in run]
     if trap and trap.fair:
         return bool(objection(system, prop, states, trap.first, trap.loop, trap.shift))
     if trap:

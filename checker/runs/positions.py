@@ -86,7 +86,10 @@ class Position:
         self, recorder: Recorder, state: ClusterState, last: Step | None = None, start: str = ""
     ) -> None:
         """start: distinguishes an initial state from the others."""
-        self.recorder, self.state, self.last, self.start = recorder, state, last, start
+        self.recorder = recorder
+        self.state = state
+        self.last = last
+        self.start = start
         self.length: int = last.origin.length + 1 if last else 0
         #: The results of the properties, which `Simulation` fills in.
         self.decided: dict[str, str] | None = None
@@ -137,7 +140,8 @@ class Position:
 
     def choice(self, step: Step) -> str:
         """Distinguish a step from the other outcomes of its event; "" if there are none."""
-        action, line = step.action, self.recorder.line
+        action = step.action
+        line = self.recorder.line
         alike = self._events.get(_event(action), ())
         if len(alike) < 2:
             return ""

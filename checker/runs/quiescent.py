@@ -50,7 +50,8 @@ def find_violation(
 ) -> tuple[Run, Claim] | None:
     """Return a shortest such counterexample within `limit` states. A trap must be a final state."""
     monitor = Monitor(system, [prop], system.folds)
-    starts, moves = system.initial_states(), partial(_moves, system)
+    starts = system.initial_states()
+    moves = partial(_moves, system)
     for path, new in breadth_first(starts, moves, lambda p: (p.state, _follows_input(p)), limit):
         if watchdog and watchdog.stop_reason():
             break
@@ -78,7 +79,8 @@ def with_quiescent_faults(report: Report) -> tuple[Report, list[str]]:
 
 
 def _replacement(report: Report, result: Result, watchdog: Watchdog) -> Result | None:
-    system, prop = result.system or report.system, result.property
+    system = result.system or report.system
+    prop = result.property
     if result.verdict is not Verdict.VIOLATED or prop.kind == "error" or not result.run:
         return result
     try:

@@ -133,9 +133,10 @@ class Simulation:
         departures = []
         for system in plan.replay_systems():
             runs, why = cls.from_plan(plan, system).follow(trace)
-            for run in () if why else runs:
-                if end is None or not differences(end, run._position.recorded.state):
-                    return run.with_plan(attrs.evolve(plan, properties=wanted))
+            if not why:
+                for run in runs:
+                    if end is None or not differences(end, run._position.recorded.state):
+                        return run.with_plan(attrs.evolve(plan, properties=wanted))
             at = trace.length if not why else runs[0].length + 1 if runs else 0
             departures.append((at, why or "the run ends in another state"))
         at, why = max(departures, key=lambda departure: departure[0])
@@ -296,12 +297,16 @@ class Simulation:
             if simulation.violations:
                 raise AssertionError(trace_text(simulation.trace()))
         states = [state for _, state in self.run]
-        for prop in (prop for prop in self.plan.properties if prop.kind == "recovery"):
+        for prop in self.plan.properties:
+            if prop.kind != "recovery":
+                continue
             if isinstance(claim := supported_claim(self.system, prop, None, states), Claim):
                 raise AssertionError(
                     trace_text(trace_of(self.plan, self.system, prop, claim.reason, self.run))
                 )
-        for prop in (prop for prop in self.plan.properties if prop.is_liveness):
+        for prop in self.plan.properties:
+            if not prop.is_liveness:
+                continue
             first = owed_since(self._monitor, prop, states)
             if first is None or not self.system.is_within(self.state):
                 continue
@@ -524,4 +529,6 @@ def _listing(steps: Iterator[Step] | Sequence[Step]) -> str:
     """The labels, one on each line, with self-loops last."""
     listed = sorted(islice(steps, 1_000), key=lambda step: not step.changes_state)
     lines = [s.label + ("" if s.changes_state else "  (no effect)") for s in listed[:MOST_LISTED]]
-    return "".join(f"\n  {line}" for line in lines + ["..."] * (len(listed) > MOST_LISTED))
+    if len(listed) > MOST_LISTED:
+        lines.append("...")
+    return "".join(f"\n  {line}" for line in lines)

@@ -78,7 +78,9 @@ class _Builder:
         return self._system.successors(path.state) if is_expanded else ()
 
     def _add_node(self, path: Path) -> None:
-        state, depth, resting = path.state, len(path.run()) - 1, self._system.at_rest(path.state)
+        state = path.state
+        depth = len(path.run()) - 1
+        resting = self._system.at_rest(path.state)
         asked = [p for p in self._states if p.kind == "invariant" or self._asked(p, state, resting)]
         asked += [p for p in self._steps if depth == 0 and isinstance(p, Refinement)]
         self._graph.add_node(

@@ -29,8 +29,10 @@ from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.subject import subject_of
 from splitbrain.traces.plain import plain, short
 
-#: For how many lines the first pass keeps a message, and the factor for each further pass.
-WINDOW, GROWTH = 16, 4
+#: The first pass keeps a message in flight for this many lines of the log.
+WINDOW = 16
+#: Each further pass multiplies the window by this factor.
+GROWTH = 4
 #: An unobserved fault or request counts as this many steps, so that a run has few.
 FAULT_COST = 4
 #: The most states that are searched for a run with client requests, if their budget is 0.
@@ -39,7 +41,7 @@ REQUEST_STATES = 1_000
 
 @attrs.frozen
 class Blocked:
-    """A line that the longest runs cannot match. steps: what its node could do instead."""
+    """A line that the longest runs cannot match. steps: the alternatives of its node."""
 
     line: Line
     values: tuple[str, ...]
@@ -80,11 +82,14 @@ def validate(
 
     Raises UsageError for an invalid line, and ModelError if the model fails.
     """
-    model, search, stopped = start.plan.protocol, None, None
+    model = start.plan.protocol
+    search = None
+    stopped = None
     with Watchdog(limits.seconds, limits.memory) as watchdog:
         try:
             matcher = Matcher(start.system, read_logs(files, start, watchdog), gaps)
-            search, window = _Search(start, matcher, limits, watchdog), WINDOW
+            search = _Search(start, matcher, limits, watchdog)
+            window = WINDOW
             while not search.run(window) and search.forgot:
                 window *= GROWTH
             subject_of(model).confirm([search.best[0].position.run()], not search.accepted)
@@ -106,7 +111,8 @@ class _Search:
         self, start: Simulation, matcher: Matcher, limits: Limits, watchdog: Watchdog
     ) -> None:
         self._system = system = start.system
-        self._matcher, self._limits = matcher, limits
+        self._matcher = matcher
+        self._limits = limits
         self._starts = [*Position.initial(Recorder(system, ()))]
         self._lines = sum(map(len, matcher.logs))
         environment = system.environment
@@ -120,7 +126,8 @@ class _Search:
         #: The runs of the current pass, and the bound of the scope that cuts one of them short.
         self._searched: list[_Node] = []
         self._scope_limit = ""
-        self.states, self.forgot = 0, False
+        self.states = 0
+        self.forgot = False
         self._roots = [_Node(p, (0,) * len(matcher.logs), {}) for p in self._starts]
         #: The runs that match the most lines.
         self.best = self._roots[:1]
@@ -131,7 +138,9 @@ class _Search:
 
     def run(self, window: int) -> bool:
         """One pass. Returns whether it accepts the log. Raises Stopped."""
-        self.forgot, self._searched, order = False, [], count()
+        self.forgot = False
+        self._searched = []
+        order = count()
         visited: dict[Any, list[Any]] = defaultdict(list)
         waiting: list[tuple[Any, int, _Node]] = [((), next(order), root) for root in self._roots]
         while waiting:
@@ -150,7 +159,8 @@ class _Search:
             if self.accepted:
                 return True
             for after in self._successors(node, window):
-                matched, flight = sum(after.cursor), after.position.state.flight
+                matched = sum(after.cursor)
+                flight = after.position.state.flight
                 rank = (-matched, after.unobserved) if window == WINDOW else (matched, -len(flight))
                 heappush(waiting, (rank, next(order), after))
         return False
@@ -162,9 +172,11 @@ class _Search:
     def _is_new(self, node: _Node, visited: dict[Any, list[Any]]) -> bool:
         """Whether no visited state has all steps of this one. Messages and locals are interned."""
         state = node.position.state
-        key, ids = (node.cursor, *map(id, state.locals), state.world), [*map(id, state.flight)]
+        key = (node.cursor, *map(id, state.locals), state.world)
+        ids = [*map(id, state.flight)]
         if not self._monotone:
-            key, ids = (key, *ids), []
+            key = (key, *ids)
+            ids = []
         flight = frozenset((id, n) for id, copies in Counter(ids).items() for n in range(copies))
         if any(flight <= other for other in visited[key]):
             return False
@@ -191,20 +203,23 @@ class _Search:
         if not self._monotone:
             return state, {}
         flight = tuple(e for e in state.flight if born.get(id(e), 0) >= since)
-        self.forgot |= len(flight) < len(state.flight)
+        if len(flight) < len(state.flight):
+            self.forgot = True
         return attrs.evolve(state, flight=flight), {id(e): born.get(id(e), 0) for e in flight}
 
     # -- the result ------------------------------------------------------------------------
 
     def result(self, stopped: StopReason | None) -> Validation:
-        node, logs = self.best[0], self._matcher.logs
+        node = self.best[0]
+        logs = self._matcher.logs
         heads = [line for line, _ in self._matcher.heads(node.cursor)]
         if len({isinstance(line.time, str) for line in heads}) == 1:
             heads.sort(key=lambda line: (line.time is None, line.time))
         ends = [other for other in self.best if other.cursor == node.cursor]
         if stopped:
             self.check_types(ends[:1])
-        matched, run = sum(node.cursor), []
+        matched = sum(node.cursor)
+        run = []
         lines: list[Line] = []
         while node.parent:
             for log, first, last in zip(logs, node.parent.cursor, node.cursor, strict=True):
@@ -282,7 +297,8 @@ class _Search:
 
         A request is possible almost anywhere, so the test of `_excluding` would reject no log.
         """
-        most, order = sum(self.best[0].cursor), count()
+        most = sum(self.best[0].cursor)
+        order = count()
         visited: dict[Any, list[Any]] = defaultdict(list)
         waiting: list[tuple[int, int, _Node]] = []
         for node in nlargest(REQUEST_STATES, self._searched, key=lambda node: sum(node.cursor)):
@@ -301,12 +317,15 @@ class _Search:
             for after in self._successors(node, self._lines):
                 if sum(after.cursor) > most:
                     return True
-                heappush(waiting, (distance + (after.cursor == node.cursor), next(order), after))
+                cost = 1 if after.cursor == node.cursor else 0
+                heappush(waiting, (distance + cost, next(order), after))
         return False
 
     def _excluding(self, node: _Node) -> str:
-        system, position = self._system, node.position
-        state, first = position.state, system.environment.budget
+        system = self._system
+        position = node.position
+        state = position.state
+        first = system.environment.budget
 
         def is_allowed(move: Move) -> bool:
             step = Step(*move, position)

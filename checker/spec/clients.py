@@ -1,4 +1,4 @@
-"""The history of what clients have called and seen, and the property that it is linearizable."""
+"""The history of clients' calls and answers, and the property that it is linearizable."""
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache

@@ -1,7 +1,7 @@
 """Shared components: stores, leases and other parts of a cluster that are not nodes.
 
 Handlers of several processes read and write one in a single step, because the real one is linearizable.
-A component has a lane and an `Id` of its own, and never crashes. A handler takes it by name:
+A component has its own local state and `Id`, and never crashes. A handler takes it by name:
 
     @shared()
     def lock(self, id: Id) -> Lock: ...

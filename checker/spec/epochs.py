@@ -35,7 +35,7 @@ class Epoch:
         if self._ancient:
             raise ValueError("the successor of an arbitrarily old epoch is unknown")
         same_round = owner is not None and self._owner is not None and owner > self._owner
-        return Epoch(self._round + (not same_round), owner)
+        return Epoch(self._round if same_round else self._round + 1, owner)
 
     def _keys(self, other: "Epoch") -> tuple[Any, Any]:
         if abs(self._round - other._round) > FAR // 2:

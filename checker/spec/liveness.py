@@ -1,4 +1,4 @@
-"""Liveness properties: what every fair execution does."""
+"""Liveness properties, which must hold in every fair execution."""
 
 from collections.abc import Callable, Iterable
 

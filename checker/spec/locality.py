@@ -1,6 +1,6 @@
 """Declared locality: which processes a property relates, and which fields of their views it reads.
 
-A declaration is enforced, not trusted. The function receives only what it declares, so its result
+A declaration is enforced, not trusted. The function receives only the declared data, so its result
 holds for all views that agree on that, and engines may cache it under that key. It is still evaluated
 on steps that change only undeclared fields, unless it ships with splitbrain: see `skipped_fields`.
 """
@@ -31,7 +31,8 @@ class Projection:
     __slots__ = ("__dict__", "_class", "_fields")
 
     def __init__(self, view: Any, fields: tuple[str, ...]) -> None:
-        self._class, self._fields = type(view), fields
+        self._class = type(view)
+        self._fields = fields
         values = self.__dict__
         for name in fields:
             if (value := getattr(view, name, _ABSENT)) is not _ABSENT:
@@ -138,13 +139,15 @@ def whole_cluster(
 
     skips: whether a step property skips views that have not changed.
     """
-    skips, compared = skips and kind == "step", skipped_fields(function, fields)
+    skips = skips and kind == "step"
+    compared = skipped_fields(function, fields)
     ends = ("before", "after") if kind == "step" else ("views",)
 
     @wraps(function)
     def quantified(*args: Any, **named: Any) -> Any:
         args += tuple(named.pop(name) for name in ends[len(args) :]) if named else ()
-        results, histories = [], args[len(ends) :]
+        results = []
+        histories = args[len(ends) :]
         for part in instances(over, args[: len(ends)]):
             if skips and all(_agree(a, b, compared) for a, b in zip(*part, strict=True)):
                 continue

@@ -547,8 +547,10 @@ def _selection(protocol: type, declaring: type, handler: Handler) -> str:
 
 def _overridden(protocol: type, condition: Any) -> Any:
     """Resolve a guard or limit that is a method by its name, so that subclasses can override it."""
+    if not condition:
+        return condition
     function = getattr(condition, "__func__", condition)
-    for cls in reversed(protocol.__mro__) if condition else ():
+    for cls in reversed(protocol.__mro__):
         for name, member in vars(cls).items():
             if getattr(member, "__func__", member) is function:
                 return getattr(protocol, name)
@@ -557,7 +559,8 @@ def _overridden(protocol: type, condition: Any) -> Any:
 
 def _hides_handler(member: Any) -> bool:
     """Whether this function wraps a handler."""
-    for cell in getattr(member, "__closure__", None) or ():
+    cells = getattr(member, "__closure__", None) or ()
+    for cell in cells:
         with suppress(ValueError):  # The cell may be empty.
             if hasattr(cell.cell_contents, _MARK):
                 return True

@@ -51,7 +51,8 @@ def refines(
     the model in its only required parameter, or in `model=None`; other parameters keep their defaults.
     mapping: (views, *histories) -> a state. A last parameter `spec` gets the specification.
     """
-    folds, title = tuple(folds), getattr(spec, "__name__", type(spec).__name__)
+    folds = tuple(folds)
+    title = getattr(spec, "__name__", type(spec).__name__)
     name = name or f"refines_{re.sub('(?<=[a-z])(?=[A-Z])', '_', title).lower()}"
     if not name.isidentifier():
         raise ModelError(f"refines: {name!r} cannot be the name of a property: give name=")
@@ -119,7 +120,7 @@ def _check_methods(spec: Any) -> None:
 
 
 def _action(spec: Any, old: Any, new: Any) -> tuple[str | None, str]:
-    """The action between two states, or None and what the specification allows."""
+    """The action between two states, or None and the reason for the rejection."""
     if hasattr(spec, "allows"):
         result = spec.allows(old, new)
         if not isinstance(result, bool | str):

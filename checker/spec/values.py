@@ -284,12 +284,16 @@ def rename(value: Any, names: Renaming) -> Any:
     if isinstance(value, Id):
         return names.get(value, value)
     _, parts, build = value_type(value.__class__)
-    renamed, changed = [], False
-    for part in parts(value) if parts else ():
+    if not parts:
+        return value
+    renamed = []
+    changed = False
+    for part in parts(value):
         if part.__class__ not in _PLAIN:
             image = rename(part, names)
             if image is not part:
-                changed, part = True, image
+                changed = True
+                part = image
         renamed.append(part)
     return build(renamed) if changed else value
 
@@ -330,9 +334,10 @@ class Interned(Generic[T]):
 
     def _pin(self, value: Any, code: int = 0) -> None:
         parts = value_type(value.__class__).parts
-        for part in parts(value) if parts else ():
-            if id(part) not in self._known:
-                self._pin(part)
+        if parts:
+            for part in parts(value):
+                if id(part) not in self._known:
+                    self._pin(part)
         self._pinned.append(value)
         self._known[id(value)] = code or self._coders[type(value)](value)
 

@@ -18,7 +18,7 @@ def check_views(protocol: type[Protocol], prop: Property) -> None:
     # The default view is the local state.
     has_views = protocol.view is not Protocol.view
     shows = protocol.view if has_views else protocol.initial
-    for wanted in filter(None, _spoken_of(prop)):
+    for wanted in filter(None, _required_views(prop)):
         for cls in classes_in(shows):
             if not issubclass(cls, wanted):
                 family = " or ".join(each.__name__ for each in wanted)
@@ -43,7 +43,9 @@ def check_fields(properties: Iterable[Property], views: Iterable[Any]) -> None:
     examples = {type(view): view for view in views}.values()
     known = {name for view in examples for name in dir(view)}
     for function, fields in declared:
-        for name in () if is_shipped_function(function) else fields or ():
+        if fields is None or is_shipped_function(function):
+            continue
+        for name in fields:
             if name != "id" and name not in known:
                 code = inspect.unwrap(function).__code__
                 public = [each for each in known if not each.startswith("_")]
@@ -70,7 +72,7 @@ def missing_family(function: Callable[..., Any], error: BaseException) -> str:
     )
 
 
-def _spoken_of(prop: Property) -> Iterator[tuple[type, ...]]:
+def _required_views(prop: Property) -> Iterator[tuple[type, ...]]:
     """The view classes that a property and its dependencies take."""
     for asked in filter(None, (prop, prop.about)):
         if not asked.blind:

@@ -191,7 +191,9 @@ def features_of(name):
 def test_each_pair_gives_the_recorded_result(command, tmp_path, monkeypatch, name, first):
     monkeypatch.setattr(long_search, "find_spec", lambda name: True)
     monkeypatch.setattr("splitbrain.implementation.key_test.LEAST_STEPS", 20)
-    model, folders, found = name, count(), []
+    model = name
+    folders = count()
+    found = []
     if name in SOURCES:
         (tmp_path / "subject.py").write_text(SOURCES[name])
         model = str(tmp_path / "subject.py")
@@ -207,11 +209,13 @@ def test_each_pair_gives_the_recorded_result(command, tmp_path, monkeypatch, nam
 
     features = features_of(name)
     for second in features[features.index(first) :]:
-        (words, arguments), (more_words, more) = FEATURES[first], FEATURES[second]
+        words, arguments = FEATURES[first]
+        more_words, more = FEATURES[second]
         if words and words[:1] == more_words[:1]:
             continue
         if second == "one-property":
-            more_words, more = (*more_words, MODELS[name]), {"properties": (MODELS[name],)}
+            more_words = (*more_words, MODELS[name])
+            more = {"properties": (MODELS[name],)}
         result = in_a_new_folder(through_the_command, command, model, (*words, *more_words))
         if arguments is not None and more is not None:
             other = in_a_new_folder(through_the_function, model, arguments | more)

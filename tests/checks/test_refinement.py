@@ -60,11 +60,14 @@ class Pair:
         def mapped(state):
             return self.image[state[0] + state[1], state[2]]
 
-        level, seen, depth = {(0, 0, 0)}, set(), 0
+        level = {(0, 0, 0)}
+        seen = set()
+        depth = 0
         if mapped((0, 0, 0)) not in self.starts:
             return "violated", 0
         while level:
-            seen, depth = seen | level, depth + 1
+            seen = seen | level
+            depth = depth + 1
             steps = {(old, new) for old in level for new in self.successors(*old)}
             if any(a != b and (a, b) not in self.edges for a, b in (map(mapped, s) for s in steps)):
                 return "violated", depth

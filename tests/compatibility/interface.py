@@ -93,11 +93,12 @@ def _members(module, names=None):
     for name in names:
         value = getattr(namespace, name)
         found[name] = _signature(value)
-        for cls in reversed(value.__mro__) if isinstance(value, type) else ():
-            if cls is value or cls.__module__.startswith("splitbrain.models"):
-                for member, method in vars(cls).items():
-                    if member[0] != "_" and inspect.isfunction(method):
-                        found[f"{name}.{member}"] = _signature(method)
+        if isinstance(value, type):
+            for cls in reversed(value.__mro__):
+                if cls is value or cls.__module__.startswith("splitbrain.models"):
+                    for member, method in vars(cls).items():
+                        if member[0] != "_" and inspect.isfunction(method):
+                            found[f"{name}.{member}"] = _signature(method)
     return found
 
 

@@ -28,7 +28,8 @@ def test_flags(release):
 
 @pytest.mark.parametrize(("release", "name"), entries("models"))
 def test_names_in_a_model(release, name):
-    model, old = registry.find(name), INTERFACES[release]["models"][name]
+    model = registry.find(name)
+    old = INTERFACES[release]["models"][name]
     assert all(model.knob(knob) for knob in old["knobs"])
     assert all(model.variant(variant) for variant in old["variants"])
     assert set(old["properties"]) <= {prop.name for prop in model.protocol.properties}

@@ -54,7 +54,7 @@ def test_command(release, old, project, command, monkeypatch, request):
     else:
         assert exit_code == old["exit_code"], command.out + command.err
     if old["keys"]:
-        # These objects are keyed by the events of the search and the model's current knobs.
+        # These objects are keyed by the events of the search and the model's current parameters.
         exempt = ("/coverage/", "/knobs/", "/settings/") if release == "34e2fff" else ()
         missing = set(old["keys"]) - key_paths(json.loads(command.out))
         assert sorted(key for key in missing if not key.startswith(exempt)) == []
@@ -119,7 +119,8 @@ class Hosts:
     exits = files = dict
 
     def __init__(self, nodes):
-        self.address, self.up = dict.fromkeys(nodes), set()
+        self.address = dict.fromkeys(nodes)
+        self.up = set()
         self.alive = self.running = self.up.__contains__
         self.crash = self.up.remove
 
@@ -133,7 +134,8 @@ class Hosts:
 @pytest.mark.parametrize("release", ["7604aed"])
 def test_installed_driver(project, command, monkeypatch):
     def attach(driver, program):
-        driver.hosts, driver.program = Hosts(driver.nodes()), program
+        driver.hosts = Hosts(driver.nodes())
+        driver.program = program
         return "Ledger 1.0"
 
     monkeypatch.syspath_prepend(project)

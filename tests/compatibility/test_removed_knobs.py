@@ -1,4 +1,4 @@
-"""A removed knob selects rules with the state space that it had in release 34e2fff."""
+"""A removed parameter selects rules with the state space that it had in release 34e2fff."""
 
 import pytest
 
@@ -7,10 +7,10 @@ from splitbrain.checks.registry import find, find_with_settings
 from splitbrain.errors import UsageError
 from tests.compatibility.frozen import recorded
 
-#: The variants of these knobs break the same rule, but with other state counts. Some of them send
-#: replies that the knobs omitted.
+#: The variants of these parameters break the same rule, but with other state counts. Some send
+#: replies that the parameters omitted.
 INEXACT = {"ack_verified", "count_grants", "ignore_refusals", "keep_vote", "outside_votes"}
-#: Turns off corrections of wrong results, which add states independently of the removed knobs.
+#: Turns off corrections of wrong results, which add states independently of removed parameters.
 UNCORRECTED = {"zab": {"discovery_timeout": False}}
 EXACT = [old for old in recorded("34e2fff", "knobs.json") if INEXACT.isdisjoint(old["set"])]
 
@@ -22,7 +22,8 @@ def test_states_per_level(old):
     protocol = model.build({**knobs, **UNCORRECTED.get(old["model"], {})})
     system = Plan(model, protocol, change_environment(protocol.world(), old["world"]), ()).system()
     level = set(system.initial_states())
-    visited, sizes = set(level), []
+    visited = set(level)
+    sizes = []
     for _ in old["levels"]:
         level = {after for state in level for _, after in system.successors(state)} - visited
         visited |= level

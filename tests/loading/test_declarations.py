@@ -122,9 +122,12 @@ def test_shipped_declarations_skip_only_steps_without_effect(model):
                     result = inspect.unwrap(prop.function)(*given, *map(seen.get, prop.folds))
                     assert result is True, prop.name
         for fold, value in seen.items():
-            for part in instances("process", ends) if fold.fields else ():
-                if given := unchanged(part, fold.fields):
-                    assert inspect.unwrap(fold.update)(value, *sum(given, ())) == value, fold.name
+            if fold.fields:
+                for part in instances("process", ends):
+                    if given := unchanged(part, fold.fields):
+                        assert inspect.unwrap(fold.update)(value, *sum(given, ())) == value, (
+                            fold.name
+                        )
 
 
 @engines

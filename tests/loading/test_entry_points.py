@@ -30,14 +30,14 @@ def package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(str(tmp_path))
 
 
-def test_all_that_are_installed_are_found() -> None:
+def test_all_installed_models_are_found() -> None:
     entries = entry_points()
     assert "paxos" in entries
     assert {name: find_entry_point(name) for name in entries} == entries
 
 
 @pytest.mark.usefixtures("package")
-def test_a_package_of_others_is_found() -> None:
+def test_a_third_party_package_is_found() -> None:
     found = find_entry_point("my-ring")
     assert found == EntryPoint("my_ring", "theirs.ring : Ring") == entry_points()["my-ring"]
     assert found.module == "theirs.ring"
@@ -45,5 +45,5 @@ def test_a_package_of_others_is_found() -> None:
 
 @pytest.mark.usefixtures("package")
 @pytest.mark.parametrize("name", ["pull", "push", "token", "paxos"])
-def test_what_is_no_model_or_one_of_two_is_left_to_others(name: str) -> None:
+def test_the_quick_lookup_skips_other_groups_and_duplicates(name: str) -> None:
     assert find_entry_point(name) is None

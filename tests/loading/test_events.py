@@ -1,4 +1,4 @@
-"""What is said of a model's events agrees with what its handlers do."""
+"""The table of a model's events agrees with its handlers."""
 
 from collections import deque
 from itertools import islice
@@ -47,13 +47,13 @@ def test_the_table_of_a_small_model() -> None:
     )
 
 
-def test_two_conditions_on_one_line_are_told_apart() -> None:
+def test_two_conditions_on_one_line_are_distinguished() -> None:
     (event,) = (e for e in describe_events(find("paxos").protocol) if e.kind == "timeout")
     assert event.guard == "not s.learned"
     assert event.limit == "self.next_ballot(s) <= self.ballots"
 
 
-def test_roles_are_told_where_there_are_several() -> None:
+def test_roles_are_listed_if_there_are_several() -> None:
     roles = {
         event.name: event.roles for event in describe_events(find("two-phase-commit").protocol)
     }
@@ -64,8 +64,8 @@ def test_roles_are_told_where_there_are_several() -> None:
 
 @pytest.mark.sampled(3)
 @pytest.mark.parametrize("model", installed(), ids=lambda model: str(model.name))
-def test_handlers_send_only_what_the_table_names(model: Model) -> None:
-    """Compare the table with what handlers sent in the first states of a search with many faults."""
+def test_handlers_send_only_the_listed_messages(model: Model) -> None:
+    """Compare the table with the messages sent in the first states of a search with many faults."""
     protocol = model.build({})
     budget = Budget(crashes=1, restarts=1, partitions=1, requests=2)
     system = System(protocol, evolve(protocol.environment or protocol.world(), budget=budget))

@@ -1,4 +1,4 @@
-"""`splitbrain lint`: what is probably not meant is named with its line, and nothing else is."""
+"""`splitbrain lint` reports likely mistakes with their lines, and nothing else."""
 
 from pathlib import Path
 
@@ -46,12 +46,12 @@ IMPORT = ("import Id, Outcome,", "import bound, Id, Outcome,")
         ),
     ],
 )  # fmt: skip
-def test_what_is_not_meant_is_named_with_its_line(
+def test_a_likely_mistake_is_reported_with_its_line(
     command: Command, tmp_path: Path, changes: list[tuple[str, str]], line: str, texts: list[str]
 ) -> None:
     name = write_model(tmp_path, *changes)
     file = tmp_path / "ring.py"
-    # Nothing is run but what loading the file runs.
+    # Lint only loads the file, and calls no handler.
     file.write_text(
         file.read_text().replace(
             "        return Outcome(", "        1 / 0\n        return Outcome("
@@ -92,7 +92,7 @@ def test_installed_models_are_clean() -> None:
     assert not [finding for model in installed() for finding in lint(model.protocol)]
 
 
-def test_a_file_that_holds_no_model_is_no_clean_one(command: Command, tmp_path: Path) -> None:
+def test_a_file_without_a_model_does_not_pass(command: Command, tmp_path: Path) -> None:
     (tmp_path / "x.py").write_text("")
     assert command("lint", tmp_path / "x.py") == 2 and "contains no model" in command.err
     (tmp_path / "y.py").write_text(MODEL.replace("class Ring", "class Ring(", 1))

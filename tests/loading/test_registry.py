@@ -1,4 +1,4 @@
-"""Finding models, and reading their knobs."""
+"""Finding models, and reading their parameters."""
 
 import enum
 from pathlib import Path
@@ -67,7 +67,7 @@ MODEL = Model("knobs", Knobs)
         ("nodes", "5", 5),
     ],
 )
-def test_texts_are_read_as_the_type_of_the_knob(name: str, text: str, value: Any) -> None:
+def test_text_is_parsed_as_the_type_of_the_parameter(name: str, text: str, value: Any) -> None:
     built = MODEL.build({name: text})
     found = getattr(built, name.rpartition(".")[2])
     assert found == value and type(found) is type(value)
@@ -101,7 +101,7 @@ def test_other_texts_and_values_are_refused(name: str, value: Any, message: str)
     assert message in str(caught.value)
 
 
-def test_what_a_model_refuses_is_a_usage_error() -> None:
+def test_a_rejected_parameter_is_a_usage_error() -> None:
     @frozen
     class Picky(Protocol):
         def __attrs_post_init__(self) -> None:
@@ -112,7 +112,7 @@ def test_what_a_model_refuses_is_a_usage_error() -> None:
         Model("picky", Picky).build({"nodes": 1})
 
 
-def test_knobs_have_types_defaults_comments_and_settings() -> None:
+def test_parameters_have_types_defaults_comments_and_settings() -> None:
     knobs = {knob.name: knob for knob in Model("more", More).knobs()}
     assert knobs["count"].doc == "How many, in two lines."
     assert knobs["flag"].doc == ""
@@ -158,14 +158,14 @@ MODEL_STORY = (
 )
 
 
-def test_a_file_may_import_what_stands_beside_it(tmp_path: Path) -> None:
+def test_a_file_can_import_modules_in_its_folder(tmp_path: Path) -> None:
     (tmp_path / "beside_ring.py").write_text("ROUNDS = 4\n")
     change = ("from typing import Literal", "from typing import Literal\nfrom beside_ring import *")
     name = write_model(tmp_path, change, ("rounds: int = 1", "rounds: int = ROUNDS"))
     assert find(name).protocol().rounds == 4  # type: ignore[attr-defined]
 
 
-def test_a_knob_of_an_unknown_type_is_an_error_of_the_model(tmp_path: Path) -> None:
+def test_a_parameter_of_an_unknown_type_is_a_model_error(tmp_path: Path) -> None:
     name = write_model(tmp_path, ("rounds: int = 1", 'rounds: "Nonsense" = 1'))
     with pytest.raises(
         ModelError, match=r"ring.py:[0-9]+: cannot resolve the type of a parameter: .*Nonsense"
@@ -178,7 +178,7 @@ def test_an_installed_model_is_found_with_underscores_too(name: str) -> None:
     assert find(name).name == "raft-reads"
 
 
-def test_a_knob_whose_default_can_be_changed_is_refused(tmp_path: Path) -> None:
+def test_a_mutable_default_is_refused(tmp_path: Path) -> None:
     message = "ring.py:\\d+: the parameter Ring.rounds has the mutable default \\[\\]: use a tuple"
     with pytest.raises(ModelError, match=message):
         find(write_model(tmp_path, ("rounds: int = 1", "rounds: list = []")))
@@ -192,9 +192,7 @@ def test_a_knob_whose_default_can_be_changed_is_refused(tmp_path: Path) -> None:
         ("def boott(self, id): return None", "boot"),
     ],
 )
-def test_a_name_that_nothing_reads_is_refused_if_it_is_near_to_one_that_is_read(
-    tmp_path: Path, written: str, meant: str
-) -> None:
+def test_a_misspelt_attribute_is_refused(tmp_path: Path, written: str, meant: str) -> None:
     def change(more: str) -> tuple[str, str]:
         return ("    properties = (", f"    {written}\n{more}    properties = (")
 
@@ -205,7 +203,7 @@ def test_a_name_that_nothing_reads_is_refused_if_it_is_near_to_one_that_is_read(
     find(write_model(tmp_path, change(f"    def others(self, s): return self.{name}\n")))
 
 
-def test_a_model_that_is_only_defined_cannot_be_changed_either(tmp_path: Path) -> None:
+def test_a_model_made_with_attrs_define_is_frozen(tmp_path: Path) -> None:
     imported = ("from attrs import evolve, frozen", "from attrs import define, evolve, frozen")
     protocol = find(write_model(tmp_path, imported, ("@frozen\nclass Ring", "@define\nclass Ring")))
     with pytest.raises(FrozenInstanceError):
@@ -254,10 +252,13 @@ class Server(Base):
     @timeout()
     def tick(self{state}): ...
 """
-VIEW, RECEIVE = "def view(self): ...", "def receive(self, src, message): ..."
-EVENT, PROPERTIES = "@timeout()\n    def beat(self): ...", "properties = (one_leader,)"
+VIEW = "def view(self): ..."
+RECEIVE = "def receive(self, src, message): ..."
+EVENT = "@timeout()\n    def beat(self): ..."
+PROPERTIES = "properties = (one_leader,)"
 DRIVER = "command, view_class = ['./driver'], LeaderView"
-INITIAL, HANDLER = "def initial(self, id): ...", "@timeout()\n    def beat(self, s): ..."
+INITIAL = "def initial(self, id): ..."
+HANDLER = "@timeout()\n    def beat(self, s): ..."
 
 
 @pytest.mark.parametrize(

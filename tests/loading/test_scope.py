@@ -1,4 +1,4 @@
-"""Scopes: every word of a world is known, and what can make no difference is refused or named."""
+"""Fault models are validated, and an option without effect is refused or reported."""
 
 import re
 from pathlib import Path
@@ -38,7 +38,7 @@ from tests.support.cli_samples import Command, write_model
         ({"detector": "perfect", "budget": Budget(suspicions=1)}, "choose the detector eventually"),
     ],
 )
-def test_an_environment_knows_its_words(words: dict[str, Any], message: str) -> None:
+def test_an_environment_validates_its_options(words: dict[str, Any], message: str) -> None:
     with pytest.raises(ModelError, match=re.escape(message)):
         Environment(**words)
 
@@ -49,12 +49,14 @@ def test_a_budget_is_a_number_of_times(times: Any) -> None:
         Budget(crashes=times)
 
 
-def test_a_budget_knows_its_kinds() -> None:
+def test_a_budget_rejects_unknown_faults() -> None:
     with pytest.raises(ModelError, match="Budget has no 'crash'"):
         Budget(crash=1)  # type: ignore[call-arg]
 
 
-def test_a_wrong_word_in_a_model_is_told_with_its_line(command: Command, tmp_path: Path) -> None:
+def test_an_invalid_option_in_a_model_is_reported_with_its_line(
+    command: Command, tmp_path: Path
+) -> None:
     imported = ("from splitbrain import ", "from splitbrain import Environment, ")
     declared = '    environment = Environment(network="FIFO")\n    properties = ('
     ring = write_model(tmp_path, imported, ("    properties = (", declared))
@@ -64,7 +66,7 @@ def test_a_wrong_word_in_a_model_is_told_with_its_line(command: Command, tmp_pat
     assert f"ring.py:{line}: network: 'FIFO' is not one of" in command.err
 
 
-# -- what makes no difference ----------------------------------------------------------------------
+# -- options without an effect ----------------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
@@ -103,7 +105,7 @@ def test_a_rule_without_effect_gets_a_warning(command, tmp_path, args, message):
     assert command.err.startswith("warning: ") and message in command.err
 
 
-def test_what_differs_may_be_repeated_and_zero_is_no_mistake(
+def test_distinct_repeated_options_and_zero_budgets_are_valid(
     command: Command, tmp_path: Path
 ) -> None:
     ring = write_model(tmp_path)
@@ -111,7 +113,7 @@ def test_what_differs_may_be_repeated_and_zero_is_no_mistake(
     assert command("check", ring, *args) == 0
 
 
-def test_faults_that_never_happened_are_told(command: Command, tmp_path: Path) -> None:
+def test_unreached_faults_are_reported(command: Command, tmp_path: Path) -> None:
     """A single process cannot be cut off from another; it can crash and stand still."""
     found = write_model(tmp_path)
     args = ["--nodes", 1, "--partitions", 1, "--crashes", 1, "--restarts", 1, "--pauses", 1]
@@ -120,7 +122,7 @@ def test_faults_that_never_happened_are_told(command: Command, tmp_path: Path) -
     assert command.json("check", found, *args)["coverage"]["cut"] == 0
 
 
-def test_what_a_model_asks_of_its_world_in_vain_is_told(command: Command, tmp_path: Path) -> None:
+def test_a_declared_fault_without_effect_is_reported(command: Command, tmp_path: Path) -> None:
     file = Path(write_model(tmp_path).partition(":")[0])
     budget = "environment = Environment(budget=Budget(requests=2))"
     text = file.read_text().replace("    def initial(", f"    {budget}\n\n    def initial(", 1)
@@ -132,7 +134,7 @@ def test_what_a_model_asks_of_its_world_in_vain_is_told(command: Command, tmp_pa
 
 
 @pytest.mark.extended
-def test_every_world_of_the_catalogues_has_an_effect(capsys) -> None:
+def test_every_catalogued_fault_model_has_an_effect(capsys) -> None:
     """So the commands that `bugs show` prints are accepted."""
     rows = 0
     for model in installed():
@@ -142,7 +144,7 @@ def test_every_world_of_the_catalogues_has_an_effect(capsys) -> None:
     assert rows > 100 and not capsys.readouterr().err
 
 
-def test_a_row_whose_world_has_no_effect_is_refused() -> None:
+def test_a_row_whose_fault_model_has_no_effect_is_refused() -> None:
     model = next(m for m in installed() if m.name == "raft")
     bug = next(row for row in read(model).rows if isinstance(row, Bug))
     with pytest.raises(UsageError, match="restarts: 1 has no effect"):

@@ -28,7 +28,7 @@ def test_a_proof_is_written_and_checked_again(command, tmp_path):
         assert part in command.out
     assert "(check-sat)" in out.with_suffix(".smt2").read_text(encoding="utf-8")
 
-    # What the file says about its scope has no effect.
+    # The scope that the file states has no effect.
     document = json.loads(out.read_text(encoding="utf-8"))
     out.write_text(json.dumps({**document, "excludes": []}), encoding="utf-8")
     result = command.json("prove", "bully-election", "--proof", out)
@@ -99,7 +99,8 @@ def test_the_command_and_the_package_load_without_the_solver():
 
 @pytest.mark.extended
 def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
-    statuses, ticks = [], count()
+    statuses = []
+    ticks = count()
 
     def clock():
         return 10**6 * next(ticks) if statuses and statuses[-1].startswith("inferring") else 0

@@ -1,4 +1,4 @@
-"""Compares the translation of random programs with what Python does on random inputs."""
+"""Compares the translation of random programs with their execution on random inputs."""
 
 from collections import Counter
 from random import Random
@@ -37,7 +37,8 @@ def random_state(module, id, ids, random):
 
 def random_move(module, model, random):
     """Call the handler on a random input. Returns None if that is not a step."""
-    ids, pick = model.processes(), random.choice
+    ids = model.processes()
+    pick = random.choice
     state = random_state(module, pick(ids), ids, random)
     envelope = Envelope(pick(ids), state.id, module.Ask(pick(NUMBERS), pick((None, *ids))))
     try:
@@ -53,8 +54,9 @@ def random_move(module, model, random):
 
 
 def compare(folder, seed):
-    """Assert that real steps of one program are in its translation, and count what was tested."""
-    random, counts = Random(seed), Counter(programs=1)
+    """Assert that real steps of one program are in its translation, and count the tested steps."""
+    random = Random(seed)
+    counts = Counter(programs=1)
     text = program(random)
     module = load(folder, text)
     models = [module.Subject(nodes=nodes) for nodes in random.sample(range(2, 8), 2)]
@@ -88,7 +90,7 @@ def compare(folder, seed):
     ],
     ids=str,
 )
-def test_the_translation_includes_what_python_does(tmp_path, seeds):
+def test_the_translation_includes_every_real_step(tmp_path, seeds):
     counts = sum((compare(tmp_path, seed) for seed in seeds), Counter())
     print(dict(counts))
     assert counts["refused"] <= counts["programs"] / 4
@@ -97,8 +99,9 @@ def test_the_translation_includes_what_python_does(tmp_path, seeds):
 
 
 def compare_property(folder, seed):
-    """Count the random states by what Python does, and by whether the goal is false in them."""
-    random, counts = Random(seed), Counter()
+    """Count the random states by their result in Python, and by whether the goal is false in them."""
+    random = Random(seed)
+    counts = Counter()
     module = load(folder, property_program(random))
     try:
         encoding = encode(module.Subject(), module.checked, False)

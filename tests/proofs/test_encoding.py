@@ -30,7 +30,8 @@ class Token(Protocol):
     def give(self, s, t):
         return {outcome}
 """
-GIVES, TAKES = 'evolve(s, mode="idle")', 'evolve(t, mode="holding")'
+GIVES = 'evolve(s, mode="idle")'
+TAKES = 'evolve(t, mode="holding")'
 
 
 @pytest.mark.parametrize(

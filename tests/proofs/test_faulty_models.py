@@ -125,7 +125,8 @@ def catalogued_bugs():
 @pytest.mark.parametrize(("name", "prop", "bug"), list(catalogued_bugs()))
 def test_no_catalogued_bug_is_proved(name, prop, bug):
     found = find(name).variant(bug["variant"]) if "variant" in bug else find(name)
-    model, world = found.protocol(**bug.get("set", {})), bug.get("world", {})
+    model = found.protocol(**bug.get("set", {}))
+    world = bug.get("world", {})
     if world.get("failed_disks"):
         with pytest.raises(RefusedError, match="failed_disks is not 0"):
             prove(model, prop, **world)

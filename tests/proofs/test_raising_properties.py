@@ -118,7 +118,8 @@ def verdict(module):
 
 def assert_python_raises(module, leaders):
     walker = Walker(module.MajorityVote(nodes=9), False, Random(0))
-    votes, log = frozenset(walker.processes), (module.Checked(False),)
+    votes = frozenset(walker.processes)
+    log = (module.Checked(False),)
     nodes = [module.Node(id, None, votes, log, leads=id.number <= leaders) for id in sorted(votes)]
     assert not walker.satisfies(State(tuple(nodes), frozenset(), ()), module.one_leader)
 

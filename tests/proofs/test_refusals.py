@@ -1,4 +1,4 @@
-"""What a proof cannot cover is refused, with its location."""
+"""A model that a proof cannot cover is refused, with its location."""
 
 import pytest
 

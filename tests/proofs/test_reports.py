@@ -1,4 +1,4 @@
-"""A report states what was assumed, and why a proof failed."""
+"""A report states its assumptions, and why a proof failed."""
 
 import json
 from pathlib import Path
@@ -133,7 +133,8 @@ def test_a_proof_says_if_the_property_was_never_exercised(build, about, leads):
 )
 @pytest.mark.sampled(1)
 def test_a_stored_proof_fails_with_the_line(build, command, tmp_path, part, parts, cause):
-    module, proof = build(**parts), tmp_path / "old.proof"
+    module = build(**parts)
+    proof = tmp_path / "old.proof"
     document = {"format": "splitbrain-proof", "version": 1, "lemmas": []}
     proof.write_text(json.dumps(document), encoding="utf-8")
     assert command("prove", f"{module.__file__}:Subject", "--proof", proof) == 20

@@ -51,7 +51,8 @@ def by_every_order(service, history):
 
 def random_history(service, arities, random):
     """The results are those of one order, and the times are random."""
-    times, state = random.sample(range(10), 10), service.initial
+    times = random.sample(range(10), 10)
+    state = service.initial
     for begin, end in map(sorted, zip(times[:5], times[5:], strict=True)):
         name = random.choice([*arities])
         arguments = tuple(random.randrange(4) for _ in range(arities[name]))

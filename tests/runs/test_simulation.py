@@ -33,7 +33,8 @@ def test_the_example_of_figure_8():
 
 
 def compare_with_the_search(name, seed, steps):
-    sim, random = Simulation(find(name).build({})), Random(seed)
+    sim = Simulation(find(name).build({}))
+    random = Random(seed)
     search = sim.plan.system()
     reduced = Simulation.from_plan(sim.plan, search)
     for _ in range(steps):
@@ -54,7 +55,7 @@ def compare_with_the_search(name, seed, steps):
 
 
 def effects(moves, before):
-    """The steps that change a process or the faults in place, without what reductions erase."""
+    """The steps that change a process or the faults in place, without data that reductions erase."""
     return {
         (a.kind, a.name, a.process, a.peer, after.locals, after.world)
         for a, after in moves
@@ -178,7 +179,9 @@ def test_a_run_that_does_not_end_is_an_error():
 
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 def test_a_run_without_a_claim_is_stored_replayed_and_continued(tmp_path, suffix, capsys):
-    sim, random, file = bully(crashes=1), Random(1), tmp_path / f"run{suffix}"
+    sim = bully(crashes=1)
+    random = Random(1)
+    file = tmp_path / f"run{suffix}"
     for _ in range(3):
         sim.random_step(random)
     assert not sim.trace().property
@@ -189,7 +192,8 @@ def test_a_run_without_a_claim_is_stored_replayed_and_continued(tmp_path, suffix
 
 
 def test_a_trace_that_departs_names_the_step(tmp_path):
-    sim, file = Simulation(Raft()), tmp_path / "run.trace"
+    sim = Simulation(Raft())
+    file = tmp_path / "run.trace"
     sim.timeout("n1")
     sim.deliver(to="n2")
     render(sim.trace(), file)

@@ -1,4 +1,4 @@
-"""Runs that end in a trap: what is written of them, and that a replay finds out one that is none."""
+"""Runs that end in a trap are stored, and a replay rejects a false trap."""
 
 from typing import Any
 
@@ -69,14 +69,14 @@ def report() -> Report:
 
 
 def outcomes(trace: Trace, model: Model = MODEL) -> tuple[str, str]:
-    """What is wrong with a trace, kept as text and kept with its states."""
+    """The reason why a replay rejects a trace, both as a schedule and with its states."""
     text = rerun(schedule.load(schedule.dump(trace)), model).outcome
     whole = replayed(itf.load(itf.dump(trace)), model)
     assert (text.ok, whole.ok) == (not text.why, not whole.why)
     return text.why, whole.why
 
 
-def test_a_run_into_a_trap_and_one_that_never_rests_replay(report: Report) -> None:
+def test_traps_and_livelocks_replay(report: Report) -> None:
     _, broken = report.results
     trace = record(report, broken)
     assert (trace.trap, trace.reason, trace.culprits) == (Trap(1, None), "n1 is broken", ("n1",))
@@ -101,8 +101,9 @@ def test_a_run_into_a_trap_and_one_that_never_rests_replay(report: Report) -> No
         (("broken", "crash"), Trap(1, None), "step 2 follows the unrecoverable state"),
     ],
 )  # fmt: skip
-def test_what_is_no_trap_is_found_out(lights: tuple[str, ...], trap: Trap | None, why: str) -> None:
-    protocol, world = Lamps(), Environment(budget=Budget(crashes=1))
+def test_replay_rejects_a_false_trap(lights: tuple[str, ...], trap: Trap | None, why: str) -> None:
+    protocol = Lamps()
+    world = Environment(budget=Budget(crashes=1))
     report = check(Plan(MODEL, protocol, world, (blue,)))
     run: list[Any] = [(None, next(iter(report.system.initial_states())))]
     for light in lights:
@@ -114,8 +115,8 @@ def test_what_is_no_trap_is_found_out(lights: tuple[str, ...], trap: Trap | None
     assert all(why in text and bool(text) == bool(why) for text in found), found
 
 
-def test_what_only_a_bound_holds_back_is_no_trap() -> None:
-    """Within the bound green leads nowhere else, and beyond it nobody knows."""
+def test_a_state_blocked_only_by_a_bound_is_not_a_trap() -> None:
+    """Green has no successor within the bound, and the states beyond it are unknown."""
     report = check(Plan(MODEL, Lamps(last="yellow"), Environment(), (blue,)))
     system = report.system
     start = next(iter(system.initial_states()))
@@ -128,13 +129,11 @@ def test_what_only_a_bound_holds_back_is_no_trap() -> None:
 
 
 @pytest.mark.extended
-def test_what_is_only_suspected_is_shown_as_such_and_looked_for_again() -> None:
-    """Of Bully's dead candidate: the elections that go on without end are bounded."""
+def test_a_suspected_trap_is_labelled_and_checked_again() -> None:
+    """A bound cuts off the endless elections that follow the crash of Bully's candidate."""
     model = find("bully:WaitsForDead")
-    protocol, world = (
-        model.build({}),
-        Environment("synchronous", detector="perfect", budget=Budget(crashes=1)),
-    )
+    protocol = model.build({})
+    world = Environment("synchronous", detector="perfect", budget=Budget(crashes=1))
     report = check(
         Plan(model, protocol, world, select_properties(protocol, ["leadership_recovers"]))
     )

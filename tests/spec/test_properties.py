@@ -1,4 +1,4 @@
-"""The kinds of properties, their verdicts, histories, and what is said of a property gone wrong."""
+"""The kinds of properties, their verdicts, histories, and the errors for invalid properties."""
 
 from typing import Any
 
@@ -36,7 +36,7 @@ def verdict(
 
 
 def failure(prop: Property) -> str:
-    """What is told of the failure with which a search for this property ends."""
+    """The message of the failure that ends a search for this property."""
     exploration, _ = explored(Ticker(most=3), None, (prop,))
     assert exploration.failure
     return exploration.failure.message
@@ -48,35 +48,35 @@ def counts(run: tuple[tuple[Any, Any], ...]) -> list[int]:
 
 @reachable()
 def counts_to_two(views: Views) -> bool:
-    """Somebody counts to 2."""
+    """Some node counts to 2."""
     return any(v.lost == 2 for v in views)
 
 
 @reachable()
 def counts_to_nine(views: Views) -> bool:
-    """Somebody counts to 9."""
+    """Some node counts to 9."""
     return any(v.lost == 9 for v in views)
 
 
 @invariant()
 def below_three(views: Views) -> bool | str:
-    """Nobody counts to 3. [This file]"""
+    """No node counts to 3. [This file]"""
     return all(v.lost < 3 for v in views) or f"{views[0].id} has counted to 3"
 
 
 @invariant()
 def below_nine(views: Views) -> bool:
-    """Nobody counts to 9."""
+    """No node counts to 9."""
     return all(v.lost < 9 for v in views)
 
 
-# -- what a property is ----------------------------------------------------------------------------
+# -- declarations ----------------------------------------------------------------------------------
 
 
 def test_name_sentence_and_source_are_read_from_the_function() -> None:
     assert below_three.name == "below_three" and below_three.kind == "invariant"
-    assert below_three.sentence == "Nobody counts to 3." and below_three.source == "This file"
-    assert below_nine.sentence == "Nobody counts to 9." and below_nine.source == ""
+    assert below_three.sentence == "No node counts to 3." and below_three.source == "This file"
+    assert below_nine.sentence == "No node counts to 9." and below_nine.source == ""
 
 
 def test_a_sentence_over_several_lines_is_one() -> None:
@@ -150,12 +150,12 @@ def test_an_invariant_holds_only_if_the_search_is_complete() -> None:
     assert verdict(below_nine, search="random") is Verdict.UNDETERMINED
 
 
-def test_a_broken_invariant_is_broken_in_a_search_that_was_cut_short() -> None:
+def test_a_violation_counts_in_an_incomplete_search() -> None:
     assert verdict(below_three, limits=Limits(depth=3)) is Verdict.VIOLATED
     assert verdict(below_three, limits=Limits(depth=2)) is Verdict.UNDETERMINED
 
 
-def test_what_should_be_reachable() -> None:
+def test_verdicts_of_reachability_properties() -> None:
     assert verdict(counts_to_two) is Verdict.HOLDS
     assert verdict(counts_to_two, limits=Limits(depth=2)) is Verdict.HOLDS
     assert verdict(counts_to_nine) is Verdict.VACUOUS
@@ -164,7 +164,7 @@ def test_what_should_be_reachable() -> None:
     assert counts(exploration.runs["counts_to_two"]) == [0, 1, 2]
 
 
-def test_false_is_broken_without_a_reason() -> None:
+def test_false_is_a_violation_without_a_reason() -> None:
     @invariant()
     def never(views: Views) -> bool:
         """Cannot hold."""
@@ -174,14 +174,14 @@ def test_false_is_broken_without_a_reason() -> None:
     assert monitor.decided == {"never": ""} and len(exploration.runs["never"]) == 1
 
 
-def test_the_order_of_verdicts_is_that_of_how_bad_they_are() -> None:
+def test_verdicts_are_ordered_by_severity() -> None:
     assert [v.value for v in Verdict] == ["holds", "vacuous", "undetermined", "violated"]
 
 
 # -- vacuity ---------------------------------------------------------------------------------------
 
 
-def test_a_property_about_what_never_happens_is_vacuous() -> None:
+def test_an_unreachable_precondition_makes_a_property_vacuous() -> None:
     @invariant(about=counts_to_nine)
     def silent(views: Views) -> bool:
         """Speaks of nines."""
@@ -197,7 +197,7 @@ def test_a_property_about_what_never_happens_is_vacuous() -> None:
     assert verdict(spoken) is Verdict.HOLDS
 
 
-def test_what_is_broken_is_not_vacuous() -> None:
+def test_a_violated_property_is_not_vacuous() -> None:
     @invariant(about=counts_to_nine)
     def broken(views: Views) -> bool:
         """Speaks of nines and is false of threes."""
@@ -206,7 +206,7 @@ def test_what_is_broken_is_not_vacuous() -> None:
     assert verdict(broken) is Verdict.VIOLATED
 
 
-def test_a_property_of_rest_is_vacuous_unless_its_subject_rests() -> None:
+def test_at_rest_is_vacuous_without_a_quiescent_precondition() -> None:
     """A ticker that ends at 3 is at rest with 3 only; it passes through 2."""
 
     @at_rest(about=counts_to_two)
@@ -251,19 +251,19 @@ def test_a_step_between_known_states_is_seen() -> None:
     assert counts(exploration.runs["up_by_one"]) == [0, 1, 2, 3, 0]
 
 
-def test_a_property_of_rest_is_asked_at_rest_only() -> None:
+def test_at_rest_applies_only_to_quiescent_states() -> None:
     @at_rest()
     def has_counted(views: Views) -> bool | str:
-        """Who rests has counted to 2 at least."""
+        """In a quiescent state, every node has counted to at least 2."""
         return views[0].lost >= 2 or f"{views[0].id} rests"
 
     assert verdict(has_counted, Ticker(most=3, ends=True)) is Verdict.HOLDS
     assert verdict(has_counted, Ticker(most=1, ends=True)) is Verdict.VIOLATED
-    # Held back by the scope alone: never at rest, so nothing is said.
+    # Only the scope stops the model, so no state is quiescent and the property is vacuous.
     assert verdict(has_counted, Ticker(most=1)) is Verdict.VACUOUS
 
 
-def test_a_property_of_healed_rest_is_not_asked_behind_a_cut() -> None:
+def test_healed_excludes_states_with_a_partition() -> None:
     def arrived(views: Views) -> bool:
         """All notes have arrived."""
         return bool(views[0].sent == views[1].last)
@@ -279,7 +279,7 @@ def test_a_property_of_healed_rest_is_not_asked_behind_a_cut() -> None:
     assert verdict(at_rest()(arrived), Once(), world(partitions=1)) is Verdict.VIOLATED
     assert verdict(at_rest(healed=True)(arrived), Once(), world(partitions=1)) is Verdict.HOLDS
     assert verdict(at_rest(healed=True)(arrived), Once(), world(drops=1)) is Verdict.VIOLATED
-    # Who stands still comes back, so this is no rest at all.
+    # A paused node resumes, so this state is not quiescent.
     assert verdict(at_rest()(arrived), Once(), world(pauses=1)) is Verdict.HOLDS
 
 
@@ -294,7 +294,7 @@ def seen(memory: frozenset[int], before: Any, after: Any) -> frozenset[int]:
 
 @history(())
 def firsts(memory: tuple[Id, ...], before: Any, after: Any) -> tuple[Id, ...]:
-    """Who was met first, in order."""
+    """The nodes, in the order of their first views."""
     return (*memory, after.id) if before is None else memory
 
 
@@ -306,11 +306,11 @@ def remembered(views: Views, counts: frozenset[int]) -> bool:
 
 @reachable(folds=[seen])
 def forgotten(views: Views, counts: frozenset[int]) -> bool:
-    """Nobody has 2 any more, but somebody had."""
+    """No node has 2 any more, but one had."""
     return 2 in counts and all(v.lost != 2 for v in views)
 
 
-def test_a_history_outlives_what_it_saw() -> None:
+def test_a_history_keeps_overwritten_values() -> None:
     assert verdict(remembered, environment=world(crashes=1, restarts=1)) is Verdict.HOLDS
     exploration, _ = explored(Ticker(most=2), world(crashes=1, restarts=1), (forgotten,))
     assert counts(exploration.runs["forgotten"]) == [0, 1, 2, 0]
@@ -333,7 +333,7 @@ def test_a_history_begins_with_the_initial_views() -> None:
     assert after(system, "tick n1").history == (frozenset({0, 1}), (N1, N2))
 
 
-def test_histories_are_taken_once_and_handed_to_whom_they_belong() -> None:
+def test_histories_are_shared_and_passed_in_the_declared_order() -> None:
     @invariant(folds=[firsts], about=forgotten)
     def ordered(views: Views, ids: tuple[Id, ...]) -> bool:
         """Processes are met in order."""
@@ -341,7 +341,7 @@ def test_histories_are_taken_once_and_handed_to_whom_they_belong() -> None:
 
     @invariant(folds=[seen, firsts])
     def both(views: Views, counts: frozenset[int], ids: tuple[Id, ...]) -> bool:
-        """Both histories come, in the order asked for."""
+        """Both histories arrive in the declared order."""
         return 0 in counts and ids == (N1,)
 
     assert folds_of([ordered, both, remembered]) == (firsts, seen)
@@ -361,7 +361,8 @@ def test_two_histories_of_one_name_are_two() -> None:
 
         return total
 
-    ones, tens = counter(1), counter(10)
+    ones = counter(1)
+    tens = counter(10)
 
     @invariant(folds=[ones, tens])
     def apart(views: Views, one: int, ten: int) -> bool:
@@ -371,7 +372,7 @@ def test_two_histories_of_one_name_are_two() -> None:
     assert verdict(apart, Ticker(most=3)) is Verdict.HOLDS
 
 
-def test_a_history_sees_who_is_down() -> None:
+def test_a_history_sees_crashed_nodes() -> None:
     @history(())
     def outages(memory: tuple[bool, ...], before: Any, after: Any) -> tuple[bool, ...]:
         """Up or down, as it changes."""
@@ -399,7 +400,7 @@ def test_a_history_that_raises() -> None:
 
     @invariant(folds=[broken])
     def never(views: Views, memory: int) -> bool:
-        """Never asked."""
+        """Never evaluated."""
         return True
 
     # The history of an initial state is part of it, so there is no run to this failure.
@@ -407,7 +408,7 @@ def test_a_history_that_raises() -> None:
         verdict(never)
 
 
-def test_a_history_that_is_no_value() -> None:
+def test_a_history_of_an_unsupported_type() -> None:
     @history(())
     def listed(memory: Any, before: Any, after: Any) -> Any:
         return [after]

@@ -1,4 +1,4 @@
-"""What is said of a model that breaks the rules of the protocol."""
+"""The errors for a model that breaks the rules of the protocol."""
 
 import re
 from functools import wraps
@@ -106,7 +106,7 @@ def test_a_handler_that_is_not_deterministic() -> None:
     ("value", "words"),
     [([1], "Local is not hashable (unhashable type: 'list')"), (0.5, "0.5 of type float")],
 )
-def test_a_state_that_is_no_value(value: Any, words: str) -> None:
+def test_a_state_of_an_unsupported_type(value: Any, words: str) -> None:
     @frozen
     class Model(Broken):
         content: Any = field(default=None, eq=False)
@@ -119,7 +119,7 @@ def test_a_state_that_is_no_value(value: Any, words: str) -> None:
     assert words in message and re.match(rf"{HERE}:\d+: .*Model.store returned a value", message)
 
 
-def test_a_message_that_is_no_value() -> None:
+def test_a_message_of_an_unsupported_type() -> None:
     @frozen
     class Model(Broken):
         @timeout()
@@ -213,7 +213,7 @@ def test_an_outcome_of_the_wrong_type(made: Any) -> None:
 
 
 @pytest.mark.parametrize("state", [None, Local(N2), Note(1)])
-def test_the_state_of_somebody_else(state: Any) -> None:
+def test_returning_the_state_of_another_process(state: Any) -> None:
     @frozen
     class Model(Broken):
         state: Any = None
@@ -226,7 +226,7 @@ def test_the_state_of_somebody_else(state: Any) -> None:
     assert "Model.go turned the state of n1 into" in message and repr(state) in message
 
 
-def test_sending_to_nobody() -> None:
+def test_sending_to_an_unknown_process() -> None:
     @frozen
     class Model(Broken):
         @timeout()
@@ -236,7 +236,7 @@ def test_sending_to_nobody() -> None:
     assert "Model.go sends to n3, which is not a node of this cluster (n1, n2)" in said(Model())
 
 
-def test_sending_what_is_no_send() -> None:
+def test_sends_of_the_wrong_type() -> None:
     @frozen
     class Model(Broken):
         @timeout()
@@ -282,7 +282,7 @@ def test_a_model_without_an_initial_state() -> None:
         (Tuple(N1), "the local state Tuple must be a class made with attrs.frozen"),
     ],
 )
-def test_an_initial_state_that_cannot_be(state: Any, words: str) -> None:
+def test_an_invalid_initial_state(state: Any, words: str) -> None:
     @frozen
     class Model(Broken):
         state: Any = None
@@ -344,8 +344,8 @@ def _wrapped(handler: Any) -> Any:
     return wraps(handler)(_logged(handler))
 
 
-def test_no_decorator_of_the_users_makes_a_handler_vanish() -> None:
-    """What the model could do then would be left out without a word, and all else might hold."""
+def test_a_custom_decorator_cannot_hide_a_handler() -> None:
+    """The search would silently omit the handler's steps, and could report a false "holds" verdict."""
 
     class Static(Protocol):
         @staticmethod

@@ -1,4 +1,4 @@
-"""What a model's functions take is looked at when it is loaded, and told with the user's line."""
+"""Signatures are checked when a model is loaded, and errors give the user's line."""
 
 from pathlib import Path
 from typing import Any
@@ -12,7 +12,7 @@ from splitbrain.spec.signatures import check_signatures
 from tests.support.cli_samples import Command, write_model
 from tests.support.toys import Note
 
-#: A handler, guard, limit, method or decorator as it should be; as somebody may write it; what is said.
+#: A correct handler, guard, limit, method or decorator, a faulty version, and the error message.
 TICK = "    @timeout(when=lambda s: s.holds, limit=lambda self, s: s.passed < self.rounds)"
 #: Before which another method may stand.
 NEXT = "    def initial"
@@ -53,7 +53,7 @@ def test_a_misspelt_component_is_guessed() -> None:
         check_signatures(Locking)
 
 
-def test_what_a_poll_reads_is_a_method() -> None:
+def test_the_reply_of_a_poll_must_be_a_method() -> None:
     class Asking(Protocol):
         @poll(reply=lambda self, s: s.holds)
         def ask(self, s: Any, replies: Any) -> Any: ...
@@ -82,7 +82,7 @@ def test_the_order_of_arguments_counts() -> None:
 
 
 PROCESSES = "    def processes(self):\n        return {}\n\n    def initial"
-#: A part of the model as it should be; as somebody may write it; what is said.
+#: A correct part of the model, a faulty version, and the error message.
 ODD = [
     (
         NEXT,
@@ -105,7 +105,7 @@ ODD = [
 
 
 @pytest.mark.parametrize(("right", "wrong", "message"), SLIPS)
-def test_a_function_that_cannot_be_called_is_told_when_the_model_is_loaded(
+def test_a_wrong_signature_is_reported_at_load_time(
     command: Command, tmp_path: Path, right: str, wrong: str, message: str
 ) -> None:
     ring = write_model(tmp_path, (right, wrong))
@@ -157,7 +157,7 @@ class Ring("""
         ('@invariant(about=len)\ndef p(views):\n    """It is."""', "about takes a property made"),
     ],
 )
-def test_a_property_that_cannot_be_called_is_told_when_it_is_declared(
+def test_a_wrong_property_signature_is_reported_at_its_declaration(
     command: Command, tmp_path: Path, declared: str, message: str
 ) -> None:
     made = PROPERTY.format(declared=declared)
@@ -166,7 +166,7 @@ def test_a_property_that_cannot_be_called_is_told_when_it_is_declared(
     assert f"{tmp_path / 'ring.py'}:" in command.err
 
 
-def test_one_property_is_no_tuple_of_properties(command: Command, tmp_path: Path) -> None:
+def test_properties_must_be_a_tuple(command: Command, tmp_path: Path) -> None:
     listed = "properties = (one_leader, terms_never_fall, a_leader_is_elected)"
     ring = write_model(tmp_path, (listed, "properties = one_leader"))
     for name in ("check", "show"):
@@ -183,7 +183,7 @@ def test_the_installed_models_can_be_called() -> None:
 
 
 @pytest.mark.parametrize(("right", "wrong", "message"), ODD)
-def test_what_is_odd_in_a_model_is_its_fault_and_not_ours(
+def test_a_malformed_model_is_not_an_internal_error(
     command: Command, tmp_path: Path, right: str, wrong: str, message: str
 ) -> None:
     assert command("check", write_model(tmp_path, (right, wrong))) == 75

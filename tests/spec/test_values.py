@@ -89,9 +89,10 @@ def test_equal_values_and_only_they_have_equal_numbers(values: list[Any]) -> Non
     assert sorted(set(numbers)) == list(range(len(table)))
 
 
-def test_the_first_of_equal_values_stands_for_all() -> None:
+def test_interning_returns_the_first_equal_value() -> None:
     table: Interned[Any] = Interned()
-    first, second = Pair(1, "x"), Pair(1, "x")
+    first = Pair(1, "x")
+    second = Pair(1, "x")
     assert table(first) is first and table(second) is first
 
 
@@ -124,7 +125,7 @@ def test_ids_are_ordered_by_number_and_enums_as_they_are_written() -> None:
     assert order_key(Color.RED) < order_key(Color.BLUE)
 
 
-def test_classes_of_the_same_name_in_different_files_are_told_apart() -> None:
+def test_classes_of_the_same_name_in_different_files_are_distinct() -> None:
     here, there = (
         attrs.frozen(type("Vote", (), {"__module__": module, "__annotations__": {"term": int}}))
         for module in ("first", "second")
@@ -166,7 +167,7 @@ def test_renaming_has_a_unit_and_inverses(value: Any, p: dict[Id, Id]) -> None:
     assert rename(rename(value, p), {image: id for id, image in p.items()}) == value
 
 
-def test_renaming_reaches_every_corner_and_leaves_others_alone() -> None:
+def test_renaming_replaces_nested_ids_and_nothing_else() -> None:
     a, b, _ = IDS
     swap = {a: b, b: a}
     before = Pair((a, frozenset({a, Id("tm", 0)})), Pair(b, "n1"))
@@ -190,7 +191,7 @@ def test_renaming_finds_private_fields() -> None:
     assert rename(Private(a), {a: b}) == Private(b)
 
 
-def test_what_follows_from_other_fields_is_renamed_with_them() -> None:
+def test_renaming_recomputes_derived_fields() -> None:
     @attrs.frozen
     class Derived:
         owner: Id
@@ -219,7 +220,7 @@ def test_a_crash_leaves_the_durable_fields() -> None:
     )
 
 
-def test_a_crash_loses_private_fields_and_what_is_derived_follows() -> None:
+def test_a_crash_resets_private_and_derived_fields() -> None:
     @attrs.frozen
     class Private:
         id: Id
@@ -249,14 +250,14 @@ class Mutable:
         (Mutable(1), "of type Mutable cannot be part of a state"),
     ],
 )
-def test_what_is_no_value_is_refused_by_name(value: Any, said: str) -> None:
+def test_an_invalid_value_is_refused_with_its_type(value: Any, said: str) -> None:
     with pytest.raises(ModelError) as error:
         Interned[Any]().number(value)
     assert said in str(error.value)
     assert "frozen" in str(error.value)
 
 
-def test_what_was_refused_has_no_number() -> None:
+def test_a_refused_value_gets_no_number() -> None:
     table: Interned[Any] = Interned()
     with pytest.raises(ModelError):
         table.number(1.5)
@@ -274,7 +275,7 @@ class Pair(NamedTuple):
     [lambda v: v, lambda v: (v,), lambda v: frozenset({v}), lambda v: Pair(1, v), lambda v: Box(v)],
     ids=["itself", "tuple", "set", "named tuple", "another"],
 )
-def test_what_was_changed_behind_the_back_is_told(within: Any) -> None:
+def test_a_mutated_value_is_detected(within: Any) -> None:
     box = Box(-1)
     ((part, get, content),) = [p for p in held(within(box)) if p[0] is box]
     assert get(part) == content
@@ -293,7 +294,7 @@ class Within:
 
 
 @pytest.mark.parametrize("bad", [1.5, [1], Within((1, 2.5)), (1, frozenset({b"x"}))], ids=str)
-def test_what_is_no_value_is_found_without_a_key(bad: Any) -> None:
+def test_an_invalid_value_is_detected_without_a_key(bad: Any) -> None:
     with pytest.raises(ModelError) as told:
         order_key(bad)
     with pytest.raises(ModelError) as found:
@@ -301,7 +302,7 @@ def test_what_is_no_value_is_found_without_a_key(bad: Any) -> None:
     assert str(found.value) == str(told.value)
 
 
-def test_what_is_refused_has_no_number() -> None:
+def test_an_invalid_value_is_not_interned() -> None:
     table: Interned[Any] = Interned()
     for numbers in range(2):
         with pytest.raises(ModelError, match="cannot be part of a state"):

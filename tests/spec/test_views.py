@@ -1,4 +1,4 @@
-"""A model whose views lack what a property speaks of is refused before it runs, with the place."""
+"""A model whose views do not suit a property is refused before it runs, with a location."""
 
 from collections.abc import Sequence
 from typing import Any
@@ -70,7 +70,7 @@ def refused(model: type[Protocol], *properties: Property) -> str:
     return str(error.value)
 
 
-def test_a_model_without_what_the_property_speaks_of_is_refused() -> None:
+def test_a_model_without_the_required_view_is_refused() -> None:
     line = Shown.view.__code__.co_firstlineno
     assert refused(Shown, one_leader, log_matching) == (
         f"{__file__}:{line}: Shown lists the property log_matching, which needs a LogView, but its"
@@ -78,17 +78,17 @@ def test_a_model_without_what_the_property_speaks_of_is_refused() -> None:
     )
 
 
-def test_a_model_without_views_is_told_to_add_them() -> None:
+def test_the_error_for_a_model_without_views_suggests_adding_them() -> None:
     assert refused(Lonely, one_leader).endswith(
         "which needs a LeaderView, but its view is a Node: add a method view(self, s) that"
         " returns a LeaderView"
     )
 
 
-def test_what_a_property_rests_on_counts_too() -> None:
+def test_the_dependencies_of_a_property_also_require_views() -> None:
     @reachable()
     def a_log(views: Sequence[LogView]) -> bool:
-        """Somebody has a log."""
+        """Some node has a log."""
         return False
 
     @invariant(about=a_log)
@@ -110,20 +110,20 @@ def test_what_a_property_rests_on_counts_too() -> None:
     assert "needs a ReadView" in refused(Shown, linearizable_reads)
 
 
-def test_a_property_may_speak_of_local_states_of_a_wider_family_or_of_anything() -> None:
+def test_a_property_can_take_local_states_a_base_view_or_any_type() -> None:
     @invariant()
     def of_nodes(views: Sequence[Node]) -> bool:
-        """Nobody leads."""
+        """No node leads."""
         return not any(view.leads for view in views)
 
     @invariant()
     def of_any(views):  # type: ignore[no-untyped-def]
-        """Nobody leads."""
+        """No node leads."""
         return not any(view.leads for view in views)
 
     @invariant()
     def of_processes(views: tuple[ProcessView, ...]) -> bool:
-        """Nobody is up."""
+        """No node is up."""
         return not any(view.up for view in views)
 
     for model, prop in (
@@ -136,7 +136,7 @@ def test_a_property_may_speak_of_local_states_of_a_wider_family_or_of_anything()
     assert "needs a Node" in refused(Shown, of_nodes)
 
 
-def test_without_an_annotation_the_views_themselves_tell() -> None:
+def test_unannotated_views_are_checked_at_run_time() -> None:
     assert run(Untold, one_leader).verdict == "holds"
     with pytest.raises(AssertionError, match=r"LeaderView,\s+which\s+has\s+no\s+field\s+log"):
         run(Untold, log_matching).assert_holds()

@@ -12,8 +12,12 @@ from splitbrain.proofs.trusted.vocabulary import PROCESS, Shape
 from splitbrain.spec.epochs import Epoch
 from splitbrain.spec.values import Id
 
-#: The most variables in a lemma: processes, numbers, and both together.
-_PROCESSES, _NUMBERS, _VARIABLES = "xyz", "tu", 4
+#: The names of a lemma's variables for processes.
+_PROCESSES = "xyz"
+#: The names of a lemma's variables for numbers.
+_NUMBERS = "tu"
+#: The most variables of both sorts in one lemma.
+_VARIABLES = 4
 
 
 class Candidate(NamedTuple):
@@ -29,7 +33,8 @@ class _Term(NamedTuple):
     formula: Formula
 
 
-_NONE, _ZERO = _Term("None", Formula("constant", (0,))), _Term("0", Formula("zero"))
+_NONE = _Term("None", Formula("constant", (0,)))
+_ZERO = _Term("0", Formula("zero"))
 
 
 def templates(encoding: Encoding) -> list[Template]:
@@ -47,7 +52,8 @@ def templates(encoding: Encoding) -> list[Template]:
 
 def variables_of(template: Template) -> tuple[tuple[str, str], ...]:
     """Return the name and domain of each variable."""
-    processes, numbers = iter(_PROCESSES), iter(_NUMBERS)
+    processes = iter(_PROCESSES)
+    numbers = iter(_NUMBERS)
     return tuple((next(numbers if each == NUMBERS else processes), each) for each in template)
 
 
@@ -114,7 +120,10 @@ class _Atoms:
         if shape.values or shape.cls is bool:
             values = enumerate(shape.values or (False, True))
             return [_Term(label(value), Formula("constant", (at,))) for at, value in values]
-        return [*(self._kinds if shape.cls is Id else self._numbers), *[_NONE] * shape.optional]
+        candidates = list(self._kinds if shape.cls is Id else self._numbers)
+        if shape.optional:
+            candidates.append(_NONE)
+        return candidates
 
 
 def _apply(relation: str, *terms: _Term) -> Candidate:

@@ -39,7 +39,8 @@ class HittingSets:
     """The hitting sets for one target row. `rows` and `target` consist of 64-bit words."""
 
     def __init__(self, rows: Array, target: Array) -> None:
-        self._rows, self._target = rows, as_integer(target)
+        self._rows = rows
+        self._target = as_integer(target)
         lacking = target & ~rows
         sizes = _popcounts(lacking)
         near = np.argsort(sizes, kind="stable")[:_NEAR_ROWS]
@@ -71,8 +72,9 @@ class HittingSets:
                 self._extend(chosen | literal, missing - 1, allowed, found)
 
     def _counterexample(self, literals: int) -> int | None:
-        """Return what the nearest row with all these literals lacks, or None if there is none."""
-        rows, matches = self._rows, np.ones(len(self._rows), bool)
+        """Return the literals missing from the nearest row that has all of these, if any."""
+        rows = self._rows
+        matches = np.ones(len(self._rows), bool)
         for literal in bits_of(literals):
             word, bit = divmod(literal.bit_length() - 1, 64)
             matches &= rows[:, word] & np.uint64(1 << bit) != 0

@@ -92,11 +92,14 @@ class _Matrix:
 
     def rows_at(self, table: Table, grid: Sequence[Array]) -> Array:
         """Return the distinct rows at some states and values of the variables."""
-        evaluate, shape = table.evaluator(grid), np.broadcast_shapes(*(each.shape for each in grid))
-        truths, known = np.zeros((self._half, *shape), bool), np.zeros(self._half, bool)
+        evaluate = table.evaluator(grid)
+        shape = np.broadcast_shapes(*(each.shape for each in grid))
+        truths = np.zeros((self._half, *shape), bool)
+        known = np.zeros(self._half, bool)
         for at, candidate in enumerate(self.candidates):
             if table.known is None or candidate.symbols <= table.known:
-                truths[at], known[at] = evaluate(candidate.formula), True
+                truths[at] = evaluate(candidate.formula)
+                known[at] = True
         holds = _distinct(_pack(truths.reshape(self._half, prod(shape)).T))
         return np.hstack([holds, ~holds & _pack(known[None])])
 

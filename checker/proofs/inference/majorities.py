@@ -98,7 +98,8 @@ class MajorityCounter:
         """Compile a formula. Returns None if it has a quantifier, arithmetic or an arbitrary value."""
         if not z3.is_app(formula):
             return None
-        name, kind = formula.decl().name(), formula.decl().kind()
+        name = formula.decl().name()
+        kind = formula.decl().kind()
         if kind == z3.Z3_OP_DT_CONSTRUCTOR:
             return lambda _: name
         if name in self._names or any(map(formula.eq, (_MEMBER, logic.NO_NODE, logic.NO_NUMBER))):

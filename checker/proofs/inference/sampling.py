@@ -61,8 +61,10 @@ class Sampler:
     """Samples one cluster. Walks often continue from the kinds of states that were rarely seen."""
 
     def __init__(self, encoding: Encoding, prop: Property, walker: Walker, random: Random) -> None:
-        self._encoding, self._property = encoding, prop
-        self._walker, self._random = walker, random
+        self._encoding = encoding
+        self._property = prop
+        self._walker = walker
+        self._random = random
         self._sample = Sample(walker, walker.initial_state())
         self._locals: dict[tuple[int, bool], _Local] = {}
         self._local_keys: dict[tuple[Fact, ...], int] = {}
@@ -85,7 +87,8 @@ class Sampler:
 
     def _walk(self) -> int:
         """Take one walk, and return its length."""
-        position, length = self._start(), 0
+        position = self._start()
+        length = 0
         # A walk that cannot start new terms explores those that it has.
         limit = max(len(self._numbers(position)), self._random.choice(_NUMBER_LIMITS))
 
@@ -96,7 +99,8 @@ class Sampler:
         for move in self._walker.walk(
             position.state, self._random.randint(1, _MAX_LENGTH), accepts
         ):
-            position, length = self._advance(position, move), length + 1
+            position = self._advance(position, move)
+            length = length + 1
             self._sample.moves.append(move)
             self._visit(position)
         return length
@@ -150,7 +154,8 @@ class Sampler:
 
     def _visit(self, position: _Position) -> None:
         """Record a state."""
-        state, sample = position.state, self._sample
+        state = position.state
+        sample = self._sample
         locals_ = self._locals_of(state)
         keys = tuple(local.key for local in locals_)
         # The property can also read untracked fields.

@@ -38,7 +38,9 @@ class Search:
     def __init__(
         self, obligations: Obligations, learner: Learner, report: Callable[[str], None]
     ) -> None:
-        self._obligations, self._learner, self._report = obligations, learner, report
+        self._obligations = obligations
+        self._learner = learner
+        self._report = report
         self._obligation = cache(obligations.obligation)
         self._finder = Finder(obligations)
         self._steps = (None, *obligations.encoding.steps)
@@ -90,7 +92,8 @@ class Search:
     def _advance(self, obligation: Obligation) -> Failure | None:
         """Discharge an obligation, or learn a lemma for it. Returns a failure if neither succeeds."""
         violation = None
-        for is_wide in (False, True) if obligation.step else (False,):
+        attempts = (False, True) if obligation.step else (False,)
+        for is_wide in attempts:
             claims = (
                 self._claims if is_wide else self._obligations.relevant(obligation, self._claims)
             )
@@ -106,7 +109,7 @@ class Search:
         return Failure(obligation, violation)
 
     def _learn(self, violation: Violation, is_wide: bool) -> bool:
-        """Add a lemma that excludes a state. Unless `is_wide`, it only uses what the step reads."""
+        """Add a lemma that excludes a state. Unless `is_wide`, it uses only the step's inputs."""
         scope = self._all_symbols
         if not is_wide:
             read = self._obligations.symbols(violation.formula)
@@ -121,7 +124,8 @@ class Search:
         return lemma is not None
 
     def _drop(self, failure: Failure) -> None:
-        claim, violation = failure.obligation.claim, failure.violation
+        claim = failure.obligation.claim
+        violation = failure.violation
         if violation and violation.transition:
             # No lemma excludes the state before the step, so none may exclude the state after it.
             names = claim.symbols & self._all_symbols

@@ -40,7 +40,7 @@ def processes_where(cx: Context, condition: Callable[[Expr], Expr], cls: type = 
 
 
 def elements_of(cx: Context, value: Value) -> Elements:
-    """Return what iterating over a value yields."""
+    """Return the elements of an iterable value."""
     if isinstance(value, Iterator):
         return value.contents
     if isinstance(value, Bag):
@@ -67,7 +67,7 @@ def collect(cls: type, elements: Elements) -> Value:
     if cls in (tuple, list):
         return attrs.evolve(elements, cls=cls) if isinstance(elements, Bag) else cls(elements)
     bag = as_bag(elements)
-    # A set keeps only one of two equal values that can be told apart, such as 1 and True.
+    # A set keeps only one of two equal values that are distinguishable, such as 1 and True.
     return Bag(cls, bag.items, bag.exact and all(map(_equals_only_itself, parts_of(bag))))
 
 
@@ -80,7 +80,9 @@ def build(cx: Context, cls: type, elements: Elements) -> Value:
 
 def check_hashable(cx: Context, *values: Value) -> None:
     """In a goal, account for the exception that hashing these values may raise."""
-    for value in values if cx.in_goal else ():
+    if not cx.in_goal:
+        return
+    for value in values:
         cls = value.cls if isinstance(value, Bag) else type(value)
         if isinstance(value, Unknown):
             cx.unknown(value, raises="by type")
@@ -125,7 +127,9 @@ def transform(cx: Context, elements: Elements, function: Callable[[Value], Eleme
     before that element, as `any` does. In a goal, the exploration records a violation.
     """
     bag = as_bag(elements)
-    items, exact, keyed = [], bag.exact, bag.keyed
+    items = []
+    exact = bag.exact
+    keyed = bag.keyed
     for item in bag.items:
         variables = tuple(cx.variable(each.sort()) for each in item.variables)
         for path, result in cx.explore(partial(_apply, cx, function, item, variables)):

@@ -61,7 +61,8 @@ class Encoding:
         """Return the facts about the sorts and the history variables, which hold in every state."""
         x, y = (logic.constant(name, NODE) for name in "xy")
         t, u = (logic.constant(name, NUMBER) for name in "tu")
-        rank, owns = logic.rank, logic.owns
+        rank = logic.rank
+        owns = logic.owns
         found = [
             z3.ForAll(
                 [t, u],
@@ -113,7 +114,8 @@ def encode(
         if not layout.changed:
             goal = encode_goal(interpreter, vocabulary, prop)
             interpreter.cx.number(0)
-            numbers, notes = interpreter.cx.numbers, interpreter.cx.notes
+            numbers = interpreter.cx.numbers
+            notes = interpreter.cx.notes
             return Encoding(
                 processes, vocabulary, numbers, initial, steps, encoder.tallies, goal, notes
             )
@@ -172,7 +174,8 @@ def _describes(processes: Processes, interpreter: Interpreter) -> bool:
     )
     if len(paths) != 1 or paths[0][0].conditions or not (paths[0][0].exact and paths[0][1].exact):
         return False
-    fixed, groups = [], 0
+    fixed = []
+    groups = 0
     for item in paths[0][1].items:
         if type(item.value) is Id and item.condition.eq(logic.TRUE):
             fixed.append(item.value)

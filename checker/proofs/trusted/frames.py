@@ -141,7 +141,8 @@ class Frame:
         cx = self._cx
         old = operators.narrow(cx, self._evaluate(statement.target))
         operand = operators.narrow(cx, self._evaluate(statement.value))
-        cls, op = operators.class_of(old), _BINARY[type(statement.op)]
+        cls = operators.class_of(old)
+        op = _BINARY[type(statement.op)]
         may_mutate = cls in (None, list, set, dict) and operators.class_of(operand) is not int
         if may_mutate and not subset.is_unshared(self._source, statement):
             raise cx.unsupported("augmented assignment to a list, set or dict that may be shared")
@@ -201,10 +202,11 @@ class Frame:
             for _, (returned, variables) in self._cx.explore(lambda: self._iterate(loop, elements)):
                 can_return = can_return or returned is not None
                 self._move_to(loop)
-                for name, value in () if returned else variables.items():
-                    old = self._variables.get(name, _UNBOUND)
-                    self._variables[name] = self._widen(old, value)
-                    is_stable = is_stable and self._variables[name] is old
+                if not returned:
+                    for name, value in variables.items():
+                        old = self._variables.get(name, _UNBOUND)
+                        self._variables[name] = self._widen(old, value)
+                        is_stable = is_stable and self._variables[name] is old
         return self, can_return
 
     def _iterate(self, loop: ast.For, elements: Bag) -> tuple[_Exit | None, dict[str, Value]]:
@@ -316,7 +318,8 @@ class Frame:
         return self._calls.attribute(self._variables[receiver], name, after=owner)
 
     def _call(self, node: ast.Call) -> Value:
-        cx, callee = self._cx, self._evaluate(node.func)
+        cx = self._cx
+        callee = self._evaluate(node.func)
         arguments = self._display(node.args, iterators=True)
         keywords = {}
         for keyword in node.keywords:
@@ -350,7 +353,9 @@ class Frame:
         return self._evaluate(node.values[-1])
 
     def _compare(self, node: ast.Compare) -> Value:
-        cx, left, formula = self._cx, self._evaluate(node.left), logic.TRUE
+        cx = self._cx
+        left = self._evaluate(node.left)
+        formula = logic.TRUE
         for op, operand in zip(node.ops, node.comparators, strict=True):
             if not cx.branch(formula):
                 return False
@@ -429,7 +434,8 @@ class Frame:
         if self._cx.in_goal or not isinstance(node, ast.GeneratorExp):
             return bags.concatenate([produce(element) for element in elements])
         # The consumer of a generator can stop before an element that raises.
-        parts, path = [], self._cx.path
+        parts = []
+        path = self._cx.path
         path.recovering += 1
         with suppress(DeadEndError):
             for element in elements:

@@ -41,7 +41,8 @@ def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property
         cx.in_view = True
         state = vocabulary.state(cx, vocabulary.roles[kind_of(cx, process)], process)
         shown = expect(cx, interpreter.call_hook("view", state), None, "the view")
-        fields, stored = shown.fields, tuple(state.fields.values())
+        fields = shown.fields
+        stored = tuple(state.fields.values())
         bags.check_hashable(cx, *(each for each in fields.values() if not is_one_of(each, stored)))
         if "up" in fields and not cx.branch(vocabulary.up(process)):
             fields = {**fields, "up": False}
@@ -61,7 +62,8 @@ def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property
 
     def is_violated() -> bool:
         arguments = views()
-        cx.location, cx.in_view = location_of(function), False
+        cx.location = location_of(function)
+        cx.in_view = False
         result = interpreter.call(interpreter.load(function), arguments, {})
         return not cx.branch(operators.identical(cx, result, True))
 
@@ -82,7 +84,7 @@ def encode_goal(interpreter: Interpreter, vocabulary: Vocabulary, prop: Property
 
 
 def _declaration(prop: Property) -> tuple[Any, str, Fields]:
-    """Return the author's function, what it ranges over, and the fields that it sees.
+    """Return the author's function, its `over`, and the fields that it reads.
 
     Only splitbrain's own wrapper is removed. The author's decorators are part of the property.
     """

@@ -65,7 +65,8 @@ class Interpreter:
 
     def load(self, value: Any) -> Value:
         """Convert a constant of the model, which the audit has found to be immutable."""
-        cx, kind = self.cx, type(value)
+        cx = self.cx
+        kind = type(value)
         if value is None or kind in (bool, int, str, FunctionType, ModuleType):
             return value
         if kind is float:
@@ -136,7 +137,8 @@ class Interpreter:
         """Return `callee(*arguments, **keywords)`."""
         cx = self.cx
         if isinstance(callee, Method) and not isinstance(callee.function, str):
-            callee, arguments = callee.function, [callee.receiver, *arguments]
+            arguments = [callee.receiver, *arguments]
+            callee = callee.function
         if is_one_of(callee, _LIBRARY):
             return self._call_library(callee, arguments, keywords)
         if isinstance(callee, FunctionType):
@@ -187,7 +189,8 @@ class Interpreter:
         return self.load(member)
 
     def _call_library(self, callee: Any, arguments: list[Value], keywords: dict[str, Any]) -> Value:
-        cx, translation = self.cx, library.FUNCTIONS[callee]
+        cx = self.cx
+        translation = library.FUNCTIONS[callee]
         iterables = library.ITERABLE_ARGUMENTS.get(callee, ())
         if callee in (max, min) and len(arguments) > 1:
             iterables = ()
@@ -207,7 +210,8 @@ class Interpreter:
     def _call_function(
         self, function: FunctionType, arguments: list[Value], keywords: dict[str, Value]
     ) -> Value:
-        cx, source = self.cx, self._audit.source(function)
+        cx = self.cx
+        source = self._audit.source(function)
         variables = self._bind(function, arguments, keywords)
         for name, value in variables.items():
             if isinstance(value, Iterator) and not subset.is_read_once(source, name):
@@ -252,8 +256,9 @@ class Interpreter:
             raise RefusedError(
                 self.cx.location, f"{function.__qualname__} cannot be called: {error}"
             ) from None
-        for name, parameter in signature.parameters.items() if defaults else ():
-            if name not in given:
-                is_variadic = parameter.kind is parameter.VAR_POSITIONAL
-                given[name] = () if is_variadic else self.load(parameter.default)
+        if defaults:
+            for name, parameter in signature.parameters.items():
+                if name not in given:
+                    is_variadic = parameter.kind is parameter.VAR_POSITIONAL
+                    given[name] = () if is_variadic else self.load(parameter.default)
         return given

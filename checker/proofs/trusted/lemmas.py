@@ -23,7 +23,8 @@ from splitbrain.proofs.trusted.logic import NO_NUMBER, NUMBER, Expr
 from splitbrain.proofs.trusted.vocabulary import PROCESS, TRUTH, Shape, Symbol
 
 NUMBERS = "numbers"
-_MAX_LENGTH, _MAX_VARIABLES = 1000, 8
+_MAX_LENGTH = 1000
+_MAX_VARIABLES = 8
 _TOKEN = re.compile(r'\s*([^\W\d]\w*(?:\.\w+)*|-?[0-9]{1,18}|"(?:[^"\\]|\\.)*"|->|[=!>]=|[<(),:])')
 _NEGATED = {"!=": "==", ">=": "<"}
 
@@ -91,7 +92,8 @@ def parse(text: str) -> Lemma:
 class _Parser:
     def __init__(self, text: str) -> None:
         self._tokens: list[str] = []
-        position, text = 0, text.rstrip()
+        position = 0
+        text = text.rstrip()
         while position < len(text):
             match = _TOKEN.match(text, position)
             if match is None:
@@ -131,12 +133,13 @@ class _Parser:
                 terms.append(self._term())
             self._expect(")")
             return Atom(first, tuple(terms)), not is_negated
-        for operator in () if is_negated else ("==", "!=", "<", ">=", "in", "not"):
-            if self._accept(operator):
-                if operator == "not":
-                    self._expect("in")
-                positive = {**_NEGATED, "not": "in"}.get(operator, operator)
-                return Atom(positive, (first, self._term())), positive == operator
+        if not is_negated:
+            for operator in ("==", "!=", "<", ">=", "in", "not"):
+                if self._accept(operator):
+                    if operator == "not":
+                        self._expect("in")
+                    positive = {**_NEGATED, "not": "in"}.get(operator, operator)
+                    return Atom(positive, (first, self._term())), positive == operator
         return Atom("is", (first,)), not is_negated
 
     def _term(self) -> str:
@@ -171,7 +174,8 @@ def formula_of(lemma: Lemma, encoding: Encoding) -> Expr:
 
 class _Compiler:
     def __init__(self, lemma: Lemma, encoding: Encoding) -> None:
-        self._lemma, self._encoding = lemma, encoding
+        self._lemma = lemma
+        self._encoding = encoding
         self._domains = dict(lemma.variables)
         if not 0 < len(self._domains) == len(lemma.variables) <= _MAX_VARIABLES:
             raise LemmaError(f"a lemma has 1 to {_MAX_VARIABLES} variables with different names")

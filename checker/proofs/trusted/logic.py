@@ -21,11 +21,17 @@ Sort: TypeAlias = Any
 # The argument checks of z3's Python layer take a third of the time. Its C layer checks them again.
 z3.z3.Z3_DEBUG = False
 
-NODE, NUMBER, BOOL = z3.DeclareSort("Node"), z3.DeclareSort("Number"), z3.BoolSort()
-NO_NODE, NO_NUMBER = z3.Const("no_node", NODE), z3.Const("no_number", NUMBER)
-TRUE, FALSE = z3.BoolVal(True), z3.BoolVal(False)
-#: The model's parameter `nodes`, and the least value that a proof covers.
-NODES, LEAST_NODES = z3.Int("nodes"), 2
+NODE = z3.DeclareSort("Node")
+NUMBER = z3.DeclareSort("Number")
+BOOL = z3.BoolSort()
+NO_NODE = z3.Const("no_node", NODE)
+NO_NUMBER = z3.Const("no_number", NUMBER)
+TRUE = z3.BoolVal(True)
+FALSE = z3.BoolVal(False)
+#: The model's parameter `nodes`.
+NODES = z3.Int("nodes")
+#: The smallest cluster that a proof covers.
+LEAST_NODES = 2
 
 rank = z3.Function("rank", NUMBER, z3.IntSort())
 place = z3.Function("place", NODE, z3.IntSort())
@@ -105,7 +111,8 @@ def merged_disjunction(cases: Iterable[Sequence[Expr]]) -> Expr:
 
 def _resolve(first: list[tuple[int, bool]], second: list[tuple[int, bool]]) -> bool:
     """Whether the disjunction of two conjunctions is the conjunction of their common literals."""
-    own, other = set(first) - set(second), set(second) - set(first)
+    own = set(first) - set(second)
+    other = set(second) - set(first)
     return (
         not own
         or not other
@@ -178,7 +185,9 @@ def has_quantifier(formula: Expr) -> bool:
 
 def functions_in(formula: Expr) -> frozenset[str]:
     """Return the names of all functions that a formula applies."""
-    names, seen, pending = set(), set(), [formula]
+    names = set()
+    seen = set()
+    pending = [formula]
     while pending:
         part = pending.pop()
         if part.get_id() not in seen and (children := part.children()):

@@ -85,12 +85,13 @@ class Obligations:
         cases: list[tuple[Transition | None, Expr]] = []
         if step is None:
             cases.append((None, z3.And(self.encoding.initial, claim.negation)))
-        for transition in step.transitions if step else ():
-            # The claim held before the step, so a transition that changes none of it preserves it.
-            if any(symbol.name in claim.symbols for symbol in transition.updates):
-                violated = transition.after(claim.negation)
-                shared = self._shared_members(claim, transition)
-                cases.append((transition, z3.And(transition.guard, violated, *shared)))
+        if step:
+            for transition in step.transitions:
+                # The claim held before the step, so a transition that changes none of it preserves it.
+                if any(symbol.name in claim.symbols for symbol in transition.updates):
+                    violated = transition.after(claim.negation)
+                    shared = self._shared_members(claim, transition)
+                    cases.append((transition, z3.And(transition.guard, violated, *shared)))
         violation = logic.disjunction(formula for _, formula in cases)
         symbols = self.symbols(violation)
         for tally in self.encoding.tallies.values():
@@ -110,7 +111,8 @@ class Obligations:
         for majority, tally in product(transition.majorities, self.encoding.tallies.values()):
             for process in processes:
                 terms = [*numbers, tally.term(process), tally.term(SELF)] if tally.term else []
-                for key in [(process, term) for term in terms] or [(process,)]:
+                keys = [(process, term) for term in terms] or [(process,)]
+                for key in keys:
                     member = logic.constant(f"shared{next(serial)}", NODE)
                     is_shared = z3.And(majority.contains(member), tally.by(*key, member))
                     yield z3.Implies(tally.won(*key), is_shared)
@@ -143,7 +145,7 @@ def verify(
     obligations = Obligations(encoding)
     claims = [obligations.claim(lemma) for lemma in (None, *lemmas)]
     queries: list[tuple[Obligation, list[Expr]]] = []
-    # In a new context, the solver's answers do not depend on what this process has solved before.
+    # In a new context, the solver's answers do not depend on earlier queries of this process.
     context = z3.Context()
     for claim, step in product(claims, (None, *encoding.steps)):
         obligation = obligations.obligation(claim, step)

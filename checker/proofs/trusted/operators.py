@@ -112,7 +112,8 @@ def identical(cx: Context, left: Value, right: Value) -> Expr:
         return _choice_where(left, lambda option: option is right)
     if isinstance(left, Term) and right is None:
         return _is_none(left)
-    left, right = narrow(cx, left), narrow(cx, right)
+    left = narrow(cx, left)
+    right = narrow(cx, right)
     if (_is_singleton(left) or _is_singleton(right)) and class_of(left) and class_of(right):
         return boolean(left is right)
     return _unknown_truth(cx, left, right, raises="never")
@@ -142,7 +143,8 @@ def equal(cx: Context, left: Value, right: Value) -> Expr:
 
 
 def _equal_narrowed(cx: Context, left: Value, right: Value) -> Expr:
-    first, second = class_of(left), class_of(right)
+    first = class_of(left)
+    second = class_of(right)
     if first is None or second is None:
         return _unknown_truth(cx, left, right)
     if _EQUAL_CLASSES.get(first, first) is not _EQUAL_CLASSES.get(second, second):
@@ -166,7 +168,8 @@ def _equal_narrowed(cx: Context, left: Value, right: Value) -> Expr:
 
 def order(cx: Context, op: Operator, left: Value, right: Value) -> Expr:
     """Return the formula for `<`, `<=`, `>` or `>=`."""
-    left, right = narrow(cx, left), narrow(cx, right)
+    left = narrow(cx, left)
+    right = narrow(cx, right)
     if is_plain(left) and is_plain(right):
         return boolean(evaluate_plain(cx, op, left, right))
     if (left is None and class_of(right)) or (right is None and class_of(left)):
@@ -175,7 +178,8 @@ def order(cx: Context, op: Operator, left: Value, right: Value) -> Expr:
         return _compare_numbers(cx, op, a, b)
     if class_of(left) is Epoch and class_of(right) is Epoch:
         return op(logic.rank(left.expr), logic.rank(right.expr))
-    first, second = bags.process_term(cx, left), bags.process_term(cx, right)
+    first = bags.process_term(cx, left)
+    second = bags.process_term(cx, right)
     if first is not None and second is not None:
         return op(logic.place(first), logic.place(second))
     if is_set(left) and is_set(right):
@@ -210,7 +214,8 @@ def contains(cx: Context, container: Value, value: Value) -> Expr:
 
 def binary(cx: Context, op: Operator | None, left: Value, right: Value) -> Value:
     """Apply an arithmetic or set operator. `op` is None for one without a translation."""
-    left, right = narrow(cx, left), narrow(cx, right)
+    left = narrow(cx, left)
+    right = narrow(cx, right)
     if op is None:
         return cx.unknown(left, right)
     # The operator % on a string calls `__str__`, which an enum can define.
@@ -325,7 +330,8 @@ def _compare_numbers(cx: Context, op: Operator, left: Arithmetic, right: Arithme
 
 def _calculate(op: Operator, left: Arithmetic, right: Arithmetic) -> Arithmetic | None:
     """Return the result of linear integer arithmetic or of halving, and otherwise None."""
-    a, b = left.expr, right.expr
+    a = left.expr
+    b = right.expr
     if (left.counted and right.counted) or not (a.is_int() and b.is_int()):
         return None
     counted = left.counted or right.counted

@@ -36,7 +36,7 @@ class ImpossibleError(DeadEndError):
 
 @attrs.frozen
 class Notes:
-    """What a report says about a translation. All but `parameters` are locations.
+    """Notes on a translation, for the report. All but `parameters` are locations.
 
     parameters: those that were read. assertions: `assert` and `raise` statements in steps.
     well_typed: operations in a view, whose arbitrary operands are assumed to have suitable types.

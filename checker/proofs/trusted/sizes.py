@@ -34,7 +34,7 @@ def size_of(cx: Context, bag: Bag) -> Value:
 
 
 def decide(cx: Context, test: Expr, members: Members) -> Expr:
-    """Return the result of a test on `SIZE`, and add what it implies to the path."""
+    """Return the result of a test on `SIZE`, and add its consequences to the path."""
     for least in (1, 2, 3):
         for outcome in (True, False):
             if _is_valid(test == ((least <= SIZE) == outcome)):

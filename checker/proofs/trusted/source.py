@@ -121,7 +121,8 @@ def _contains_instruction(definition: Definition, code: CodeType) -> bool:
     body = definition.body
     if isinstance(body, list):
         return False
-    start, end = (body.lineno, body.col_offset), (body.end_lineno or 0, body.end_col_offset or 0)
+    start = (body.lineno, body.col_offset)
+    end = (body.end_lineno or 0, body.end_col_offset or 0)
     return any(
         start <= (line or 0, column or 0) < end
         for line, _, column, end_column in code.co_positions()

@@ -22,8 +22,10 @@ from splitbrain.spec.roles import belongs, roles_of
 from splitbrain.spec.signatures import takes_model, takes_sender
 from splitbrain.spec.values import Id, volatile_fields
 
-#: The process that takes a step, and the sender, reported peer or partner.
-SELF, PEER = logic.constant("self", NODE), logic.constant("peer", NODE)
+#: The process that takes a step.
+SELF = logic.constant("self", NODE)
+#: The sender, reported peer or partner of a step.
+PEER = logic.constant("peer", NODE)
 #: The peers whose reply to a poll arrives.
 _heard = z3.Function("heard", NODE, BOOL)
 #: The new definition of each changed symbol, over its parameters and the old state.
@@ -166,8 +168,10 @@ class StepEncoder:
         return attrs.evolve(step, transitions=tuple(transitions.values()))
 
     def _run(self, step: Step) -> Updates:
-        cx, vocabulary = self._cx, self._vocabulary
-        cls, up = vocabulary.roles[step.kind], vocabulary.up
+        cx = self._cx
+        vocabulary = self._vocabulary
+        cls = vocabulary.roles[step.kind]
+        up = vocabulary.up
         cx.assume(cx.processes.has_kind(SELF, step.kind))
         if step.event not in ("terminate", "ready"):
             cx.assume(z3.Not(up(SELF)) if step.event == "restart" else up(SELF))
@@ -193,7 +197,8 @@ class StepEncoder:
         return Record(cls, self._vocabulary.state(cx, cls, SELF, from_disk=True).fields | volatile)
 
     def _handle(self, updates: Updates, step: Step, handler: Handler, old: Record) -> None:
-        cx, interpreter = self._cx, self._interpreter
+        cx = self._cx
+        interpreter = self._interpreter
         if handler.when is not None:
             cx.location = location_of(getattr(type(self._model), handler.name))
             arguments = [interpreter.model, old] if takes_model(handler.when) else [old]
@@ -216,7 +221,8 @@ class StepEncoder:
 
     def _event(self, step: Step, handler: Handler, old: Record) -> list[Value]:
         """Assume that the event can occur, and return the handler's arguments after the state."""
-        cx, vocabulary = self._cx, self._vocabulary
+        cx = self._cx
+        vocabulary = self._vocabulary
         if handler.message is not None:
             sent = vocabulary.sent[handler.message]
             arguments = (PEER, SELF, *step.payload)
@@ -240,7 +246,7 @@ class StepEncoder:
         return []
 
     def _selected(self, handler: Handler, old: Record, peer: Term) -> Value:
-        """Return what a poll's handler receives from a peer. The path ends if that is omitted."""
+        """Return a peer's reply as a poll's handler gets it. The path ends if that is omitted."""
         reply = self._reply(handler, peer.expr)
         if handler.select:
             reply = self._interpreter.call_hook(handler.select, old, peer, reply)
@@ -249,7 +255,7 @@ class StepEncoder:
         return reply
 
     def _reply(self, handler: Handler, peer: Expr) -> Value:
-        """Return what a poll or meeting reads from a peer. The path ends if the peer has no reply."""
+        """Return a peer's reply to a poll or meeting. The path ends if it has none."""
         cx = self._cx
         cls = self._vocabulary.roles[kind_of(cx, peer)]
         roles = roles_of(type(self._model), handler.reply) if handler.reply else handler.met
@@ -279,7 +285,8 @@ class StepEncoder:
 
     def _write(self, updates: Updates, old: Record, new: Record, sync: bool) -> None:
         """Store a state. Its id is ignored, because the checker rejects a change of id."""
-        vocabulary, process = self._vocabulary, old.fields["id"].expr
+        vocabulary = self._vocabulary
+        process = old.fields["id"].expr
         for name, symbol in vocabulary.memory[old.cls].items():
             content = vocabulary.content(self._cx, (old.cls, name), symbol, new.fields[name])
             if not content.eq(symbol(process, *symbol.parameters[1:])):

@@ -66,7 +66,8 @@ class Shape:
         return expr != logic.none_of(self.sort)
 
 
-PROCESS, TRUTH = Shape(Id), Shape(bool)
+PROCESS = Shape(Id)
+TRUTH = Shape(bool)
 
 
 @attrs.frozen(eq=False)
@@ -159,7 +160,8 @@ class Vocabulary:
     def _declare_state(self, cls: type, write_back: bool) -> None:
         kinds = tuple(kind for kind, role in self.roles.items() if role is cls)
         volatile = {field.name for field in volatile_fields(cls)}
-        self.memory[cls], self.disk[cls] = {}, {}
+        self.memory[cls] = {}
+        self.disk[cls] = {}
         for name, (shape, is_set) in self._shapes(cls).items():
             arguments, result = ((PROCESS, shape), None) if is_set else ((PROCESS,), shape)
             if name != "id":
@@ -177,7 +179,8 @@ class Vocabulary:
             annotations = {field.name: field.type for field in attrs.fields(cls)}
         shapes = {}
         for field in attrs.fields(cls):
-            key, annotation = (cls, field.name), annotations.get(field.name)
+            key = (cls, field.name)
+            annotation = annotations.get(field.name)
             is_set = typing.get_origin(annotation) is frozenset
             annotation = typing.get_args(annotation)[0] if is_set else annotation
             shape = _shape_of(annotation, self.layout.strings.get(key, ("",)))
@@ -223,7 +226,8 @@ class Vocabulary:
         if not (isinstance(value, Bag) and value.cls is frozenset and value.exact):
             self._untrack(cx, field, value)
             return logic.FALSE
-        shape, element = symbol.arguments[1], symbol.parameters[1]
+        shape = symbol.arguments[1]
+        element = symbol.parameters[1]
         # Conversion must be deterministic here, so computed numbers are not supported.
         terms = bags.transform(cx, value, lambda v: (shape.read(self.term(cx, field, shape, v)),))
         if not terms.exact:
