@@ -125,6 +125,23 @@ def test_exported_runs_fail_until_the_bugs_are_fixed(starter):
     assert starter.driver("panic.jsonl").returncode == 0
 
 
+@pytest.mark.slow
+@each_starter
+def test_one_process_serves_different_clusters(starter):
+    inputs = [{"type": "start"}, {"type": "timeout", "name": "campaign"}]
+    clusters = [
+        {"nodes": ["n1", "n2"], "parameters": {"has_clients": False}},
+        {"nodes": ["n1", "n2", "n3"], "parameters": {"has_clients": True}},
+    ]
+    small, large = (json.dumps({"id": "n1", "inputs": inputs} | each) for each in clusters)
+    output = starter.driver(stdin=f"{small}\n{large}\n{small}\n").stdout
+    first, second, third = map(json.loads, output.splitlines())
+    assert first == third
+    assert [send["to"] for send in first["sends"]] == ["n2"]
+    assert [send["to"] for send in second["sends"]] == ["n2", "n3"]
+    assert first["view"] != second["view"]
+
+
 STORE_HUNT = "--search hunt --time-limit 3600 --property recovers --property linearizable"
 
 

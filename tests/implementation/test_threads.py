@@ -18,7 +18,7 @@ from splitbrain.implementation.subject import RealCode
 from splitbrain.search.repeating import TRIES
 from tests.support.places import ROOT
 from tests.support.processes import HUNG, assert_ended
-from tests.support.toolchains import require, run
+from tests.support.toolchains import ENVIRONMENT, require, run
 
 EXAMPLES = ROOT / "examples/implementations"
 STARTER = EXAMPLES / "starters/go_threads"
@@ -283,7 +283,7 @@ def test_no_overlay_remains_without_a_working_toolchain(go, tmp_path, monkeypatc
 
 
 @pytest.mark.slow
-def test_the_overlay_makes_select_and_small_maps_repeatable(starter):
+def test_the_overlay_makes_select_and_small_maps_repeatable(starter, monkeypatch):
     chance = """ready := make(chan int); close(ready); term := 0
         for range 20 { select { case <-ready: term *= 2; case <-ready: term = 2*term + 1 } }
         for key := range map[int]bool{0: true, 1: true, 2: true, 3: true} { term = 4*term + key }
@@ -297,7 +297,9 @@ def test_the_overlay_makes_select_and_small_maps_repeatable(starter):
         return {*run([starter / "driver"], starter, requests).stdout.splitlines()}
 
     require([sys.executable, "overlay.py"], starter)
-    assert len(replies()) > len(replies("-overlay=overlay/overlay.json")) == 1
+    for seeding in "", "varied":
+        monkeypatch.setitem(ENVIRONMENT, "SPLITBRAIN_RANDOM", seeding)
+        assert len(replies()) > len(replies("-overlay=overlay/overlay.json")) == 1
 
 
 @pytest.fixture

@@ -3,16 +3,28 @@ package harness
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
-	"math/rand"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// runtimeSeed points into the runtime if the overlay is used.
-var runtimeSeed = new(uint64)
+// downtime passes on a node's clock between a crash and the restart.
+const downtime = time.Second
+
+// huntEpoch is the time of a node's first start in a hunt. A bubble begins in 2000, which is before
+// any time that a package reads during its initialization, and before the epochs of ID generators.
+var huntEpoch = time.Date(2036, time.January, 1, 0, 0, 0, 0, time.UTC)
+
+// mode selects the random numbers and clocks. A run replays only in the mode that recorded it.
+type mode struct {
+	// isVaried is set in hunts: draws differ between inputs, and clocks begin at huntEpoch.
+	isVaried bool
+	// resetsClock sets the clock back at each restart, as splitbrain 0.5.0 did.
+	resetsClock bool
+}
 
 type cluster struct {
 	Nodes      []string
@@ -37,32 +49,43 @@ type reply struct {
 // waits on a channel that was made outside it. That is not a durable block, so its clock stands still.
 type host struct {
 	cluster
+	mode
 	t     *testing.T
 	start Start
 	id    string
-	seed  int64
+	seeds *seeds
 	boots int
 	disk  *Disk
 	cx    *Context
 	node  Node
 	work  chan func()
 	done  chan any
+	// bootTime is the time of the next start.
+	bootTime time.Time
 }
 
-func newHost(t *testing.T, start Start, c cluster, id string) *host {
+func newHost(t *testing.T, start Start, c cluster, m mode, id string) *host {
 	var parameters struct{ Schedule int64 }
 	Decode(cmp.Or(string(c.Parameters), "{}"), &parameters)
 	seed := 100*parameters.Schedule + int64(slices.Index(c.Nodes, id)) + 1
-	return &host{cluster: c, t: t, start: start, id: id, seed: seed, disk: &Disk{values: map[string]any{}}}
+	h := &host{cluster: c, mode: m, t: t, start: start, id: id, seeds: newSeeds(seed)}
+	h.disk = &Disk{values: map[string]any{}}
+	if m.isVaried {
+		h.bootTime = huntEpoch
+	}
+	return h
 }
 
 func (h *host) openBubble() {
-	work, done := make(chan func()), make(chan any)
-	h.work, h.done = work, done
+	work := make(chan func())
+	done := make(chan any)
+	h.work = work
+	h.done = done
 	go func() {
 		// synctest panics here if the bubble's goroutines are blocked forever.
 		defer func() { done <- recover() }()
 		synctest.Test(h.t, func(*testing.T) {
+			time.Sleep(time.Until(h.bootTime))
 			for f := range work {
 				f()
 				synctest.Wait()
@@ -74,6 +97,7 @@ func (h *host) openBubble() {
 
 // do runs f in the bubble, and returns when all goroutines there are blocked.
 func (h *host) do(f func()) {
+	emptyPools()
 	h.work <- f
 	if problem := <-h.done; problem != nil {
 		Fail("%s: Start, Timeout, View or Enabled never returns: %v", h.id, problem)
@@ -92,7 +116,11 @@ func (h *host) crash() {
 		return
 	}
 	h.disk = &Disk{values: maps.Clone(h.disk.values)}
+	fmt.Fprint(monitorInput, stopBegins)
 	h.do(func() {
+		if !h.resetsClock {
+			h.bootTime = time.Now().Add(downtime)
+		}
 		close(h.cx.Crashed)
 		go h.node.Stop()
 		time.Sleep(time.Minute)
@@ -100,6 +128,7 @@ func (h *host) crash() {
 	// Any goroutines that remain are abandoned.
 	close(h.work)
 	<-h.done
+	fmt.Fprint(monitorInput, stopEnds)
 	h.node = nil
 }
 
@@ -110,14 +139,16 @@ func (h *host) apply(in input) {
 	} else if h.node == nil {
 		Fail("%s has not started", h.id)
 	} else {
-		h.cx.sends, h.cx.answers = nil, nil
+		h.cx.sends = nil
+		h.cx.answers = nil
 	}
 	h.do(func() {
-		// The seed does not depend on earlier inputs, so that a shortened run keeps its timeouts.
-		rand.Seed(h.seed)
-		*runtimeSeed = uint64(h.seed)
+		h.seeds.install()
 		h.dispatch(in)
 	})
+	if h.isVaried {
+		h.seeds.advance()
+	}
 }
 
 func (h *host) dispatch(in input) {
@@ -150,7 +181,10 @@ func (h *host) observe() reply {
 		Fail("%s has not started", h.id)
 	}
 	r := reply{Continue: true, Sends: h.cx.sends, Answers: h.cx.answers}
-	h.do(func() { r.View, r.Enabled = h.node.View(), h.node.Enabled() })
+	h.do(func() {
+		r.View = h.node.View()
+		r.Enabled = h.node.Enabled()
+	})
 	// One-way messages have no Call, and so keep their order, as a FIFO network requires.
 	slices.SortStableFunc(r.Sends, func(a, b send) int {
 		return cmp.Or(cmp.Compare(a.To, b.To), cmp.Compare(a.Message.Call, b.Message.Call))

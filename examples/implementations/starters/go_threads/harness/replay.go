@@ -16,6 +16,7 @@ type run struct {
 	cluster
 	Format, Property string
 	Version          int
+	Harness          struct{ Random string }
 	lines            []line
 }
 
@@ -34,13 +35,24 @@ func Replay[View any](t *testing.T, path string, start Start, properties map[str
 		t.Fatalf("%s: add the property %s to the test", path, r.Property)
 	}
 	serialize(t)
-	for range replays {
+	replay := func(m mode) bool {
 		views := map[string]View{}
-		r.repeat(t, start, func(l line, view any) {
-			if views[l.ID] = view.(View); holds != nil && !holds(views) {
+		return r.repeat(t, start, m, func(l line, view any) {
+			views[l.ID] = view.(View)
+			if holds != nil && !holds(views) {
 				t.Fatalf("%s is violated after step %d", r.Property, l.Step)
 			}
 		})
+	}
+	isVaried := r.Harness.Random == "varied"
+	// The header does not tell a run of 0.5.0 from a later one that is not from a hunt.
+	mayBeOld := !isVaried && os.Getenv("SPLITBRAIN_GO_CLOCK") != "continue"
+	for range replays {
+		isComplete := replay(mode{isVaried: isVaried})
+		if !isComplete && mayBeOld {
+			t.Log("trying the clock of 0.5.0, which a restart sets back; SPLITBRAIN_GO_CLOCK=continue prevents this")
+			replay(mode{resetsClock: true})
+		}
 	}
 }
 
@@ -63,11 +75,14 @@ func readRun(t *testing.T, path string) (r run) {
 	return r
 }
 
-func (r run) repeat(t *testing.T, start Start, check func(l line, view any)) {
-	hosts, sent := map[string]*host{}, map[string]bool{}
+// repeat reports whether every step was possible.
+func (r run) repeat(t *testing.T, start Start, m mode, check func(l line, view any)) bool {
+	hosts := map[string]*host{}
+	sent := map[string]bool{}
+	isComplete := true
 	for _, l := range r.lines {
 		if hosts[l.ID] == nil {
-			hosts[l.ID] = newHost(t, start, r.cluster, l.ID)
+			hosts[l.ID] = newHost(t, start, r.cluster, m, l.ID)
 			defer hosts[l.ID].crash()
 		}
 		h, in, isPossible := hosts[l.ID], l.Input, true
@@ -85,6 +100,7 @@ func (r run) repeat(t *testing.T, start Start, check func(l line, view any)) {
 		}
 		if !isPossible {
 			t.Logf("skipped step %d, which is no longer possible", l.Step)
+			isComplete = false
 			continue
 		}
 		h.apply(in)
@@ -94,4 +110,5 @@ func (r run) repeat(t *testing.T, start Start, check func(l line, view any)) {
 		}
 		check(l, result.View)
 	}
+	return isComplete
 }

@@ -20,8 +20,15 @@ const (
 )
 
 // Main speaks the driver protocol on stdin and stdout. A panic ends the process, and the adapter's
-// panic_pattern turns it into a finding.
+// panic_pattern turns it into a finding, unless the monitor knows it as a limit of the harness.
 func Main(start Start) {
+	if os.Getenv(monitorVariable) != "" {
+		monitor(os.Stdin, os.Stderr)
+		os.Exit(0)
+	}
+	if err := startMonitor(); err != nil {
+		Fail("cannot start the monitor of stderr: %v", err)
+	}
 	out := os.Stdout
 	os.Stdout = os.Stderr
 	// synctest needs a *testing.T. This supplies one without `go test`.
@@ -31,7 +38,8 @@ func Main(start Start) {
 
 // serialize turns off parallelism and the concurrent collector, because both reorder goroutines.
 func serialize(t *testing.T) {
-	t.Setenv("GODEBUG", os.Getenv("GODEBUG")+",randseednop=0")
+	// rand.Seed needs the first setting, and synctest the second.
+	t.Setenv("GODEBUG", os.Getenv("GODEBUG")+",randseednop=0,asynctimerchan=0")
 	processors, percent, limit := runtime.GOMAXPROCS(1), debug.SetGCPercent(-1), debug.SetMemoryLimit(1<<30)
 	t.Cleanup(func() {
 		runtime.GOMAXPROCS(processors)
@@ -42,8 +50,14 @@ func serialize(t *testing.T) {
 
 func serve(t *testing.T, start Start, stdout io.Writer) {
 	serialize(t)
-	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(stdout)
-	hosts, inputs := map[string]*host{}, 0
+	m := mode{
+		isVaried:    os.Getenv("SPLITBRAIN_RANDOM") == "varied",
+		resetsClock: os.Getenv("SPLITBRAIN_GO_CLOCK") == "reset",
+	}
+	in := json.NewDecoder(os.Stdin)
+	out := json.NewEncoder(stdout)
+	hosts := map[string]*host{}
+	inputs := 0
 	for in.More() {
 		var request struct {
 			cluster
@@ -58,7 +72,7 @@ func serve(t *testing.T, start Start, stdout io.Writer) {
 			if h != nil {
 				h.crash()
 			}
-			h = newHost(t, start, request.cluster, request.ID)
+			h = newHost(t, start, request.cluster, m, request.ID)
 			hosts[request.ID] = h
 		}
 		for _, each := range request.Inputs {
@@ -77,7 +91,7 @@ func serve(t *testing.T, start Start, stdout io.Writer) {
 
 // reportBusyGoroutines explains a missing reply. The checker shows this after reply_timeout.
 func reportBusyGoroutines() {
-	fmt.Fprintln(os.Stderr, "driver: the input does not end: a goroutine spins, or waits for a mutex or real I/O")
+	fmt.Fprintln(os.Stderr, "driver: the input does not end: a goroutine spins, or waits for a mutex, real I/O or a channel from outside its node")
 	stacks := make([]byte, 16<<20)
 	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
 		lines := strings.Split(stack, "\n")
