@@ -54,13 +54,7 @@ def dump(trace: Trace) -> str:
                 "reason": trace.reason,
                 "culprits": list(trace.culprits),
                 "lanes": list(trace.lanes),
-                **({"ending": trace.ending} if trace.ending != "violated" else {}),
-                **({"trapped": trace.trap.first} if trace.trap else {}),
-                **({"bounds": list(trace.trap.bounds)} if trace.trap and trace.trap.bounds else {}),
-                **({"epoch_shift": trace.trap.shift} if trace.trap and trace.trap.fair else {}),
-                **({"operations": [*map(_members, trace.operations)]} if trace.operations else {}),
-                **({"recovery": _members(trace.recovery)} if trace.recovery else {}),
-                **({"harness": dict(trace.harness)} if trace.harness else {}),
+                **_optional_metadata(trace),
             },
         },
         "vars": list(_VARIABLES),
@@ -78,7 +72,7 @@ def dump(trace: Trace) -> str:
 
 
 def load(text: str, name: str = "the trace") -> Trace:
-    """The trace in the text of an ITF file; `name` is what errors call the file."""
+    """The trace in the text of an ITF file; errors refer to the file by `name`."""
     if len(text) > LARGEST:
         raise too_large(name)
     try:
@@ -123,6 +117,26 @@ def _too_deep(name: str) -> TraceError:
 
 
 # -- writing ----------------------------------------------------------------------------------
+
+
+def _optional_metadata(trace: Trace) -> dict[str, Any]:
+    """The members of `#meta.splitbrain` that are omitted at their defaults."""
+    metadata: dict[str, Any] = {}
+    if trace.ending != "violated":
+        metadata["ending"] = trace.ending
+    if trace.trap:
+        metadata["trapped"] = trace.trap.first
+        if trace.trap.bounds:
+            metadata["bounds"] = list(trace.trap.bounds)
+        if trace.trap.fair:
+            metadata["epoch_shift"] = trace.trap.shift
+    if trace.operations:
+        metadata["operations"] = [_members(operation) for operation in trace.operations]
+    if trace.recovery:
+        metadata["recovery"] = _members(trace.recovery)
+    if trace.harness:
+        metadata["harness"] = dict(trace.harness)
+    return metadata
 
 
 def _mapping(value: Any) -> dict[Any, Any]:
@@ -199,7 +213,9 @@ def _trace(document: Node) -> Trace:
     states = document.at("states").items()
     if not states:
         raise document.at("states").wrong("must hold at least the initial state")
-    ending, operations, recovery = map(meta.maybe, ("ending", "operations", "recovery"))
+    ending = meta.maybe("ending")
+    operations = meta.maybe("operations")
+    recovery = meta.maybe("recovery")
     calls = operations.items() if operations else ()
     return Trace(
         model=meta.at("model").string(),

@@ -20,7 +20,7 @@ HARNESS_VALUES: dict[str, tuple[Any, ...]] = {"random": ("repeated", "varied"), 
 
 @frozen
 class Node:
-    """A value in a file, and the way to it."""
+    """A value in a file, with its path."""
 
     file: str
     where: str
@@ -199,7 +199,7 @@ def read_harness(harness: Node | None) -> dict[str, Any]:
 def read_trap(
     first: Node | None, loop: Node | None, bounds: Node | None, last: int, shift: Node | None = None
 ) -> Trap | None:
-    """The trap in which a run of so many steps ends, if it does. Only a fair lasso has a shift."""
+    """The trap in which a run of `last` steps ends, if it does. Only a fair lasso has a shift."""
     if first is None:
         for node in filter(None, (loop, bounds, shift)):
             raise node.wrong('is valid only in a trace with a "trap"')

@@ -1,7 +1,7 @@
-"""Runs as text (`NAME.trace`): one step on each line, for people, diffs and `replay`.
+"""The `.trace` format: the events of a run, one on each line, for reading, diffs and `replay`.
 
-A schedule holds no states, because the model determines them. Its head is TOML in the words of a
-catalogue, and ends with an empty line. Then come the steps, as they are told in the terminal:
+A schedule has no states, because the model computes them. Its header is TOML with the keys of a
+catalogue row, and ends with an empty line. The steps follow, as the terminal shows them:
 
     version = 1
     model = "bully"
@@ -15,11 +15,8 @@ catalogue, and ends with an empty line. Then come the steps, as they are told in
      2  n2 Election ← n1 (gen 2)
      3  n2 crash
 
-Where one event could have had several outcomes, the end of the line says which it had: `[→ n1 Yes]`.
-The head of a run that ends in a trap also has `trapped`, the step after which the property is out of
-reach, and `loop`, the step after which all is as it is again after the last one, if it ever is; or
-`bounds`, whose limits the run comes to, if the trap is only suspected. The lasso of a liveness property
-also has `epoch_shift`, by which its loop raises every epoch; that is 0 in a model without `Epoch`.
+If an event has several outcomes, the end of its line names the one taken: `[→ n1 Yes]`.
+docs/reference/counterexample.md describes the optional keys of the header.
 """
 
 import builtins
@@ -61,21 +58,20 @@ _KEYS = (
 
 @frozen
 class Schedule:
-    """The events of a run in their order, and of which run.
+    """The content of a `.trace` file."""
 
-    model: the name under which `splitbrain check` finds it. knobs: all of them, `nodes` included, as a
-    catalogue writes them. world: its rules, and its budgets that are not 0. property, reason: the
-    property that the last state decides, and why; "" if the run claims nothing.
-    start: which initial state, where there are several. steps: their
-    lines. trap: where the run ends in one.
-    """
-
+    #: The name under which `splitbrain check` finds the model.
     model: str
+    #: All parameters, including `nodes`.
     knobs: Mapping[str, Any]
+    #: The rules of the fault model, and its budgets that are not 0.
     world: Mapping[str, Any]
+    #: The property that the last state decides; "" if the run claims nothing.
     property: str
     reason: str
+    #: Identifies the initial state, if there are several.
     start: str
+    #: The line of each step.
     steps: tuple[str, ...]
     trap: Trap | None = None
     #: As in `Trace`.
@@ -88,7 +84,7 @@ class Schedule:
 
 
 def event_line(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> str:
-    """An event as a schedule writes it, whatever came of it. blocked: as for `action_text`."""
+    """The line of an event, without its outcome. blocked: as for `action_text`."""
     text = action_text(action, lanes, blocked)
     return one_line(f"{text}: {action.note}" if action.process and action.note else text)
 
@@ -199,7 +195,7 @@ def read(path: Path | str) -> Schedule | Trace:
 
 
 def load(text: str, name: str = "the trace") -> Schedule:
-    """The schedule in the text of a `.trace` file; `name` is what errors call the file."""
+    """The schedule in the text of a `.trace` file; errors refer to the file by `name`."""
     head, _, body = text.replace("\r\n", "\n").partition("\n\n")
     try:
         document = Node(name, "", tomllib.loads(head))
@@ -216,7 +212,8 @@ def load(text: str, name: str = "the trace") -> Schedule:
     start = steps.pop(0, "")
     # A run without a claim has neither key.
     claims = {"property", "reason", "trapped"} & document.value.keys()
-    claim, reason = (document.at(key).string() if claims else "" for key in ("property", "reason"))
+    claim = document.at("property").string() if claims else ""
+    reason = document.at("reason").string() if claims else ""
     if claim == MODEL_ERROR and not steps:
         raise document.wrong("must have the step at which the model fails")
     return Schedule(

@@ -3,7 +3,7 @@
 import json
 from collections.abc import Iterable, Iterator, Sequence, Sized
 from functools import cache
-from itertools import zip_longest
+from itertools import product, zip_longest
 from typing import Any
 
 import attrs
@@ -38,13 +38,15 @@ from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
 from splitbrain.traces.replay import Replay, replay, same_action
 from splitbrain.traces.schedule import choices, differences, event_line
 from splitbrain.traces.story import envelope_text
-from splitbrain.traces.trace import Claim, Trace, Trap
+from splitbrain.traces.trace import Claim, Ending, Trace, Trap
 
 
 def record(report: Report, result: Result) -> Trace:
     """The trace of the run that decides a property."""
     assert result.run is not None
-    system, reason, trap = result.system or report.system, result.reason, None
+    system = result.system or report.system
+    reason = result.reason
+    trap = None
     if result.lasso is not None:
         trap = Trap(
             result.lasso.trapped, result.lasso.loop, (), result.lasso.fair, result.lasso.shift
@@ -101,10 +103,16 @@ def trace_with(
             for knob in plan.model.knobs()
             if knob.name != "nodes" and getattr(plan.protocol, knob.name) != knob.default
         ),
-        ending="open" if prop is None else "reached" if prop.kind == "reachable" else "violated",
+        ending=_ending(prop),
         auxiliary=getattr(plan.protocol, "_auxiliary_fields", ()),
         harness=plan.subject.harness.stored(),
     )
+
+
+def _ending(prop: Property | None) -> Ending:
+    if prop is None:
+        return "open"
+    return "reached" if prop.kind == "reachable" else "violated"
 
 
 def plan_of(trace: Trace, model: Model) -> Plan:
@@ -171,7 +179,8 @@ def replayed(trace: Trace, model: Model) -> Replay:
         systems = list(plan.replay_systems())
     except UsageError as error:
         return Replay(0, f"the model has changed: {error}")
-    stored, now = {**trace.knobs, **trace.scope}, {**plan.knobs(), **plan.scope()}
+    stored = {**trace.knobs, **trace.scope}
+    now = {**plan.knobs(), **plan.scope()}
     for name, value in stored.items():
         # Compare as text, because True == 1 in Python.
         then = json.dumps(value, sort_keys=True)
@@ -180,7 +189,7 @@ def replayed(trace: Trace, model: Model) -> Replay:
             return Replay(0, f"{name}: stored {then}, now {today}")
     outcome = max((_replay_on(system, trace, plan) for system in systems), key=progress)
     prop = NO_FAILURE if trace.property == MODEL_ERROR else claimed(plan)
-    ending = "reached" if prop.kind == "reachable" else "violated" if trace.property else "open"
+    ending = _ending(prop if trace.property else None)
     if outcome.ok and trace.ending != ending:
         outcome = Replay(trace.length, f"{trace.property} is {ending} here, not {trace.ending}")
     return attrs.evolve(outcome, assumed=tuple(name for name in now if name not in stored))
@@ -192,7 +201,8 @@ def progress(outcome: Replay) -> tuple[bool, int]:
 
 
 def _replay_on(system: System, trace: Trace, plan: Plan) -> Replay:
-    recorder, last = Recorder(system, ()), trace.steps[-1].action
+    recorder = Recorder(system, ())
+    last = trace.steps[-1].action
     fails = trace.property == MODEL_ERROR
     claims: list[Claim] = []
 
@@ -259,7 +269,8 @@ class Recorder:
         choice, state = next(start for start in self.starts_apart() if start[1] == first)
         yield plain_trace.Step(None, self.state(state), choice)
         for action, after in rest:
-            choice, before = "", state
+            choice = ""
+            before = state
             # An event on which the model fails has no successor.
             if after != state:
                 choice, state = self._taken(state, action, after)
@@ -281,15 +292,15 @@ class Recorder:
     def starts_apart(self) -> Iterator[tuple[str, ClusterState]]:
         """The initial states, each with a distinguishing label; "" if there is only one."""
         starts = list(self.system.initial_states())
-        told: dict[int, dict[Any, str]] = {}
-        for at, lane in enumerate(self.lanes):
-            options = list(dict.fromkeys(start.locals[at] for start in starts))
+        labels: dict[int, dict[Any, str]] = {}
+        for index, lane in enumerate(self.lanes):
+            options = list(dict.fromkeys(start.locals[index] for start in starts))
             if len(options) > 1:
                 texts = differences([plain(memory(local)) for local in options])
-                told[at] = {o: f"{lane} {t}" for o, t in zip(options, texts, strict=True)}
+                labels[index] = {o: f"{lane} {t}" for o, t in zip(options, texts, strict=True)}
         several = len({start.flight for start in starts}) > 1
         for start in starts:
-            parts = [texts[start.locals[at]] for at, texts in told.items()]
+            parts = [texts[start.locals[index]] for index, texts in labels.items()]
             if several:
                 sent = ", ".join(
                     envelope_text(self.envelope(envelope)) for envelope in start.flight
@@ -319,22 +330,27 @@ class Recorder:
         if action.kind in ("cut", "heal", "heartbeats"):
             return "", attrs.evolve(before, world=after.world)
         # No other event is tried, because the model may fail on one that a walk has not taken.
-        system, line = self.system, self.line(action)
+        system = self.system
+        line = self.line(action)
         subjects: list[Any] = [action.process]
         if action.envelope:
             deliverable = system.network.deliverable(before.flight)
             waiting = (e for e in deliverable if action.process in (e.dst, None))
             subjects = [e for e in waiting if self.line(attrs.evolve(action, envelope=e)) == line]
-        alike = [
-            move
-            for subject in subjects
-            for kind in system.event_names.shared.get(action.name, (action.kind,))
-            if kind == action.kind or (action.process and not action.envelope)
-            for move in system.moves_of(before, kind, action.name, subject)
-            if self.line(move[0]) == line
-            if not (system.reductions.skips_no_ops and move[1] == before)
-        ]
-        return next((text, m[1]) for text, m in self.outcomes(alike) if m == (action, after))
+        kinds: Iterable[str] = system.event_names.shared.get(action.name, (action.kind,))
+        if action.envelope or not action.process:
+            kinds = tuple(kind for kind in kinds if kind == action.kind)
+        same_line = []
+        for subject, kind in product(subjects, kinds):
+            for other_action, successor in system.moves_of(before, kind, action.name, subject):
+                is_skipped = system.reductions.skips_no_ops and successor == before
+                if not is_skipped and self.line(other_action) == line:
+                    same_line.append((other_action, successor))
+        return next(
+            (choice, successor)
+            for choice, (other_action, successor) in self.outcomes(same_line)
+            if other_action == action and successor == after
+        )
 
     def action(self, action: Action) -> plain_trace.Action:
         """An action as plain data."""
@@ -354,7 +370,8 @@ class Recorder:
     def state(self, state: ClusterState) -> plain_trace.State:
         """A cluster state as plain data."""
         ids = self.system.ids
-        processes, leads = {}, {}
+        processes = {}
+        leads = {}
         try:
             views = self.system.views(state)
         except CallError:
@@ -382,16 +399,16 @@ class Recorder:
             if getattr(view, "leads", False) and id not in state.world.down:
                 term = getattr(view, "term", None)
                 leads[str(id)] = "" if term is None else f"term {term}"
-        world_ = state.world
-        extra = {f"budget.{name}": left for name, left in world_.budget.plain().items()}
-        for name, at in self._folds:
-            extra[name] = plain(state.history[at])
+        world = state.world
+        extra = {f"budget.{name}": left for name, left in world.budget.plain().items()}
+        for name, index in self._folds:
+            extra[name] = plain(state.history[index])
         return plain_trace.State(
             processes=processes,
             network=tuple(map(self.envelope, state.flight)),
-            down=tuple(map(str, sorted(world_.down))),
-            paused=tuple(map(str, sorted(world_.paused))),
-            blocked=tuple((str(a), str(b)) for a, b in sorted(world_.blocked)),
+            down=tuple(map(str, sorted(world.down))),
+            paused=tuple(map(str, sorted(world.paused))),
+            blocked=tuple((str(a), str(b)) for a, b in sorted(world.blocked)),
             leads=leads,
             extra=extra,
         )

@@ -44,12 +44,13 @@ def rerun(schedule: Schedule, model: Model) -> Rerun:
         attempts.append(_rerun_on(system, schedule, plan))
         if attempts[-1].outcome.ok:
             return attempts[-1]
-    # Threaded code may diverge now and then.
-    for _ in range(0 if plan.subject.merges_states else TRIES - 1):
-        plan = plan.for_single_runs()
-        attempts.append(_rerun_on(next(plan.replay_systems()), schedule, plan))
-        if attempts[-1].outcome.ok:
-            break
+    if not plan.subject.merges_states:
+        # Threaded code may diverge now and then, so live nodes get further tries.
+        for _ in range(TRIES - 1):
+            plan = plan.for_single_runs()
+            attempts.append(_rerun_on(next(plan.replay_systems()), schedule, plan))
+            if attempts[-1].outcome.ok:
+                break
     return max(attempts, key=lambda attempt: progress(attempt.outcome))
 
 
@@ -66,10 +67,15 @@ def explained(trace: Trace, model: Model) -> Trace:
 def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
     recorder = Recorder(system, ())
     fails = schedule.property == MODEL_ERROR
-    prop = NO_FAILURE if fails else claimed(plan) if schedule.property else None
+    prop = None
+    if fails:
+        prop = NO_FAILURE
+    elif schedule.property:
+        prop = claimed(plan)
     simulations, why = Simulation.from_plan(plan, system).follow(schedule)
     runs = [simulation.run for simulation in simulations] or [()]
-    run, departs = runs[0], len(runs[0])
+    run = runs[0]
+    departs = len(runs[0])
     if not why:
         if prop is None:
             return Rerun(simulations[0].trace(), Replay(assumed=_assumed(schedule, plan)))
@@ -82,7 +88,8 @@ def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
             if isinstance(result, Claim):
                 trace = trace_of(plan, system, prop, result.reason, run, schedule.trap)
                 return Rerun(trace, Replay(assumed=_assumed(schedule, plan), claim=result))
-            departs, why = schedule.length, result
+            departs = schedule.length
+            why = result
     partial = attrs.evolve(trace_of(plan, system, prop, "", run), ending="open") if run else None
     why += _first_change(recorder, run[: departs + 1], schedule.steps)
     return Rerun(partial, Replay(departs, why, _assumed(schedule, plan)))

@@ -129,7 +129,8 @@ class Simulation:
         plan = plan_of(trace, model)
         wanted = _selected(plan.protocol, properties)
         if properties is None:
-            wanted = tuple(dict.fromkeys((*plan.properties, *wanted)))
+            claimed = {prop.name for prop in plan.properties}
+            wanted = (*plan.properties, *(prop for prop in wanted if prop.name not in claimed))
         departures = []
         for system in plan.replay_systems():
             runs, why = cls.from_plan(plan, system).follow(trace)

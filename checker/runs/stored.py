@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from itertools import chain, islice
+from itertools import islice
 
 import attrs
 
@@ -19,6 +19,9 @@ from splitbrain.spec.subject import subject_of
 from splitbrain.traces.matching import is_event, is_outcome
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.schedule import CUT, Schedule
+
+#: The most enabled steps among which an error looks for similar ones.
+MAX_COMPARED_STEPS = 1_000
 
 
 def plan_of(schedule: Schedule, model: Model) -> Plan:
@@ -41,8 +44,10 @@ def _claimed(protocol: Protocol, schedule: Schedule) -> tuple[Property, ...]:
         return (subject_of(protocol).stored_property(prop, schedule.reason),)
     # If a property or a history fails, the last step names it.
     words = {*re.findall(r"\w+", schedule.steps[-1])}
-    known = select_properties(protocol, (), "all")
-    return tuple(p for p in known if words & {p.name, *(fold.name for fold in p.folds)})[:1]
+    for prop in select_properties(protocol, (), "all"):
+        if prop.name in words or any(fold.name in words for fold in prop.folds):
+            return (prop,)
+    return ()
 
 
 def named_steps(position: Position, line: str) -> list[Step]:
@@ -54,22 +59,38 @@ def named_steps(position: Position, line: str) -> list[Step]:
         # Earlier releases described every cut as if it were the first.
         if step.kind == "cut" and recorder.line(step.action) == line:
             return [step]
-    actions = [(recorder.action(step.action), step) for step in position.steps]
-    events = [(a, step) for a, step in actions if is_event(line, a, recorder.lanes)] or [
-        (a, step) for a, step in actions if is_event(line, a, recorder.lanes, new_fields=True)
+    # The model has changed its wording, or has added fields, since the line was stored.
+    recorded = [(recorder.action(step.action), step) for step in position.steps]
+    for allows_new_fields in (False, True):
+        same_event = [
+            (action, step)
+            for action, step in recorded
+            if is_event(line, action, recorder.lanes, new_fields=allows_new_fields)
+        ]
+        if same_event:
+            break
+    same_label = [
+        (action, step)
+        for action, step in same_event
+        if action.label and f"[{action.label}]" in line
     ]
-    labelled = [(a, step) for a, step in events if a.label and f"[{a.label}]" in line]
-    return [s for a, s in labelled or events if is_outcome(line, a, recorder.state(s.state))]
+    candidates = same_label or same_event
+    return [
+        step for action, step in candidates if is_outcome(line, action, recorder.state(step.state))
+    ]
 
 
 def impossible(position: Position, line: str) -> str:
     """The message for a line that names no enabled step."""
-    known = (step.label for step in islice(_candidates(position, line), 1000))
+    known = (step.label for step in islice(_candidates(position, line), MAX_COMPARED_STEPS))
     return f"not possible: {with_alternatives(line, known)}"
 
 
 def _candidates(position: Position, line: str) -> Iterator[Step]:
-    return chain(position.cuts() if line.startswith(CUT) else (), position.steps)
+    # There can be millions of partitions, so they are listed only if the line names one.
+    if line.startswith(CUT):
+        yield from position.cuts()
+    yield from position.steps
 
 
 def with_alternatives(line: str, possible: Iterable[str]) -> str:
