@@ -55,8 +55,11 @@ class Driver:
         with ExitStack() as stack:
             try:
                 self._log = StderrLog()
-                stack.callback(self._log.close)
-                streams = {"stdin": PIPE, "stdout": PIPE, "stderr": self._log.file}
+            except OSError as error:
+                raise DriverError(f"needs a temporary file for its stderr: {error}") from error
+            stack.callback(self._log.close)
+            streams = {"stdin": PIPE, "stdout": PIPE, "stderr": self._log.file}
+            try:
                 process = stack.enter_context(child(command, folder, env=environment, **streams))
             except OSError as error:
                 raise DriverError(f"cannot be started in {folder}: {error.strerror}") from error

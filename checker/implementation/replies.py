@@ -5,8 +5,6 @@ import marshal
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-import attrs
-
 from splitbrain.errors import CallError, did_you_mean
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
@@ -105,7 +103,7 @@ class ReplyDecoder:
         if events is None:
             events = self._evaluate_guards(setup, id, observation)
             self._guarded_events.store(key, events, len(observation.reported_view))
-        return attrs.evolve(observation, events=events)
+        return observation.with_events(events)
 
     def _evaluate_guards(
         self, setup: ClusterSetup, id: Id, observation: Observation

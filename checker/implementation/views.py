@@ -134,7 +134,7 @@ def _convert(data: Any, ids: Mapping[str, Id], depth: int) -> Any:
     """depth: the number of containers around the data."""
     if depth > MAX_DEPTH:
         raise ModelError(f"a value is nested more than {MAX_DEPTH} levels deep: flatten it")
-    cls = type(data)
+    cls: Any = type(data)
     if cls in _UNCHANGED_TYPES:
         return data
     if cls is str:

@@ -13,13 +13,16 @@ def count(file):
     return len(Path(file).read_text().split())
 
 
-launch, counts = count("pids"), {}
+launch = count("pids")
+counts = {}
 # If this is set, only the drivers of other workers lapse.
 steady = os.environ.get("STEADY_PARENT")
 for line in sys.stdin:
     request = json.loads(line)
-    id, parameters, last = request["id"], request["parameters"], request["inputs"][-1]["type"]
-    received = sum(input["type"] == "message" for input in request["inputs"])
+    id = request["id"]
+    parameters = request["parameters"]
+    last = request["inputs"][-1]["type"]
+    received = [input["type"] for input in request["inputs"]].count("message")
     counts[id] = received + (counts[id] if request.get("continue") else 0)
     peers = [peer for peer in request["nodes"] if peer != id and last == "timeout"]
     reply = {
@@ -32,7 +35,8 @@ for line in sys.stdin:
     may_lapse = last == "message" and not fault and launch >= parameters["launch"]
     if may_lapse and parameters["lapse"] and steady != str(os.getppid()):
         chance = count("chances")
-        fault = parameters["lapse"] * (chance % parameters["period"] == 1)
+        if chance % parameters["period"] == 1:
+            fault = parameters["lapse"]
     if fault == "fall":
         reply["view"]["term"] = -1
     elif fault == "answer":

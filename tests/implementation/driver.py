@@ -8,11 +8,13 @@ import time
 
 
 def reply(id, nodes, parameters, inputs):
-    fault, stored = parameters["fault"], None
+    fault = parameters["fault"]
+    stored = None
     for input in inputs:
         sends = []
         if input["type"] == "start":
-            voted, votes = stored, set()
+            voted = stored
+            votes = set()
         elif input["type"] == "timeout":
             voted = id
             sends = [{"to": peer, "message": {"type": "ask"}} for peer in nodes if peer != id]

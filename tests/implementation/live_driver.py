@@ -12,11 +12,13 @@ for line in sys.stdin:
     request = json.loads(line)
     with open("requests", "a") as log:
         log.write(line)
-    id, fault = request["id"], request["parameters"]["fault"]
+    id = request["id"]
+    fault = request["parameters"]["fault"]
     if not request.get("continue"):
         counts[id] = 0
     for input in request["inputs"]:
-        counts[id] += input["type"] == "message"
+        if input["type"] == "message":
+            counts[id] += 1
     peers = [peer for peer in request["nodes"] if peer != id and input["type"] == "timeout"]
     reply = {
         "continue": True,

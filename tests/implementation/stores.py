@@ -13,7 +13,8 @@ class Store(Implementation):
     clients = KeyValue(keys=("x",))
 
     def __init__(self, id, peers, disk, send):
-        self.peers, self.send = peers, send
+        self.peers = peers
+        self.send = send
         self.log = disk.setdefault("log", [])
         self.acknowledged = dict.fromkeys(peers, 0)
         self.waiting = {}

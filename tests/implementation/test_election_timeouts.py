@@ -18,7 +18,9 @@ class Reluctant(Implementation):
     recovery = Recovery(periodic="heartbeat", election="campaign")
 
     def __init__(self, id, peers, disk, send):
-        self.peers, self.send, self.disk = peers, send, disk
+        self.peers = peers
+        self.send = send
+        self.disk = disk
         self.role = "follower"
 
     @property
@@ -27,7 +29,8 @@ class Reluctant(Implementation):
 
     @timeout(when=lambda self: self.role != "leader", limit=lambda self: self.term < 3)
     def campaign(self):
-        self.role, self.disk["term"] = "candidate", self.term + 1
+        self.role = "candidate"
+        self.disk["term"] = self.term + 1
         for peer in self.peers:
             self.send(peer, ("ask", self.term))
 
@@ -43,7 +46,8 @@ class Reluctant(Implementation):
         elif term > self.term:
             if kind == "ask" and self.role != "candidate" and self.votes:
                 self.send(src, ("vote", term))
-            self.role, self.disk["term"] = "follower", term
+            self.role = "follower"
+            self.disk["term"] = term
 
     def view(self):
         return LeaderView(id=self.id, leads=self.role == "leader", term=self.term)
@@ -57,7 +61,8 @@ class Buffered(Reluctant):
     recovery = Recovery(periodic=("heartbeat", "flush"), election="campaign")
 
     def __init__(self, id, peers, disk, send):
-        self.outbox, self.transmit = [], send
+        self.outbox = []
+        self.transmit = send
         super().__init__(id, peers, disk, lambda *letter: self.outbox.append(letter))
 
     @timeout(when=lambda self: bool(self.outbox))

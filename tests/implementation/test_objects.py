@@ -91,7 +91,8 @@ class VoterModel(Protocol):
     ids=str,
 )
 def test_has_the_states_of_the_equivalent_model(faults):
-    ours, theirs = check(Voter, **faults), splitbrain.check(VoterModel(), **faults)
+    ours = check(Voter, **faults)
+    theirs = splitbrain.check(VoterModel(), **faults)
     ours.assert_holds()
     assert ours.distinct == theirs.distinct
 
@@ -159,7 +160,8 @@ class Patient(Voter):
     @timeout(when=lambda self: self.voted)
     def tick(self):
         self.ticks += 1
-        self.leads |= self.ticks == 3
+        if self.ticks == 3:
+            self.leads = True
 
 
 @pytest.mark.extended
@@ -329,7 +331,8 @@ def stamping(stamp):
     "stamp", [lambda: time.time_ns(), lambda: monotonic(), lambda: random.uniform(1, 2)]
 )
 def test_the_clock_and_random_numbers_are_controlled(stamp):
-    state, real = random.getstate(), (time.time_ns, monotonic, random.uniform)
+    state = random.getstate()
+    real = (time.time_ns, monotonic, random.uniform)
     report = check(stamping(stamp), nodes=2)
     report.assert_holds()
     assert report.distinct == check(Voter, nodes=2).distinct

@@ -25,7 +25,8 @@ class Pinger(Implementation):
     properties = (terms_never_fall,)
 
     def __init__(self, id: str, peers: list[str], disk: Any, send: Any) -> None:
-        self.send, self.term = send, 1
+        self.send = send
+        self.term = 1
 
     @timeout(when=lambda self: self.id == "n1", times=1)
     def ping(self) -> None:

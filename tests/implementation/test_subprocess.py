@@ -88,7 +88,7 @@ def test_a_hang_is_an_error(adapter, command, monkeypatch):
     # The deadline passes once the driver hangs, however slow the machine is.
     hung = adapter.with_name("pids.hung")
     monkeypatch.setattr(driver, "POLL_SECONDS", 0.01)
-    monkeypatch.setattr(driver, "monotonic", lambda: 2 * HUNG * hung.exists())
+    monkeypatch.setattr(driver, "monotonic", lambda: 2 * HUNG if hung.exists() else 0)
     assert command("check", adapter, "--set", "fault=hang") == 75
     printed = " ".join((command.out + command.err).split())
     assert f"no reply within reply_timeout = {HUNG} s" in printed

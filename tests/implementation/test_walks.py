@@ -102,7 +102,7 @@ def test_a_driver_that_dies_shows_a_request_that_repeats_it(adapter, command):
 def test_a_hang_is_waited_for_once(adapter, command, monkeypatch):
     hung = adapter.with_name("hung")
     monkeypatch.setattr(driver, "POLL_SECONDS", 0.01)
-    monkeypatch.setattr(driver, "monotonic", lambda: 2 * HUNG * hung.exists())
+    monkeypatch.setattr(driver, "monotonic", lambda: 2 * HUNG if hung.exists() else 0)
     assert command("check", adapter, *HUNT, "--set", "fault=hang") == 75
     assert "no reply within reply_timeout" in " ".join(command.out.split())
 
@@ -133,7 +133,7 @@ class Failing(Forgetful):
 
 
 @pytest.mark.extended
-def test_a_hunt_goes_on_after_a_finding_and_groups_exceptions():
+def test_a_hunt_continues_after_a_finding_and_groups_exceptions():
     @invariant()
     def undecided(views):
         """A hunt ends once every property is violated."""
@@ -148,7 +148,7 @@ def test_a_hunt_goes_on_after_a_finding_and_groups_exceptions():
     assert report.report.exit_code == 12
 
 
-def test_a_hunt_raises_only_what_is_not_given():
+def test_a_hunt_raises_only_bounds_and_budgets_that_are_not_given():
     def scope(model, **options):
         plan = check(model, walks=1, **options).report.plan
         spent = {name: n for name, n in plan.environment.budget.plain().items() if n}
@@ -189,7 +189,7 @@ def test_event_loops_are_not_read_and_are_closed(caplog):
     assert "destroyed" not in caplog.text
 
 
-def test_an_export_has_crashes_and_pickles_what_json_cannot_hold(tmp_path):
+def test_an_export_has_crashes_and_pickles_messages_that_json_cannot_hold(tmp_path):
     class Tagged(Forgetful):
         def __init__(self, id, peers, disk, send):
             tags = {"ask": {"tag": (1, 2)}, "yes": {}}

@@ -11,8 +11,12 @@ class Voter(Implementation):
     properties = (election_safety, terms_never_fall)
 
     def __init__(self, id, peers, disk, send):
-        self.peers, self.disk, self.send = peers, disk, send
-        self.voted, self.votes, self.leads = disk.get("voted"), set(), False
+        self.peers = peers
+        self.disk = disk
+        self.send = send
+        self.voted = disk.get("voted")
+        self.votes = set()
+        self.leads = False
 
     def vote(self, candidate):
         self.voted = self.disk["voted"] = candidate
