@@ -7,6 +7,7 @@ import attrs
 
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.spec.protocol import Handler, Protocol, handlers
+from splitbrain.spec.subject import subject_of
 
 
 def without_effect(environment: Environment, handlers: Collection[Handler]) -> dict[str, str]:
@@ -74,6 +75,8 @@ def _overlap(first: str, second: str) -> bool:
 
 def has_fixed_processes(protocol: Protocol) -> bool:
     """Whether the model has the same processes whatever `nodes` is."""
+    if not subject_of(protocol).nodes_are_processes:
+        return False
     if type(protocol).processes is Protocol.processes:
         return False
     try:

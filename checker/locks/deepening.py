@@ -18,11 +18,15 @@ from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.properties import Property
 
-#: The CPU time after which the bounds stop rising.
-SECONDS = 20.0
+#: The CPU time in which the bounds rise, after every row has been searched once.
+SECONDS = 10.0
+#: Without late starts "holds" is weak. If no bug is known, they are tried up to this total CPU time.
+LATE_START_SECONDS = 50.0
 #: The CPU time of each row at the lowest bounds, without which it has no verdict.
 FIRST_LEVEL_SECONDS = 60.0
 
+#: A low level is worth more than a high one. This factor weighs that against its cost.
+_LEVEL_PENALTY = 3.0
 _BOUNDS = ("races", "late_starts", "repeats")
 #: The values of those bounds. Each level includes all runs of the one before it.
 _LEVELS = ((0, 0, 1), (0, 1, 1), (1, 1, 1), (1, 2, 1), (2, 2, 2), (None, 2, None))
@@ -55,7 +59,9 @@ class _Deepening:
         assert isinstance(model, LockModel)
         self._begun = monotonic()
         self._time_limit = plan.request.limits.seconds
-        self._cpu_deadline = process_time() + (self._time_limit or SECONDS)
+        self._cpu_begun = process_time()
+        #: The CPU time of the last search of each row whose bounds can still rise.
+        self._costs: dict[str, float] = {}
         self._model = model
         # Every state is new to the model, so the compiled engine would have nothing to reuse.
         self._plan = plan.searched(engine="reference", until="decided", workers=1)
@@ -71,31 +77,35 @@ class _Deepening:
 
     def run(self) -> FaultTable:
         rows = self._table.rows
-        # The row whose last search was cheapest goes next, so a costly one does not starve the others.
-        costs = dict.fromkeys(rows, 0.0)
-        while costs and not self._table.is_interrupted:
-            name = min(costs, key=costs.__getitem__)
-            del costs[name]
-            row = rows[name]
-            start = process_time()
-            if row.bounds and start > self._cpu_deadline:
-                break
-            if self._deepen(row) and row.bounds != self._levels[-1]:
-                costs[name] = process_time() - start
+        for row in rows.values():
+            self._deepen(row, FIRST_LEVEL_SECONDS)
+        rising_deadline = process_time() + SECONDS
+        while self._costs:
+            row = rows[min(self._costs, key=self._priority)]
+            del self._costs[row.fault.name]
+            deadline = rising_deadline
+            if row.bounds == self._levels[0] and not any(self._table.graded(Grade.BUG)):
+                deadline = max(deadline, self._cpu_begun + LATE_START_SECONDS)
+            if self._time_limit is not None or process_time() < deadline:
+                self._deepen(row, deadline - process_time())
         return self._table
 
-    def _deepen(self, row: Row) -> bool:
-        """Search a row at its next level. Returns whether the search was complete."""
+    def _priority(self, name: str) -> float:
+        """The cheapest row goes next, so that a costly one does not starve the others."""
+        row = self._table.rows[name]
+        return self._costs[name] * _LEVEL_PENALTY ** self._levels.index(row.bounds)
+
+    def _deepen(self, row: Row, cpu_seconds: float) -> None:
+        """Search a row at its next level. The user's time limit replaces `cpu_seconds`."""
+        start = process_time()
         properties = self._open_properties(row)
-        if not properties:
-            return False
+        if not properties or self._table.is_interrupted:
+            return
         level = self._levels[self._levels.index(row.bounds) + 1 if row.bounds else 0]
         parameters = {**row.fault.budgets, **level}
         model = self._model.with_bounds(**parameters)
-        if self._time_limit is None and row.bounds:
-            model.state_graph.stop_after(self._cpu_deadline - process_time())
-        elif self._time_limit is None:
-            model.state_graph.stop_after(FIRST_LEVEL_SECONDS)
+        if self._time_limit is None:
+            model.state_graph.stop_after(cpu_seconds)
         plan = attrs.evolve(self._plan, protocol=model, properties=properties)
         self._show(row.fault.name)
         report = check(plan, lambda counts: self._show(row.fault.name), self._begun)
@@ -108,7 +118,8 @@ class _Deepening:
         if exploration.complete:
             row.bounds = level
             row.states = exploration.counts.distinct
-        return exploration.complete
+            if level != self._levels[-1]:
+                self._costs[row.fault.name] = process_time() - start
 
     def _open_properties(self, row: Row) -> tuple[Property, ...]:
         """The properties whose cells a larger search can make worse."""

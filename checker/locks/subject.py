@@ -22,6 +22,7 @@ class LockSubject(Subject):
 
     has_plain_states = False
     is_pure = False
+    nodes_are_processes = False
     needs_decorator = False
     failure = "a failure in the code"
     model: LockModel

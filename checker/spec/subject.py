@@ -27,6 +27,8 @@ class Subject:
     is_pure = True
     #: Whether a run has wire messages, which `exported_inputs` returns.
     can_export = False
+    #: Whether the engine sees each node as a process. If not, one process simulates them all.
+    nodes_are_processes = True
     #: Whether a class needs `@frozen` even if it declares no parameter.
     needs_decorator = True
     #: The kinds of the faults whose handlers splitbrain supplies.

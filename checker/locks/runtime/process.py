@@ -265,6 +265,9 @@ class Process(Isolation):
         strand.deadline_ms = min(NEVER, self.now_ms + to_ms(seconds))
         assert strand.parent is not None
         strand.parent.switch()
+        # In Python 3.11, a greenlet ignores a profile function that was set while it was suspended.
+        if callable(profile := sys.getprofile()):
+            sys.setprofile(profile)
         return bool(condition())
 
     def spawn(self, function: Callable[[], object], is_daemon: bool = False) -> Strand:

@@ -1,0 +1,136 @@
+"""The files that `splitbrain new` writes. Names and texts are templates for `str.format`."""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+
+class Starter(NamedTuple):
+    """A starting point that runs as generated."""
+
+    #: The text of each file, by its name.
+    files: Mapping[str, str]
+    #: The command to try first.
+    command: str = "splitbrain check {name}.py"
+    #: The packages that it needs, whose names its files must not take.
+    imports: tuple[str, ...] = ()
+
+
+MODEL = '''\
+"""{title}: describe the algorithm here, and cite its source.
+
+Each node asks all others for their vote, and leads with the votes of a majority.
+
+    splitbrain check {name}.py
+    splitbrain check {name}.py --crashes 1 --restarts 1
+"""
+
+from attrs import evolve, frozen
+
+from splitbrain import Id, Outcome, Outcomes, Protocol, Send, durable, timeout, to, upon
+from splitbrain.properties.election import a_leader_is_elected, one_leader
+from splitbrain.properties.views.leaders import LeaderView
+
+
+@frozen
+class AskVote:
+    """A vote request."""
+
+
+@frozen
+class Vote:
+    """A granted vote."""
+
+
+@frozen
+class Node:
+    id: Id
+    #: Durable: it survives a crash.
+    voted: Id | None = durable(None)
+    votes: frozenset[Id] = frozenset()
+
+
+@frozen
+class {title}(Protocol[Node]):
+    properties = (one_leader, a_leader_is_elected)
+
+    def initial(self, id: Id) -> Node:
+        return Node(id)
+
+    @timeout(when=lambda s: s.voted is None)
+    def campaign(self, s: Node) -> Outcomes:
+        """Vote for itself and request the other votes."""
+        s = evolve(s, voted=s.id, votes=frozenset({{s.id}}))
+        return Outcome(s, to(self.others(s), AskVote()))
+
+    @upon(AskVote)
+    def ask_vote(self, s: Node, msg: AskVote, src: Id) -> Outcomes:
+        """Grant the vote to the first candidate."""
+        if s.voted is not None:
+            return Outcome(s)
+        return Outcome(evolve(s, voted=src), [Send(src, Vote())])
+
+    @upon(Vote)
+    def vote(self, s: Node, msg: Vote, src: Id) -> Outcomes:
+        """Count the vote."""
+        return Outcome(evolve(s, votes=s.votes | {{src}}))
+
+    def view(self, s: Node) -> LeaderView:
+        return LeaderView(id=s.id, leads=2 * len(s.votes) > self.nodes)
+'''
+
+MODEL_TEST = '''\
+"""The default properties of {title} hold despite a crash, and none is vacuous."""
+
+from {name} import {title}
+
+from splitbrain import check
+
+
+def test_default_properties():
+    check({title}(nodes=3), crashes=1, restarts=1).assert_holds()
+'''
+
+LOCK = '''\
+"""{title}: a job that runs on one machine at a time. Replace the body of main with your lock.
+
+pip install 'splitbrain[locks]'
+splitbrain check {name}.py
+"""
+
+import time
+
+from splitbrain import Contenders
+from splitbrain.stores import Redis
+
+RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[1]) end"
+
+
+class {title}(Contenders):
+    stores = {{"redis": Redis()}}
+
+    def main(self, node):
+        r = node.redis(socket_timeout=1)
+        while not r.set("job", node.name, nx=True, ex=4):
+            time.sleep(1)
+        # In this block the process relies on being the only one. The sleep stands for the work.
+        with node.holding():
+            time.sleep(2)
+        r.eval(RELEASE, 1, "job", node.name)
+'''
+
+LOCK_TEST = '''\
+"""No single fault shows a bug in {title}."""
+
+from {name} import {title}
+
+
+def test_each_fault():
+    # With fixed bounds, the result is the same on every machine.
+    {title}().check_faults(races=0, late_starts=1, repeats=1).assert_holds()
+'''
+
+MODEL_STARTER = Starter({"{name}.py": MODEL, "test_{name}.py": MODEL_TEST})
+#: The starter for each value of `--adapter`.
+ADAPTERS = {
+    "lock": Starter({"{name}.py": LOCK, "test_{name}.py": LOCK_TEST}, imports=("redis",)),
+}

@@ -1,0 +1,37 @@
+"""The search agrees with one that skips no poll or instant, on random programs."""
+
+import pytest
+
+from tests.locks.random_programs import random_program
+from tests.locks.support import violations
+
+
+def violated(model):
+    return set(violations(model, all_properties=True))
+
+
+@pytest.mark.sampled(2, extended=4)
+@pytest.mark.parametrize("seed", range(200))
+def test_branching_at_every_poll_and_tick_finds_no_further_violation(seed):
+    unbounded = random_program(seed, repeats=None, tick_ms=500)
+    assert violated(random_program(seed)) == violated(unbounded)
+
+
+def reachable_symptoms(model):
+    graph = model.state_graph
+    visited = {graph.start}
+    frontier = [graph.start]
+    while frontier:
+        new = graph.successors(frontier.pop()).keys() - visited
+        visited |= new
+        frontier += new
+    return {graph.worlds[key].symptoms(model.calibration.timing) for key in visited}
+
+
+@pytest.mark.sampled(2, extended=3)
+@pytest.mark.parametrize("seed", range(40))
+def test_joining_forced_steps_and_merging_states_hides_no_symptom(seed, monkeypatch):
+    joined = reachable_symptoms(random_program(seed))
+    monkeypatch.setattr("splitbrain.locks.graph.MAX_EDGE_STEPS", 1)
+    monkeypatch.setattr("splitbrain.locks.world.World.forget_unused", lambda world: None)
+    assert joined == reachable_symptoms(random_program(seed))
