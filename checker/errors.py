@@ -92,13 +92,15 @@ class CallError(ModelError):
     def copy(self, message: str = "") -> "CallError":
         """A copy of this failure, not yet tied to a call. message: replaces the full text."""
         error = CallError(self.place, self.what)
-        error.args, error.is_hang = (message or str(self),), self.is_hang
+        error.args = (message or str(self),)
+        error.is_hang = self.is_hang
         return error
 
     def about(self, call: Any, arguments: tuple[Any, ...]) -> "CallError":
         """Attach the failed call, unless an inner one is already attached. Returns self."""
         if self.call is None:
-            self.call, self.arguments = call, arguments
+            self.call = call
+            self.arguments = arguments
         return self
 
 

@@ -31,7 +31,8 @@ def release(memory: mmap.mmap, address: int, begin: int, end: int) -> None:
     """
     # A large page would have to be split to release a part of it.
     page = LARGE_PAGE if len(memory) >= LARGE_PAGE else mmap.PAGESIZE
-    first, last = -(-begin // page) * page, end // page * page
+    first = -(-begin // page) * page
+    last = end // page * page
     if first < last:
         _advise(memory, "MADV_DONTNEED", first - address, last - first)
 

@@ -6,9 +6,13 @@ Fast random integer generation in an interval, ACM TOMACS 29, 2019). Each walk h
 does not depend on the others.
 """
 
-WORD, HALF = 2**64, 2**32
-#: The increment of the state, and the constants that mix it into a number.
-STEP, FIRST, SECOND = 0x9E3779B97F4A7C15, 0xBF58476D1CE4E5B9, 0x94D049BB133111EB
+WORD = 2**64
+HALF = 2**32
+#: The increment of the state.
+STEP = 0x9E3779B97F4A7C15
+#: The two multipliers that mix the state into a number.
+FIRST = 0xBF58476D1CE4E5B9
+SECOND = 0x94D049BB133111EB
 
 
 def mixed(state: int) -> int:

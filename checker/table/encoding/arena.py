@@ -24,7 +24,10 @@ def is_steady(tables: Tables, effects: int, local: int) -> int:
 def write_deliveries(tables: Tables, entries: Int64_1D, count: int) -> None:
     """Store deliveries, given as a flat list of (channel, local state, message, effects)."""
     for x in range(0, count, 4):
-        c, local, m, effects = entries[x], entries[x + 1], entries[x + 2], entries[x + 3]
+        c = entries[x]
+        local = entries[x + 1]
+        m = entries[x + 2]
+        effects = entries[x + 3]
         i = c // tables.n
         j = c - i * tables.n
         tables.deliveries[i, local, j, m] = effects
@@ -40,7 +43,10 @@ def write_deliveries(tables: Tables, entries: Int64_1D, count: int) -> None:
 def write_timers(tables: Tables, entries: Int64_1D, count: int) -> None:
     """Store timeouts, given as a flat list of (unlimited, timeout, process, local state, effects)."""
     for x in range(0, count, 5):
-        unlimited, h, i, local = entries[x], entries[x + 1], entries[x + 2], entries[x + 3]
+        unlimited = entries[x]
+        h = entries[x + 1]
+        i = entries[x + 2]
+        local = entries[x + 3]
         effects = entries[x + 4]
         tables.timers[unlimited, i, local, h] = effects
         if effects == 0 and h < LAST_BIT:
@@ -54,9 +60,12 @@ def write_timers(tables: Tables, entries: Int64_1D, count: int) -> None:
 @kernel
 def locate_units(tables: Tables) -> None:
     """Derive the columns of `Tables.units` that depend on the layout and on the lengths of axes."""
-    n, units, timeouts = tables.n, tables.units, tables.n * tables.timers.shape[3]
+    n = tables.n
+    units = tables.units
+    timeouts = tables.n * tables.timers.shape[3]
     for unit in range(min(timeouts + tables.channels, AWAKE)):
-        i, c = units[unit, a.OWNER], units[unit, a.SOURCE]
+        i = units[unit, a.OWNER]
+        c = units[unit, a.SOURCE]
         units[unit, a.LOCAL_WORD] = tables.word[i]
         units[unit, a.LOCAL_SHIFT] = tables.shift[i]
         units[unit, a.LOCAL_MASK] = tables.mask[i]

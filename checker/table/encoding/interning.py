@@ -40,7 +40,8 @@ class ValueInterner:
     """Numbers values by equality, or by equality of `key(value)`."""
 
     def __init__(self, tally: Tally, *first: Any, key: Callable[[Any], Any] | None = None) -> None:
-        self._tally, self._key = tally, key
+        self._tally = tally
+        self._key = key
         self.items: list[Any] = []
         self._numbers: dict[Any, int] = {}
         for item in first:

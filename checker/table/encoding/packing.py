@@ -91,7 +91,8 @@ def _widths(counts: Sequence[int]) -> list[int]:
 
 def _placed(bits: Sequence[int]) -> tuple[list[tuple[int, int]], int]:
     """Place fields by first fit. Returns each (word, shift), and the number of words."""
-    used, places = [0], []
+    used = [0]
+    places = []
     for width in bits:
         word = 0
         while width and used[word] + width > WIDTH:
@@ -118,9 +119,12 @@ def repack_rows(
     """
     fields = before.word.shape[0]
     for batch in range((end - begin + BATCH - 1) // BATCH):
-        first, f = begin + batch * BATCH, 0
+        first = begin + batch * BATCH
+        f = 0
         while f < fields:
-            source, target, mask = before.word[f], after.word[f], 0
+            source = before.word[f]
+            target = after.word[f]
+            mask = 0
             distance = after.shift[f] - before.shift[f]
             while f < fields and (
                 before.mask[f] == 0
@@ -132,6 +136,7 @@ def repack_rows(
             ):
                 mask |= before.mask[f] << before.shift[f]
                 f += 1
-            left, right = max(distance, 0), max(-distance, 0)
+            left = max(distance, 0)
+            right = max(-distance, 0)
             for at in range(first, min(first + BATCH, end)):
                 new_rows[at, target] |= ((rows[at, source] & mask) >> right) << left

@@ -32,7 +32,8 @@ def home_of(polls: Int64_2D, replies: int, key: int) -> int:
 @inlined
 def place_of(polls: Int64_2D, replies: int, key: int, home: int) -> int:
     """The slot of an entry, or the free slot for it. home: see `home_of`."""
-    at, last = home, polls.shape[0] - 1
+    at = home
+    last = polls.shape[0] - 1
     while (polls[at, 0] ^ replies) | ((polls[at, 1] >> EFFECT_BITS) ^ key) and polls[at, 1]:
         at = (at + 1) & last
     return at
@@ -50,7 +51,8 @@ def insert_polls(entries: Int64_2D, polls: Int64_2D) -> None:
     """Copy the entries that are not free into a map with enough room."""
     for x in range(entries.shape[0]):
         if entries[x, 1]:
-            replies, key = entries[x, 0], entries[x, 1] >> EFFECT_BITS
+            replies = entries[x, 0]
+            key = entries[x, 1] >> EFFECT_BITS
             at = place_of(polls, replies, key, home_of(polls, replies, key))
             polls[at, 0], polls[at, 1] = entries[x, 0], entries[x, 1]
 
@@ -72,7 +74,8 @@ class PollMap:
         """The map with all entries. No kernel may be running."""
         words = len(self.entries)
         if words > len(self._block):
-            self._block, self._written = Block("int64", 1 << words.bit_length(), 2), 0
+            self._block = Block("int64", 1 << words.bit_length(), 2)
+            self._written = 0
         if new := self.entries[self._written :]:
             insert_polls(Block.from_values("int64", new, len(new) // 2, 2), self._block)
             self._written = words

@@ -190,7 +190,13 @@ ARITY = dict(
 
 # The bits of `Tables.reach`: each kind of `Link` to a peer, what the failure detector reports of it,
 # and whether a process and a shared component can take a step together.
-ANSWERING, INCOMING, UNANSWERED, TRUSTED, SUSPECTED, JOINED, APART = 1, 2, 4, 8, 16, 32, 64
+ANSWERING = 1
+INCOMING = 2
+UNANSWERED = 4
+TRUSTED = 8
+SUSPECTED = 16
+JOINED = 32
+APART = 64
 
 # Kinds of entries in the memo.
 MEMO_VIEWS, MEMO_WORD, MEMO_STEP, MEMO_FOLD, MEMO_ANSWERS, MEMO_POLL, MEMO_PACKED = range(7)
@@ -203,8 +209,14 @@ MEMO_JOIN, MEMO_PRUNING, MEMO_EXCHANGE, MEMO_SPAN, MEMO_SHIFT = range(-2, -7, -1
 ) = range(6)  # fmt: skip
 SIGHT_BOUND = -2
 # The inputs of a group of properties.
-SEES_VIEWS, SEES_MESSAGES, SEES_WORLD, SEES_HISTORY, SEES_NEXT_HISTORY = 1, 2, 4, 8, 16
-PLAIN_STATES, PLAIN_STEPS, LOCAL_STEPS = 1, 2, 4
+SEES_VIEWS = 1
+SEES_MESSAGES = 2
+SEES_WORLD = 4
+SEES_HISTORY = 8
+SEES_NEXT_HISTORY = 16
+PLAIN_STATES = 1
+PLAIN_STEPS = 2
+LOCAL_STEPS = 4
 
 #: The width of each of the two numbers in a memo key.
 HALF = 30

@@ -152,8 +152,12 @@ class Storage:
     @property
     def arrays(self) -> a.Tables:
         """The up-to-date `Tables` to pass to kernels."""
-        arena, lists, combinations = self.arena, self.lists.block, self.combinations.block
-        tables, sights, polls = arena.tables, self.sights.block, self.polls.block
+        arena = self.arena
+        lists = self.lists.block
+        combinations = self.combinations.block
+        tables = arena.tables
+        sights = self.sights.block
+        polls = self.polls.block
         if (
             tables.lists is not lists
             or tables.combinations is not combinations

@@ -29,11 +29,13 @@ class Attempts(Record):
 @device
 def has_limited_timeout(tables: Tables, rows: Int64_2D, at: int) -> bool:
     """Whether the tables show, without an expansion, that a limit suppresses a timeout."""
-    world, limited = field(tables, rows, at, tables.n), 0
-    for i in range(0 if tables.synchronous else tables.n):
-        local = field(tables, rows, at, i)
-        if tables.stepping[world, i]:
-            limited |= tables.steadily_timed[1, i, local] & ~tables.timed[0, i, local]
+    world = field(tables, rows, at, tables.n)
+    limited = 0
+    if not tables.synchronous:
+        for i in range(tables.n):
+            local = field(tables, rows, at, i)
+            if tables.stepping[world, i]:
+                limited |= tables.steadily_timed[1, i, local] & ~tables.timed[0, i, local]
     return limited != 0
 
 
@@ -41,7 +43,9 @@ def has_limited_timeout(tables: Tables, rows: Int64_2D, at: int) -> bool:
 def mark_held(tables: Tables, scratch: Scratch, met: Met, begin: int, end: int) -> int:
     """Mark as DOUBTFUL the states in [begin, end) that are not GOOD and in which a bound disables a
     step. Returns whether it finished; found[0] is the first state with a miss, or `end`."""
-    marks, rows, status = met.marks, met.rows, scratch.status
+    marks = met.marks
+    rows = met.rows
+    status = scratch.status
     for at in range(begin, end):
         scratch.found[0] = at
         if marks[at] & (GOOD | ASIDE | DOUBTFUL):
@@ -78,8 +82,11 @@ def seek_goal(
     tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, to: Attempts, bit: int, restarts: int
 ) -> int:
     """Walk from rows[at] until a walk reaches the goal. Returns the outcome."""
-    found, status, here = scratch.found, scratch.status, to.here
-    words, missing = here.shape[1], scratch.status[MISSES]
+    found = scratch.found
+    status = scratch.status
+    here = to.here
+    words = here.shape[1]
+    missing = scratch.status[MISSES]
     for walk in range(TRIES):
         draws = begin_walk(unsigned(0), walk)
         for x in range(words):

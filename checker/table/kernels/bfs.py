@@ -57,9 +57,12 @@ def expand_block(
 ) -> int:
     """Expand up to `blocks` blocks of a chunk, writing successors from index `top`. Returns the new
     top. States with a miss are skipped. `scratch.recent` caches canonical forms."""
-    states, recent, status = chunk.states, scratch.recent, scratch.status
+    states = chunk.states
+    recent = scratch.recent
+    status = scratch.status
     # The last world that was found to need nothing but `write_local_steps`.
-    local_world, hashed = -1, top
+    local_world = -1
+    hashed = top
     for _ in range(blocks):
         # The last blocks are smaller, so that the workers finish together.
         block = max(min(chunk.block, (states.count - chunk.taken[0]) >> 2), 1 + (chunk.block >> 4))
@@ -70,13 +73,16 @@ def expand_block(
             missing = status[MISSES]
             if missing == scratch.misses.shape[0]:
                 return _hash_keys(keys, hashed, top)
-            asleep, idle = 0, 0
+            asleep = 0
+            idle = 0
             if chunk.units.shape[0]:
-                asleep, idle = chunk.units[x, 0], chunk.units[x, 1]
+                asleep = chunk.units[x, 0]
+                idle = chunk.units[x, 1]
             state = states.first + x
             world = field(tables, rows, state, tables.n)
             if world == local_world or is_local(tables, world):
-                local_world, scratch.slept[0] = world, 0
+                local_world = world
+                scratch.slept[0] = 0
                 end = write_local_steps(tables, scratch, rows, state, successors, top, asleep, idle)
             else:
                 end = expand(tables, scratch, rows, state, successors, top, asleep, idle)
@@ -92,7 +98,8 @@ def expand_block(
                 return _hash_keys(keys, hashed, top)
             if status[MISSES] > missing:
                 continue
-            states.begins[x], states.ends[x] = top, end
+            states.begins[x] = top
+            states.ends[x] = end
             top = end
             for step in range(scratch.slept[0]):
                 chunk.slept[scratch.slept[1 + step]] += 1
@@ -125,20 +132,24 @@ def commit_new_states(
 
     is_new: see `insert_successors`. sizes: output, the number of visited states after each expansion.
     """
-    workers, words, first = is_new.shape[0], states.rows.shape[1], size
+    workers = is_new.shape[0]
+    words = states.rows.shape[1]
+    first = size
     for name in range(actions.shape[0]):
         actions[name] = 0
     done = 0
     while done < expansions.count:
         # One bit mask covers the adjacent successors of several states. A loop for each state, and a
         # branch for each successor, would often be mispredicted.
-        begin, state = expansions.begins[done], done
+        begin = expansions.begins[done]
+        state = done
         end = begin
         while done < expansions.count and expansions.begins[done] == end:
             end = expansions.ends[done]
             done += 1
         for batch in range((end - begin + BATCH - 1) // BATCH):
-            low, new = begin + batch * BATCH, 0
+            low = begin + batch * BATCH
+            new = 0
             for k in range(low, min(low + BATCH, end)):
                 actions[successors.actions[k]] += 1
             for worker in range(workers):

@@ -25,7 +25,8 @@ from splitbrain.table.native.kernel import device, inlined, kernel, linked
 from splitbrain.table.native.record import Int64_1D, Int64_2D
 
 #: Columns of `Scratch.ranks`: the signature of a member, and a label that it shares with its twins.
-SIGNATURE, TWIN = 0, 1
+SIGNATURE = 0
+TWIN = 1
 
 
 @inlined
@@ -42,10 +43,12 @@ def add_signatures(tables: Tables, scratch: Scratch, at: int, kind: int, a: int,
 @inlined
 def sign(tables: Tables, scratch: Scratch) -> bool:
     """Compute the signature of each member. Returns whether all images are known."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     for p in range(tables.members.shape[0]):
         scratch.ranks[p, SIGNATURE] = 0
-    world, history = fields[n], fields[n + 1]
+    world = fields[n]
+    history = fields[n + 1]
     missing = add_signatures(tables, scratch, tables.world_images[world], WORLD_IMAGE, world)
     missing += add_signatures(
         tables, scratch, tables.history_images[history], HISTORY_SIGNATURE, history
@@ -70,8 +73,14 @@ def swap_fields(fields: Int64_1D, f: int, g: int) -> None:
 @device
 def exchange(tables: Tables, scratch: Scratch, p: int, q: int) -> None:
     """Exchange the names of two members throughout the state. After a miss its history is -1."""
-    n, lists, fields, ranks = tables.n, tables.lists, scratch.fields, scratch.ranks
-    a, b, swap, first = tables.members[p], tables.members[q], tables.swaps[p, q], n + 2
+    n = tables.n
+    lists = tables.lists
+    fields = scratch.fields
+    ranks = scratch.ranks
+    a = tables.members[p]
+    b = tables.members[q]
+    swap = tables.swaps[p, q]
+    first = n + 2
     for i in range(n):
         fields[i] = lists[tables.local_images[i, fields[i]] + swap]
     fields[n] = lists[tables.world_images[fields[n]] + swap]
@@ -134,11 +143,14 @@ def remember(tables: Tables, fields: Int64_1D) -> None:
 @inlined
 def label_twins(tables: Tables, scratch: Scratch) -> bool:
     """Label the twins of the remembered state. Returns whether some tie is not between twins."""
-    ranks, ambiguous = scratch.ranks, False
+    ranks = scratch.ranks
+    ambiguous = False
     for p in range(tables.members.shape[0]):
         ranks[p, TWIN] = p
     for p in range(tables.members.shape[0]):
-        for q in range(p + 1, tie_end(tables, ranks, p) if ranks[p, TWIN] == p else 0):
+        if ranks[p, TWIN] != p:
+            continue
+        for q in range(p + 1, tie_end(tables, ranks, p)):
             if ranks[q, TWIN] == q:
                 exchange(tables, scratch, p, q)
                 if compare_to_best(tables, scratch.fields) == 0:
@@ -153,7 +165,8 @@ def label_twins(tables: Tables, scratch: Scratch) -> bool:
 def next_arrangement(tables: Tables, scratch: Scratch) -> bool:
     """Advance the labels of the first tie to their next lexicographic order, with a carry into the
     following tie. Returns False after the last arrangement."""
-    ranks, begin = scratch.ranks, 0
+    ranks = scratch.ranks
+    begin = 0
     while begin < tables.members.shape[0]:
         end = tie_end(tables, ranks, begin)
         p = end - 2
@@ -176,7 +189,8 @@ def write_canonical_form(
     tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, keys: Int64_2D
 ) -> bool:
     """Write the canonical form of rows[at] to keys[at]. Returns False after a miss."""
-    fields, members = scratch.fields, tables.members.shape[0]
+    fields = scratch.fields
+    members = tables.members.shape[0]
     unpack(tables, rows, at, fields)
     if tables.spread >= 0 and not lower_epochs(tables, scratch):
         return False

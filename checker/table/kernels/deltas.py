@@ -13,7 +13,8 @@ from splitbrain.table.native.record import Int64_1D, Int64_2D
 
 #: Bytes after the masks and after the data, because whole words are read and written.
 PADDING = 8
-FILLED, COUNT = 3, 4
+FILLED = 3
+COUNT = 4
 LOW_BITS = 0x7F7F7F7F7F7F7F7F
 
 
@@ -41,7 +42,8 @@ def moved_up(word: int, targets: int, bits: int) -> int:
 @kernel
 def compress_rows(rows: Int64_2D, moves: Int64_2D, out: Int64_1D) -> int:
     """Returns the number of bytes written, at most 9 per word plus twice the padding."""
-    width, words = rows.shape[1], rows.shape[0] * rows.shape[1]
+    width = rows.shape[1]
+    words = rows.shape[0] * rows.shape[1]
     end = words + PADDING
     for k in range(words):
         word = load_word(rows, 8 * k)
@@ -61,7 +63,8 @@ def compress_rows(rows: Int64_2D, moves: Int64_2D, out: Int64_1D) -> int:
 @kernel
 def decompress_rows(data: Int64_1D, moves: Int64_2D, rows: Int64_2D) -> None:
     """The inverse of `compress_rows`. `rows` must have the original shape."""
-    width, words = rows.shape[1], rows.shape[0] * rows.shape[1]
+    width = rows.shape[1]
+    words = rows.shape[0] * rows.shape[1]
     at = words + PADDING
     for k in range(words):
         mask = load_word(data, k) & 255

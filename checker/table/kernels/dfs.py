@@ -59,7 +59,8 @@ def push(
     status: Int64_1D,
 ) -> None:
     """Push a successor if it is new or, under a depth limit, reached by a shorter path."""
-    size, slots = status[SIZE], stack.slots
+    size = status[SIZE]
+    slots = stack.slots
     home = home_slot(hash_of(keys, k), slots)
     place = find_or_put(slots, 0, slots.shape[0], keys, k, home)
     if place < 0:
@@ -92,7 +93,8 @@ def descend(
 ) -> int:
     """Search until Python is needed, and return the reason. Expansions are atomic, so the call can
     always be repeated. `successors` and `keys` are buffers for the top state."""
-    status, bounds = scratch.status, stack.bounds
+    status = scratch.status
+    bounds = stack.bounds
     watching = (open_properties[NOW] | open_properties[RESTING]) != 0
     for _ in range(bounds[EXPANSIONS]):
         while watching and status[WATCHED] < status[SIZE]:
@@ -116,8 +118,9 @@ def descend(
             status[BEGUN] = 0
             continue
         end = expand(tables, scratch, stack.rows, at, successors)
-        for k in range(end if tables.symmetric else 0):
-            write_canonical_form(tables, scratch, successors.rows, k, keys)
+        if tables.symmetric:
+            for k in range(end):
+                write_canonical_form(tables, scratch, successors.rows, k, keys)
         if status[FULL]:
             return ROOM
         if status[MISSES]:
@@ -136,7 +139,8 @@ def descend(
                 tables, scratch, stack.rows, at, successors, 0, end, open_properties
             )
             if answer != NOTHING:
-                status[AT], status[SUCCESSORS] = answer, end
+                status[AT] = answer
+                status[SUCCESSORS] = end
                 return STEP
         status[BEGUN] = 0
         status[WAITING] -= 1

@@ -40,13 +40,15 @@ from splitbrain.table.native.kernel import device, inlined, linked
 from splitbrain.table.native.record import Int64_2D
 
 # Kinds of reports of the failure detector: see `Tables`.
-SUSPECT, TRUST = 0, 1
+SUSPECT = 0
+TRUST = 1
 
 
 @inlined
 def add_deliveries(tables: Tables, scratch: Scratch) -> None:
     """List the deliveries. Most channels have none: they are filtered first, without branches."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     for begin in range(0, tables.channels, 32):
         active = 0
         for x in range(begin, min(begin + 32, tables.channels)):
@@ -64,8 +66,14 @@ def add_deliveries(tables: Tables, scratch: Scratch) -> None:
 @inlined
 def add_arrivals(tables: Tables, scratch: Scratch, c: int) -> None:
     """List the deliveries from one channel."""
-    n, lists, fields, i = tables.n, tables.lists, scratch.fields, tables.target[c]
-    world, content, local, j = fields[n], fields[n + 2 + c], fields[i], c - i * n
+    n = tables.n
+    lists = tables.lists
+    fields = scratch.fields
+    i = tables.target[c]
+    world = fields[n]
+    content = fields[n + 2 + c]
+    local = fields[i]
+    j = c - i * n
     heads = tables.heads[c, content]
     wanted = heads & tables.live[i, local, j]
     if tables.keeps and heads >= 0 and wanted & (wanted - 1) == 0 and wanted >> LAST_BIT == 0:
@@ -81,7 +89,8 @@ def add_arrivals(tables: Tables, scratch: Scratch, c: int) -> None:
         record_miss(scratch, CONTENT, c, content)
         return
     for e in range(lists[at]):
-        m, rest = lists[at + 1 + 3 * e], lists[at + 2 + 3 * e]
+        m = lists[at + 1 + 3 * e]
+        rest = lists[at + 2 + 3 * e]
         effects = tables.deliveries[i, local, j, m]
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
@@ -91,8 +100,10 @@ def add_arrivals(tables: Tables, scratch: Scratch, c: int) -> None:
 @inlined
 def add_timeouts(tables: Tables, scratch: Scratch, unlimited: int) -> None:
     """List the timeouts. Overwrites the reply area of `Scratch.fields`."""
-    n, fields = tables.n, scratch.fields
-    world, masks = fields[n], n + 2 + n * n
+    n = tables.n
+    fields = scratch.fields
+    world = fields[n]
+    masks = n + 2 + n * n
     wanted = 0
     for i in range(n):
         mask = tables.timed[unlimited, i, fields[i]] if tables.stepping[world, i] else 0
@@ -113,34 +124,39 @@ def add_timeouts(tables: Tables, scratch: Scratch, unlimited: int) -> None:
 @device
 def add_meetings(tables: Tables, scratch: Scratch, unlimited: int) -> None:
     """List steps of two processes."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     world = fields[n]
     for h in range(tables.meetings.shape[1]):
         for i in range(n):
             if tables.stepping[world, i] == 0:
                 continue
-            event, reads = tables.meetings[unlimited, h, i, fields[i]], 0
+            event = tables.meetings[unlimited, h, i, fields[i]]
+            reads = 0
             if event == -1:
                 record_miss(scratch, MEETING, unlimited, h, i, fields[i])
             elif event < 0:
-                event, reads = -1 - event, 1
-            for j in range(n if event > 0 else 0):
-                if tables.reach[world, i, j] & tables.meeting_links[h]:
-                    joining = fields[j]
-                    if reads:
-                        joining = tables.told[h, j, joining]
-                        if joining == -1:
-                            polls = tables.guards.shape[1]
-                            record_miss(scratch, REPLY, polls + h, j, fields[j])
-                    if joining >= 0:
-                        effects = effects_of_joining(tables, scratch, event, j, joining)
-                        add_event(scratch, effects, i, world)
+                event = -1 - event
+                reads = 1
+            if event > 0:
+                for j in range(n):
+                    if tables.reach[world, i, j] & tables.meeting_links[h]:
+                        joining = fields[j]
+                        if reads:
+                            joining = tables.told[h, j, joining]
+                            if joining == -1:
+                                polls = tables.guards.shape[1]
+                                record_miss(scratch, REPLY, polls + h, j, fields[j])
+                        if joining >= 0:
+                            effects = effects_of_joining(tables, scratch, event, j, joining)
+                            add_event(scratch, effects, i, world)
 
 
 @device
 def add_reports(tables: Tables, scratch: Scratch, kind: int, heard: int, after: int) -> None:
     """List SUSPECT or TRUST reports about peers with the `reach` bit `heard`. after: the next world."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     for i in range(n):
         for j in range(n):
             if tables.reach[fields[n], i, j] & heard:
@@ -153,7 +169,8 @@ def add_reports(tables: Tables, scratch: Scratch, kind: int, heard: int, after: 
 @device
 def add_expiries(tables: Tables, scratch: Scratch, reached: int, after: int) -> None:
     """List session expiries of processes that are JOINED, or APART. after: the next world."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     processes = n - tables.shared
     for i in range(processes, n):
         for j in range(processes):
@@ -167,7 +184,8 @@ def add_expiries(tables: Tables, scratch: Scratch, reached: int, after: int) -> 
 @device
 def add_drifts(tables: Tables, scratch: Scratch, after: int) -> None:
     """List the clocks that may drift. after: the world with one drift less."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     for i in range(n - tables.shared, n):
         effects = tables.drifts[i, fields[i]]
         if effects < 0:
@@ -178,7 +196,8 @@ def add_drifts(tables: Tables, scratch: Scratch, after: int) -> None:
 @device
 def add_requests(tables: Tables, scratch: Scratch, after: int) -> None:
     """List client requests. after: the world with one request spent."""
-    n, fields = tables.n, scratch.fields
+    n = tables.n
+    fields = scratch.fields
     for h in range(tables.requests.shape[0]):
         for i in range(n):
             if tables.stepping[fields[n], i]:
@@ -203,7 +222,9 @@ def add_restarts(tables: Tables, scratch: Scratch, world: int) -> None:
 @inlined
 def add_faults(tables: Tables, scratch: Scratch) -> None:
     """List restarts, crashes, faults of disks, drops and duplicates, then steps of the world alone."""
-    n, lists, fields = tables.n, tables.lists, scratch.fields
+    n = tables.n
+    lists = tables.lists
+    fields = scratch.fields
     world = fields[n]
     add_restarts(tables, scratch, world)
     for h in range(tables.harms.shape[0]):
@@ -216,20 +237,21 @@ def add_faults(tables: Tables, scratch: Scratch) -> None:
                 add_event(scratch, effects, i, after)
     dropped = tables.lost[world, 1] if tables.drops else -1
     doubled = tables.doubled[world]
-    for x in range(tables.channels if dropped >= 0 or doubled >= 0 else 0):
-        c = tables.used[x]
-        content = fields[n + 2 + c]
-        if content == 0:
-            continue
-        at = tables.contents[c, content]
-        if at < 0:
-            record_miss(scratch, CONTENT, c, content)
-            continue
-        for e in range(lists[at]):
-            if dropped >= 0:
-                add_event(scratch, tables.drop, 0, dropped, c, lists[at + 2 + 3 * e])
-            if doubled >= 0:
-                add_event(scratch, tables.drop + 4, 0, doubled, c, lists[at + 3 + 3 * e])
+    if dropped >= 0 or doubled >= 0:
+        for x in range(tables.channels):
+            c = tables.used[x]
+            content = fields[n + 2 + c]
+            if content == 0:
+                continue
+            at = tables.contents[c, content]
+            if at < 0:
+                record_miss(scratch, CONTENT, c, content)
+                continue
+            for e in range(lists[at]):
+                if dropped >= 0:
+                    add_event(scratch, tables.drop, 0, dropped, c, lists[at + 2 + 3 * e])
+                if doubled >= 0:
+                    add_event(scratch, tables.drop + 4, 0, doubled, c, lists[at + 3 + 3 * e])
     at = tables.moves[world]
     for x in range(lists[at]):
         add_event(scratch, lists[at + 1 + 2 * x], 0, lists[at + 2 + 2 * x])
@@ -287,7 +309,8 @@ def write_enabled(
     `Scratch.slept`. idle: units known to be idle. Misses and overflows are recorded in `status`.
     """
     scratch.slept[0] = 0
-    world, status = field(tables, rows, at, tables.n), scratch.status
+    world = field(tables, rows, at, tables.n)
+    status = scratch.status
     if tables.known[world] == 0:
         record_miss(scratch, WORLD, world)
         return k
@@ -304,7 +327,8 @@ def write_enabled(
             record_state(tables, scratch, OUTSIDE, rows, at)
         if within <= 0:
             return k
-    begun, missing = k, status[MISSES]
+    begun = k
+    missing = status[MISSES]
     # In a quiescence test or with synchronous timing, a phase that has successors suppresses later
     # ones, which must then not call the model.
     staged = resting or tables.synchronous

@@ -24,21 +24,25 @@ NO_SPAN = ROUNDS << HALF
 @device
 def is_within_spread(tables: Tables, rows: Int64_2D, at: int) -> int:
     """Whether the epochs of rows[at] are close enough; -1 if that is not known."""
-    low, high = ROUNDS, 0
+    low = ROUNDS
+    high = 0
     for x in range(tables.n + 2 + tables.channels):
         f = used_field(tables, x)
         span = memo_get(tables.combinations, memo_key(MEMO_SPAN, f, field(tables, rows, at, f)))
         if span < 0:
             return -1
-        low, high = min(low, span >> HALF), max(high, span & ROUNDS)
+        low = min(low, span >> HALF)
+        high = max(high, span & ROUNDS)
     return high - low <= tables.spread
 
 
 @device
 def lower_epochs(tables: Tables, scratch: Scratch) -> bool:
     """Lower all epochs in `Scratch.fields` by the lowest round. Returns False after a miss."""
-    fields, count = scratch.fields, tables.n + 2 + tables.channels
-    low, complete = ROUNDS, True
+    fields = scratch.fields
+    count = tables.n + 2 + tables.channels
+    low = ROUNDS
+    complete = True
     for x in range(count):
         f = used_field(tables, x)
         span = memo_get(tables.combinations, memo_key(MEMO_SPAN, f, fields[f]))
@@ -47,12 +51,13 @@ def lower_epochs(tables: Tables, scratch: Scratch) -> bool:
             complete = False
         else:
             low = min(low, span >> HALF)
-    for x in range(count if complete and low != 0 and low != ROUNDS else 0):
-        f = used_field(tables, x)
-        key = memo_key(MEMO_SHIFT, low * tables.word.shape[0] + f, fields[f])
-        lowered = memo_get(tables.combinations, key)
-        if lowered < 0:
-            record_miss(scratch, SHIFT, f, fields[f], low)
-            complete = False
-        fields[f] = lowered
+    if complete and low != 0 and low != ROUNDS:
+        for x in range(count):
+            f = used_field(tables, x)
+            key = memo_key(MEMO_SHIFT, low * tables.word.shape[0] + f, fields[f])
+            lowered = memo_get(tables.combinations, key)
+            if lowered < 0:
+                record_miss(scratch, SHIFT, f, fields[f], low)
+                complete = False
+            fields[f] = lowered
     return complete

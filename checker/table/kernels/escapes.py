@@ -36,7 +36,8 @@ class Escapes(Record):
 @kernel
 def number_keys(visited: NumberedKeys, keys: Int64_2D, first: int, count: int) -> None:
     """Map the keys to the state numbers first, first + 1, ..."""
-    slots, share = visited.slots, visited.share
+    slots = visited.slots
+    share = visited.share
     for x in range(count):
         at = home_slot(hash_of(keys, x), slots)
         low = at // share * share
@@ -60,8 +61,11 @@ def link_states(
     A state escapes if it has no successor in the same world, is not calm, or has a held process. size:
     the number of links, or -1 to store none. Returns the new size, or -2 on overflow.
     """
-    n, free, links = tables.n, escapes.free, escapes.links
-    slots, share = visited.slots, visited.share
+    n = tables.n
+    free = escapes.free
+    links = escapes.links
+    slots = visited.slots
+    share = visited.share
     # Go backwards, because most edges lead to later states.
     for x in range(states.count - 1, -1, -1):
         at = states.first + x
@@ -74,7 +78,8 @@ def link_states(
             if tables.stepping[world, i] and escapes.held[i, fields[i]]:
                 escaping = True
         rests = True
-        for k in range(states.begins[x], states.begins[x] if escaping else states.ends[x]):
+        scan_end = states.begins[x] if escaping else states.ends[x]
+        for k in range(states.begins[x], scan_end):
             unpack_field(tables, successors, k, fields, n)
             if fields[n] == world and any_differs(rows, at, successors, k, k + 1):
                 rests = False
@@ -100,7 +105,8 @@ def link_states(
 @kernel
 def spread_escapes(escapes: Escapes, stack: Int32_1D) -> None:
     """Mark as free every state that can reach a free one. stack: (states,), scratch."""
-    top, free = 0, escapes.free
+    top = 0
+    free = escapes.free
     for at in range(free.shape[0]):
         if free[at]:
             stack[top] = at

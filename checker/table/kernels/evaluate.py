@@ -88,7 +88,8 @@ def evaluate_word(
     """`evaluate_state` for a state whose result bits have been looked up."""
     if word < 0:
         return UNSEEN
-    status, world = scratch.status, field(tables, rows, at, tables.n)
+    status = scratch.status
+    world = field(tables, rows, at, tables.n)
     if word & open_properties[NOW]:
         return DECIDES
     word &= open_properties[RESTING]
@@ -135,7 +136,8 @@ def evaluate_state_range(
     open_properties: Int64_1D,
 ) -> int:
     """`evaluate_states` without clearing `Scratch.passed`, the cache of views that decide nothing."""
-    passed, watched = scratch.passed, open_properties[NOW] | open_properties[RESTING]
+    passed = scratch.passed
+    watched = open_properties[NOW] | open_properties[RESTING]
     by_views = tables.view_width and not tables.folds and not tables.group_masks.shape[0]
     by_views = by_views and not tables.local_groups.shape[0]
     for at in range(begin, end):
@@ -267,11 +269,13 @@ def count_outside(tables: Tables, scratch: Scratch, rows: Int64_2D, begin: int, 
 @kernel
 def list_unasked(tables: Tables, rows: Int64_2D, begin: int, end: int, found: Int64_1D) -> int:
     """List states with an unknown `plain_word`, up to a gap of GAP states. Returns their count."""
-    count, last = 0, begin
+    count = 0
+    last = begin
     for at in range(begin, end):
         if count == found.shape[0] or at - last > GAP:
             return count
         if plain_word(tables, rows, at) < 0:
-            found[count], last = at, at
+            found[count] = at
+            last = at
             count += 1
     return count

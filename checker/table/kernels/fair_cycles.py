@@ -25,7 +25,13 @@ from splitbrain.table.native.record import (
 
 #: State marks. LACKS: the goal is false. INSIDE: in the graph. START: the region begins here. HELD:
 #: some successor is unknown. OPEN: may still be in a fair component. FAIR: is in one.
-LACKS, INSIDE, START, HELD, REGION, OPEN, FAIR = 1, 2, 4, 8, 16, 32, 64
+LACKS = 1
+INSIDE = 2
+START = 4
+HELD = 8
+REGION = 16
+OPEN = 32
+FAIR = 64
 #: The target of a timer that only synchronous timing holds back.
 WAITING = -2
 #: Return codes of `write_edges`. CROWDED: the edge arrays are full.
@@ -93,12 +99,15 @@ def mark_states(
 @device
 def find_target(met: Met, keys: Keys, k: int, is_partial: int) -> int:
     """The number of the state with this key, or -1."""
-    numbers, place = met.numbers, home_of(keys.hashes[k], met.numbers)
+    numbers = met.numbers
+    place = home_of(keys.hashes[k], met.numbers)
     while numbers[place] != 0:
         if (numbers[place] ^ keys.hashes[k]) & met.tags == 0:
-            at, difference = (numbers[place] & ~(met.tags | AMBIGUOUS)) - 1, 0
-            for x in range(met.keys.shape[1] if is_partial or numbers[place] & AMBIGUOUS else 0):
-                difference |= met.keys[at, x] ^ keys.rows[k, x]
+            at = (numbers[place] & ~(met.tags | AMBIGUOUS)) - 1
+            difference = 0
+            if is_partial or numbers[place] & AMBIGUOUS:
+                for x in range(met.keys.shape[1]):
+                    difference |= met.keys[at, x] ^ keys.rows[k, x]
             if difference == 0:
                 return at
         place += 1
@@ -131,7 +140,8 @@ def add_edges(
     first = graph.begins[at]
     edge = first
     for k in range(end):
-        is_new, target = True, WAITING if waits else -1
+        is_new = True
+        target = WAITING if waits else -1
         if k < taken:
             target = find_target(met, keys, k, graph.is_partial)
             if target < 0:
@@ -159,7 +169,8 @@ def write_edges(
     tables: Tables, scratch: Scratch, met: Met, keys: Keys, graph: Graph, begin: int, end: int
 ) -> int:
     """Write the edges of the states [begin, end). found[0] is the state at which it has stopped."""
-    rows, status = met.rows, scratch.status
+    rows = met.rows
+    status = scratch.status
     for at in range(begin, end):
         scratch.found[0] = at
         graph.begins[at + 1] = graph.begins[at]
@@ -176,7 +187,8 @@ def write_edges(
         if status[MISSES] or status[FULL]:
             return MISSING
         fair = expand_unaided(tables, scratch, rows, at, 0, 0, arrivals, 0)
-        taken, waits = fair, tables.synchronous and arrivals > 0
+        taken = fair
+        waits = tables.synchronous and arrivals > 0
         if is_aided(tables, field(tables, rows, at, tables.n)):
             taken = expand(tables, scratch, rows, at, scratch.successors, fair)
         last = taken
@@ -199,7 +211,10 @@ def walk_region(graph: Graph, stacks: Stacks, wanted: int) -> int:
 
     With some wanted, column 0 of the frames gets the predecessor of each state, or -1.
     """
-    marks, queue, size, head = graph.marks, stacks.states, 0, 0
+    marks = graph.marks
+    queue = stacks.states
+    size = 0
+    head = 0
     for at in range(marks.shape[0]):
         marks[at] &= ~REGION
         if marks[at] & START:
@@ -236,14 +251,17 @@ def count_conditions(
     for x in range(begin, end):
         at = stacks.states[x]
         for edge in range(graph.begins[at], graph.begins[at + 1]):
-            label, target = graph.labels[edge], graph.targets[edge]
+            label = graph.labels[edge]
+            target = graph.targets[edge]
             if label < 0:
                 continue
             for y in range(conditions.begins[label], conditions.begins[label + 1]):
                 c = conditions.numbers[y]
                 if tally[c, COMPONENT] != name:
-                    tally[c, COMPONENT], tally[c, LAST_STATE] = name, -1
-                    tally[c, ENABLING], tally[c, TAKEN] = 0, 0
+                    tally[c, COMPONENT] = name
+                    tally[c, LAST_STATE] = -1
+                    tally[c, ENABLING] = 0
+                    tally[c, TAKEN] = 0
                 tally[c, ENABLING] += tally[c, LAST_STATE] != at
                 tally[c, LAST_STATE] = at
                 if target >= 0 and stacks.low[target] == stacks.low[at]:
@@ -257,7 +275,9 @@ def judge(
     """Close the states that enable a condition which the component neglects. If there are none, mark
     it as fair. Returns whether some of its states stay open."""
     count_conditions(graph, conditions, stacks, begin, end, name)
-    marks, tally, removed = graph.marks, conditions.tally, 0
+    marks = graph.marks
+    tally = conditions.tally
+    removed = 0
     for x in range(begin, end):
         at = stacks.states[x]
         edge = graph.begins[at]
@@ -284,21 +304,30 @@ def judge(
 def decompose(graph: Graph, conditions: Conditions, stacks: Stacks, pass_: int) -> int:
     """Judge the strongly connected components of the open states, found by Tarjan's algorithm. Returns
     whether some are open still. pass_: from 1."""
-    marks, low, frames = graph.marks, stacks.low, stacks.frames
-    index, size, again = 0, 0, 0
+    marks = graph.marks
+    low = stacks.low
+    frames = stacks.frames
+    index = 0
+    size = 0
+    again = 0
     for at in range(marks.shape[0]):
         if marks[at] & OPEN:
             low[at] = 0
     for root in range(marks.shape[0]):
-        depth, at = 0, root
+        depth = 0
+        at = root
         enters = marks[root] & OPEN != 0 and low[root] == 0
         while enters or depth > 0:
             if enters:
                 index += 1
-                low[at], stacks.states[size] = index, at
+                low[at] = index
+                stacks.states[size] = at
                 frames[depth, 0], frames[depth, 1], frames[depth, 2] = at, graph.begins[at], index
-                size, depth, enters = size + 1, depth + 1, False
-            at, edge = frames[depth - 1, 0], frames[depth - 1, 1]
+                size += 1
+                depth += 1
+                enters = False
+            at = frames[depth - 1, 0]
+            edge = frames[depth - 1, 1]
             while edge < graph.begins[at + 1] and not enters:
                 target = graph.targets[edge]
                 if target >= 0 and marks[target] & OPEN:
@@ -308,7 +337,8 @@ def decompose(graph: Graph, conditions: Conditions, stacks: Stacks, pass_: int) 
                 # The edge is read again after the return, for the target's low link.
                 edge += not enters
             if enters:
-                frames[depth - 1, 1], at = edge, graph.targets[edge]
+                frames[depth - 1, 1] = edge
+                at = graph.targets[edge]
                 continue
             depth -= 1
             if low[at] == frames[depth, 2]:

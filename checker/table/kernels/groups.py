@@ -12,7 +12,9 @@ from splitbrain.table.native.record import Int64_2D
 @device
 def place_of(tables: Tables, rows: Int64_2D, at: int, group: int) -> int:
     """The slot in `Tables.said` for a group's result on rows[at], which may be free."""
-    said, masks, words = tables.said, tables.group_masks, rows.shape[1]
+    said = tables.said
+    masks = tables.group_masks
+    words = rows.shape[1]
     code = group
     for x in range(words):
         code = scrambled(code * -0x61C8864680B583EB ^ (rows[at, x] & masks[group, x]))
@@ -50,7 +52,9 @@ def list_unsaid(
 ) -> int:
     """List (slot, state, fields) for each distinct unevaluated input of a group in [begin, end), and
     return the count. `call` must be unique, and the map and `found` must be large enough."""
-    said, words, count = tables.said, rows.shape[1], 0
+    said = tables.said
+    words = rows.shape[1]
+    count = 0
     for at in range(begin, end):
         place = place_of(tables, rows, at, group)
         if said[place, 0] == 0:
@@ -72,7 +76,8 @@ def list_unsaid(
 @kernel
 def move_said(said: Int64_2D, larger: Int64_2D) -> None:
     """Rehash into a larger, empty map."""
-    words, last = said.shape[1] - 2, larger.shape[0] - 1
+    words = said.shape[1] - 2
+    last = larger.shape[0] - 1
     for at in range(said.shape[0]):
         if said[at, 0] != 0:
             code = said[at, words]

@@ -27,7 +27,9 @@ def effects_with_components(
     needed is out of reach, -1 if they are not known."""
     lists = tables.lists
     while effects > 0 and lists[effects] < 0:
-        event, j, needed = lists[effects + 1], lists[effects + 2], lists[effects + 3]
+        event = lists[effects + 1]
+        j = lists[effects + 2]
+        needed = lists[effects + 3]
         if tables.reach[world, i, j] == JOINED:
             effects = effects_of_joining(tables, scratch, event, j, scratch.fields[j])
         elif needed:

@@ -58,9 +58,12 @@ def follow(tables: Tables, node: int, view_class: int) -> int:
 @inlined
 def group_word(tables: Tables, places: Int64_1D, form: int, column: int, root: int) -> int:
     """The word of one group. places: see `locate`; for a step, of both states."""
-    n, classes, word = tables.n, tables.classes, 0
+    n = tables.n
+    classes = tables.classes
+    word = 0
     if form == CLUSTER or form == CLUSTER_STEP:  # noqa: SIM109 (kernels have no `in`)
-        for i in range(n if form == CLUSTER else 2 * n):
+        view_count = n if form == CLUSTER else 2 * n
+        for i in range(view_count):
             root = follow(tables, root, classes[places[i], column])
         return root
     for i in range(n):
@@ -85,7 +88,8 @@ def group_word(tables: Tables, places: Int64_1D, form: int, column: int, root: i
 @linked
 def located_word(tables: Tables, places: Int64_1D, history: int, step: int) -> int:
     """The union of the words of all open groups of states, or of steps."""
-    groups, word = tables.local_groups, 0
+    groups = tables.local_groups
+    word = 0
     for group in range(groups.shape[0]):
         form = groups[group, FORM]
         if groups[group, OPEN] and (form >= PROCESS_STEP) == step:
@@ -118,8 +122,12 @@ def cached_word(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int) -> in
 
     A line holds the classes packed into two words, the history and the result.
     """
-    n, cache, width = tables.n, scratch.words, tables.class_width
-    first, second, bits = 0, 0, tables.known[field(tables, rows, at, n)] - 1
+    n = tables.n
+    cache = scratch.words
+    width = tables.class_width
+    first = 0
+    second = 0
+    bits = tables.known[field(tables, rows, at, n)] - 1
     for i in range(n):
         view_class = class_of(tables, rows, at, i) - 1
         first, second = second, (first << width) | view_class
@@ -133,15 +141,18 @@ def cached_word(tables: Tables, scratch: Scratch, rows: Int64_2D, at: int) -> in
         return cache[line, 3]
     word = local_word(tables, scratch.places, rows, at)
     if word >= 0:
-        cache[line, 0], cache[line, 1] = first, second
-        cache[line, 2], cache[line, 3] = history, word
+        cache[line, 0] = first
+        cache[line, 1] = second
+        cache[line, 2] = history
+        cache[line, 3] = word
     return word
 
 
 @inlined
 def located_step_word(tables: Tables, places: Int64_1D, history: int) -> int:
     """The word of a step whose states are both located; 0 if it changes no class."""
-    n, changed = tables.n, 0
+    n = tables.n
+    changed = 0
     for i in range(n):
         changed |= tables.classes[places[i], 0] ^ tables.classes[places[n + i], 0]
     return located_word(tables, places, history, 1) if changed else 0
@@ -155,15 +166,21 @@ def step_word(
 
     `Scratch.steps` is a direct-mapped set of the changes of one process that break nothing.
     """
-    n, places, cache = tables.n, scratch.places, scratch.steps
-    changed, process = 0, 0
+    n = tables.n
+    places = scratch.places
+    cache = scratch.steps
+    changed = 0
+    process = 0
     for f in range(n + 1):
         differs = field(tables, rows, at, f) != field(tables, others, k, f)
         changed += differs
         process |= f * differs
-    history, change, line = field(tables, rows, at, n + 1), 0, 0
+    history = field(tables, rows, at, n + 1)
+    change = 0
+    line = 0
     if changed <= 1 and process < n:
-        old, new = tables.classes[places[process], 0], class_of(tables, others, k, process)
+        old = tables.classes[places[process], 0]
+        new = class_of(tables, others, k, process)
         change = old << 32 | new
         line = spread(change + (history << 16)) & (cache.shape[0] - 1)
         if (old == new) | ((cache[line, 0] == change) & (cache[line, 1] == history)):
@@ -172,7 +189,8 @@ def step_word(
         return UNCLASSIFIED
     word = located_step_word(tables, places, history)
     if word == 0 and change and not has_cluster_steps(tables):
-        cache[line, 0], cache[line, 1] = change, history
+        cache[line, 0] = change
+        cache[line, 1] = history
     return word
 
 

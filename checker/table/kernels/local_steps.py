@@ -33,7 +33,9 @@ from splitbrain.table.native.kernel import inlined, linked
 from splitbrain.table.native.record import Int64_2D
 
 #: Indices into `Scratch.units`. DONE: units that slept or were executed before the next event.
-ASLEEP, IDLE, DONE = 0, 1, 2
+ASLEEP = 0
+IDLE = 1
+DONE = 2
 
 
 @inlined
@@ -52,12 +54,15 @@ def count_sleeping(
     tables: Tables, scratch: Scratch, rows: Int64_2D, at: int, world: int, sleeping: int
 ) -> int:
     """Record the sleeping steps that can be counted without their effects. Returns the other units."""
-    units, left = tables.units, 0
-    timers, channels = sleeping & timeout_units(tables), sleeping & ~timeout_units(tables)
+    units = tables.units
+    left = 0
+    timers = sleeping & timeout_units(tables)
+    channels = sleeping & ~timeout_units(tables)
     while timers != 0:
         unit = lowest(timers)
         timers &= timers - 1
-        i, h = units[unit, OWNER], units[unit, SOURCE]
+        i = units[unit, OWNER]
+        h = units[unit, SOURCE]
         if (entry(tables.steadily_timed, timed_at(tables, rows, at, unit)) >> h) & 1 == 0:
             left |= 1 << unit
         elif tables.stepping[world, i]:
@@ -65,7 +70,8 @@ def count_sleeping(
     while channels != 0:
         unit = lowest(channels)
         channels &= channels - 1
-        c, place = units[unit, SOURCE], live_at(tables, rows, at, unit)
+        c = units[unit, SOURCE]
+        place = live_at(tables, rows, at, unit)
         wanted = heads_of(tables, rows, at, unit) & entry(tables.live, place)
         if wanted & ~entry(tables.steady, place) != 0:
             left |= 1 << unit
@@ -82,10 +88,14 @@ def apply_effect(
 ) -> int:
     """Apply the effect at lists[here] to out[k], in which process i has the local state `before`.
     Returns the units that it touches, or 0 after a miss."""
-    n, lists, touched, complete = tables.n, tables.lists, tables.own_units[i], 1
+    n = tables.n
+    lists = tables.lists
+    touched = tables.own_units[i]
+    complete = 1
     change_field(tables, out, k, i, lists[here] ^ before)
     for s in range(here + 2, here + 2 + 2 * lists[here + 1], 2):
-        to, group = lists[s], lists[s + 1]
+        to = lists[s]
+        group = lists[s + 1]
         content = field(tables, out, k, n + 2 + to)
         new = tables.pushes[to, content, group]
         if new < 0:
@@ -114,9 +124,14 @@ def write_effects(
 ) -> int:
     """Write a successor from index k, or record a sleeping step, for each effect on process i. Returns
     the next index. before: its local state. c, q: the consumed channel and its new content."""
-    n, words, lists, out = tables.n, tables.words, tables.lists, successors.rows
-    here, name = effects + 2, lists[effects + 1]
-    sleeps, done = (scratch.units[ASLEEP] >> unit) & 1, scratch.units[DONE]
+    n = tables.n
+    words = tables.words
+    lists = tables.lists
+    out = successors.rows
+    here = effects + 2
+    name = lists[effects + 1]
+    sleeps = (scratch.units[ASLEEP] >> unit) & 1
+    done = scratch.units[DONE]
     scratch.units[DONE] = done | (1 << unit)
     # Most steps have one effect, which changes the local state and consumes no message.
     if c < 0 and lists[effects] == 1 and lists[here] != before and not sleeps and k < out.shape[0]:
@@ -129,7 +144,8 @@ def write_effects(
         set_units(successors, k, done & ~touched, scratch.units[IDLE] & ~touched)
         return k + (touched != 0)
     for _ in range(lists[effects]):
-        effect, is_steady = here, lists[here] != before
+        effect = here
+        is_steady = lists[here] != before
         here += 2 + 2 * lists[here + 1]
         if sleeps and is_steady:
             note_slept(scratch, name)
@@ -164,10 +180,15 @@ def write_arrivals(
     unit: int,
 ) -> int:
     """Write the successors by deliveries on a unit's channel from index k. Returns the next index."""
-    lists, i, c = tables.lists, tables.units[unit, OWNER], tables.units[unit, SOURCE]
-    content, local = content_of(tables, rows, at, unit), local_of(tables, rows, at, unit)
-    heads, place = heads_of(tables, rows, at, unit), live_at(tables, rows, at, unit)
-    wanted, deliveries = heads & entry(tables.live, place), place * tables.deliveries.shape[3]
+    lists = tables.lists
+    i = tables.units[unit, OWNER]
+    c = tables.units[unit, SOURCE]
+    content = content_of(tables, rows, at, unit)
+    local = local_of(tables, rows, at, unit)
+    heads = heads_of(tables, rows, at, unit)
+    place = live_at(tables, rows, at, unit)
+    wanted = heads & entry(tables.live, place)
+    deliveries = place * tables.deliveries.shape[3]
     if wanted == 0:
         return k
     if tables.keeps and heads >= 0 and wanted & (wanted - 1) == 0 and wanted >> LAST_BIT == 0:
@@ -184,7 +205,8 @@ def write_arrivals(
         record_miss(scratch, CONTENT, c, content)
         return k
     for e in range(lists[listed]):
-        m, rest = lists[listed + 1 + 3 * e], lists[listed + 2 + 3 * e]
+        m = lists[listed + 1 + 3 * e]
+        rest = lists[listed + 2 + 3 * e]
         effects = entry(tables.deliveries, deliveries + m)
         if effects < 0:
             record_miss(scratch, DELIVERY, c, local, m)
@@ -207,13 +229,17 @@ def write_local_steps(
     idle: int,
 ) -> int:
     """Write the successors by deliveries, then timeouts, from index k. Returns the next index."""
-    world, first = field(tables, rows, at, tables.n), tables.n * tables.timers.shape[3]
+    world = field(tables, rows, at, tables.n)
+    first = tables.n * tables.timers.shape[3]
     unknown = all_units(tables) & ~idle
     idle |= idle_among(tables, rows, at, unknown & ~asleep)
-    scratch.units[ASLEEP], scratch.units[IDLE], scratch.units[DONE] = asleep, idle, asleep
+    scratch.units[ASLEEP] = asleep
+    scratch.units[IDLE] = idle
+    scratch.units[DONE] = asleep
     active = unknown & ~idle & ~asleep
     active |= count_sleeping(tables, scratch, rows, at, world, unknown & asleep)
-    channels, in_turn = active >> first, 0
+    channels = active >> first
+    in_turn = 0
     while channels != 0:
         in_turn |= 1 << tables.units[first + lowest(channels), TURN]
         channels &= channels - 1
@@ -226,9 +252,11 @@ def write_local_steps(
     while timers != 0:
         unit = lowest(timers)
         timers &= timers - 1
-        i, h = tables.units[unit, OWNER], tables.units[unit, SOURCE]
+        i = tables.units[unit, OWNER]
+        h = tables.units[unit, SOURCE]
         if tables.stepping[world, i]:
-            local, place = local_of(tables, rows, at, unit), timed_at(tables, rows, at, unit)
+            local = local_of(tables, rows, at, unit)
+            place = timed_at(tables, rows, at, unit)
             effects = entry(tables.timers, place * tables.timers.shape[3] + h)
             if effects < 0:
                 record_miss(scratch, TIMER, 0, h, i, local)
@@ -263,7 +291,9 @@ def write_listed_steps(
     asleep: int = 0,
 ) -> int:
     """Write the successors for `Scratch.events` and clear that list. Returns the next index."""
-    scratch.units[ASLEEP], scratch.units[IDLE], scratch.units[DONE] = asleep, 0, asleep
+    scratch.units[ASLEEP] = asleep
+    scratch.units[IDLE] = 0
+    scratch.units[DONE] = asleep
     events = scratch.events
     for x in range(scratch.status[EVENTS]):
         i = events[x, 1]

@@ -36,12 +36,17 @@ LOW = 2**32 - 1
 @linked
 def add_polls(tables: Tables, scratch: Scratch, unlimited: int) -> None:
     """List the polls of all processes, by handler and then by process."""
-    n, fields, handlers = tables.n, scratch.fields, tables.guards.shape[1]
-    world, masks, wanted = fields[n], n + 2 + n * n + n, 0
+    n = tables.n
+    fields = scratch.fields
+    handlers = tables.guards.shape[1]
+    world = fields[n]
+    masks = n + 2 + n * n + n
+    wanted = 0
     for i in range(n):
         fields[masks + i] = tables.polled[unlimited, i, fields[i]] & -tables.stepping[world, i]
         wanted |= fields[masks + i]
-    general, queued = tables.reply_width == 0 or tables.lost[world, 1] >= 0, 0
+    general = tables.reply_width == 0 or tables.lost[world, 1] >= 0
+    queued = 0
     for h in range(handlers):
         if wanted & bit_of(h) == 0:
             continue
@@ -66,8 +71,14 @@ def queue_polls(tables: Tables, scratch: Scratch, h: int, masks: int, queued: in
     Their entries are prefetched, so that the cache misses of all polls of a state overlap. A row of the
     queue has the packed replies, the key above its home, and the handler above the process.
     """
-    n, fields, width, queue = tables.n, scratch.fields, tables.reply_width, scratch.polls
-    world, largest, replies, pollers = fields[n], (1 << width) - 1, 0, 0
+    n = tables.n
+    fields = scratch.fields
+    width = tables.reply_width
+    queue = scratch.polls
+    world = fields[n]
+    largest = (1 << width) - 1
+    replies = 0
+    pollers = 0
     for j in range(n):
         replies |= min(tables.replies[h, j, fields[j]] & LOW, largest) << (j * width)
         pollers |= (fields[masks + j] & bit_of(h) != 0) << j
@@ -87,9 +98,11 @@ def queue_polls(tables: Tables, scratch: Scratch, h: int, masks: int, queued: in
 @inlined
 def add_queued(tables: Tables, scratch: Scratch, unlimited: int, queued: int) -> None:
     """List the queued polls."""
-    queue, fields = scratch.polls, scratch.fields
+    queue = scratch.polls
+    fields = scratch.fields
     for x in range(queued):
-        h, i = queue[x, 2] >> 32, queue[x, 2] & LOW
+        h = queue[x, 2] >> 32
+        i = queue[x, 2] & LOW
         effects = find_poll(tables.polls, queue[x, 0], queue[x, 1] >> 32, queue[x, 1] & LOW)
         if (effects < 0) | (tables.guards[unlimited, h, i, fields[i]] <= 0):
             add_poll(tables, scratch, unlimited, h, i)
@@ -100,14 +113,18 @@ def add_queued(tables: Tables, scratch: Scratch, unlimited: int, queued: int) ->
 @linked
 def add_poll(tables: Tables, scratch: Scratch, unlimited: int, h: int, i: int) -> None:
     """List one process's poll for each choice of lost replies. Repliers are stored after the fields."""
-    n, lists, fields = tables.n, tables.lists, scratch.fields
-    world, answered = fields[n], n + 2 + n * n
+    n = tables.n
+    lists = tables.lists
+    fields = scratch.fields
+    world = fields[n]
+    answered = n + 2 + n * n
     allowed = tables.guards[unlimited, h, i, fields[i]]
     if allowed < 0:
         record_miss(scratch, GUARD, unlimited, h, i, fields[i])
     if allowed <= 0:
         return
-    answers, complete = 0, True
+    answers = 0
+    complete = True
     for j in range(n):
         if tables.reach[world, i, j] & tables.poll_links[h]:
             reply = tables.replies[h, j, fields[j]]
@@ -118,20 +135,24 @@ def add_poll(tables: Tables, scratch: Scratch, unlimited: int, h: int, i: int) -
                 fields[answered + answers] = j
                 answers += 1
     choices = 1 if unlimited else min(answers + 1, tables.lost.shape[1])
-    for lost in range(choices if complete else 0):
-        after = tables.lost[world, lost] if lost else world
-        if after < 0:
-            break
-        at = tables.choices[answers, lost]
-        for x in range(lists[at]):
-            effects = poll_effects(tables, scratch, h, i, lists[at + 1 + x])
-            add_event(scratch, effects, i, after, LOSSY if lost else -1)
+    if complete:
+        for lost in range(choices):
+            after = tables.lost[world, lost] if lost else world
+            if after < 0:
+                break
+            at = tables.choices[answers, lost]
+            for x in range(lists[at]):
+                effects = poll_effects(tables, scratch, h, i, lists[at + 1 + x])
+                add_event(scratch, effects, i, after, LOSSY if lost else -1)
 
 
 @device
 def poll_effects(tables: Tables, scratch: Scratch, h: int, i: int, mask: int) -> int:
     """The effects of the stored replies that the bit mask selects; -1 if they are not known."""
-    n, fields, replies, left = tables.n, scratch.fields, 0, mask
+    n = tables.n
+    fields = scratch.fields
+    replies = 0
+    left = mask
     while left != 0:
         j = fields[n + 2 + n * n + lowest(left)]
         left &= left - 1
@@ -149,7 +170,9 @@ def poll_effects(tables: Tables, scratch: Scratch, h: int, i: int, mask: int) ->
 @device
 def chained_effects(tables: Tables, scratch: Scratch, h: int, i: int, mask: int) -> int:
     """`poll_effects` for replies that do not fit one word."""
-    n, fields, together = tables.n, scratch.fields, 0
+    n = tables.n
+    fields = scratch.fields
+    together = 0
     while mask != 0:
         j = fields[n + 2 + n * n + lowest(mask)]
         mask &= mask - 1

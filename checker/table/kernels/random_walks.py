@@ -85,7 +85,8 @@ def randbelow(state: int, n: int) -> tuple[int, int]:
 @device
 def note_views(tables: Tables, scratch: Scratch, shown: Int8_2D) -> None:
     """Record the views of the state unpacked in `scratch`. All must be known."""
-    fields, status = scratch.fields, scratch.status
+    fields = scratch.fields
+    status = scratch.status
     before = status[VIEWS]
     for i in range(tables.n):
         view = tables.views[tables.down[fields[tables.n], i], i, fields[i]]
@@ -113,7 +114,8 @@ def begin(walk: Walk, status: Int64_1D) -> int:
 @inlined
 def meet(tables: Tables, scratch: Scratch, walk: Walk) -> int:
     """Insert the current state into the visited set."""
-    status, slots = scratch.status, walk.slots
+    status = scratch.status
+    slots = walk.slots
     if status[SIZE] >= walk.room:
         return STORE
     if tables.symmetric:
@@ -163,7 +165,9 @@ def end(bounds: Int64_1D, status: Int64_1D) -> int:
 @inlined
 def move(tables: Tables, scratch: Scratch, walk: Walk, open_properties: Int64_1D) -> int:
     """Move to a random successor."""
-    status, successors, here = scratch.status, scratch.successors, walk.here
+    status = scratch.status
+    successors = scratch.successors
+    here = walk.here
     count = expand(tables, scratch, here, 0, successors)
     if status[FULL]:
         return ROOM
@@ -191,7 +195,8 @@ def move(tables: Tables, scratch: Scratch, walk: Walk, open_properties: Int64_1D
 def walk(tables: Tables, scratch: Scratch, walks: Walk, open_properties: Int64_1D) -> int:
     """Walk until Python is needed, and return the reason. UNSEEN_STEP and BREAKS refer to the step to
     successor found[1]. After DECIDES the caller must set status[DOING] to END."""
-    status, bounds = scratch.status, walks.bounds
+    status = scratch.status
+    bounds = walks.bounds
     for _ in range(bounds[TIMES]):
         doing = status[DOING]
         if doing == BEGIN:

@@ -28,7 +28,10 @@ from splitbrain.table.native.record import (
 
 #: State marks. GOOD: can reach the goal. DOUBTFUL: can reach a state in which a bound disables a step.
 #: ASIDE: exempt from the property. SPENT: has no restarts left, so it is doubtful unless it is good.
-GOOD, DOUBTFUL, ASIDE, SPENT = 1, 2, 4, 8
+GOOD = 1
+DOUBTFUL = 2
+ASIDE = 4
+SPENT = 8
 #: In status[FULL]: a successor was never visited, which is an internal error.
 LOST = 2
 #: While a mark spreads: no run from here leads to it, so later sweeps skip the state.
@@ -94,7 +97,8 @@ def write_keys(
     tables: Tables, scratch: Scratch, met: Met, keys: Keys, begin: int, end: int
 ) -> None:
     """Write the keys of the successors [begin, end), and their hashes."""
-    rows, recent = scratch.successors.rows, scratch.recent
+    rows = scratch.successors.rows
+    recent = scratch.recent
     for k in range(begin, end):
         if tables.symmetric:
             at = hash_of(rows, k) & (recent.shape[0] - 1)
@@ -109,13 +113,17 @@ def write_keys(
 @device
 def find_state(scratch: Scratch, met: Met, keys: Keys, k: int) -> int:
     """The number of the visited state with this key. If none is found, sets LOST and returns -1."""
-    known, wanted, numbers = met.keys, keys.rows, met.numbers
+    known = met.keys
+    wanted = keys.rows
+    numbers = met.numbers
     place = home_of(keys.hashes[k], numbers)
     while numbers[place] != 0:
         if (numbers[place] ^ keys.hashes[k]) & met.tags == 0:
-            at, difference = (numbers[place] & ~(met.tags | AMBIGUOUS)) - 1, 0
-            for x in range(known.shape[1] if numbers[place] & AMBIGUOUS else 0):
-                difference |= known[at, x] ^ wanted[k, x]
+            at = (numbers[place] & ~(met.tags | AMBIGUOUS)) - 1
+            difference = 0
+            if numbers[place] & AMBIGUOUS:
+                for x in range(known.shape[1]):
+                    difference |= known[at, x] ^ wanted[k, x]
             if difference == 0:
                 return at
         place += 1
@@ -131,7 +139,9 @@ def successor_marks(
 ) -> int:
     """The sweep's mark if one of the successors [begin, end) of a state has it. Otherwise SETTLED if
     all have that, and LAST if none contradicts it. The state is linked to the unsettled ones."""
-    settled, onward, count = SETTLED, 0, sweep.tally[2]
+    settled = SETTLED
+    onward = 0
+    count = sweep.tally[2]
     for k in range(begin, end):
         after = find_state(scratch, met, keys, k)
         if after < 0:
@@ -139,7 +149,8 @@ def successor_marks(
         if met.marks[after] & sweep.mark:
             return sweep.mark
         if count < sweep.links.shape[0]:
-            sweep.links[count, 0], sweep.links[count, 1] = at, after
+            sweep.links[count, 0] = at
+            sweep.links[count, 1] = after
         count += met.marks[after] & SETTLED == 0
         settled &= met.marks[after]
         onward |= (after > at) & (met.marks[after] & ASIDE == 0)
@@ -156,12 +167,17 @@ def mark_ahead(
 
     Several states are expanded before any successor is looked up, so that the cache misses overlap.
     """
-    waiting, status, mark = sweep.waiting, scratch.status, sweep.mark
-    x, left = 0, 0
+    waiting = sweep.waiting
+    status = scratch.status
+    mark = sweep.mark
+    x = 0
+    left = 0
     while x < count:
-        first, k = x, 0
+        first = x
+        k = 0
         while x < count and 2 * k < keys.hashes.shape[0]:
-            at, begin = waiting[x, STATE], k
+            at = waiting[x, STATE]
+            begin = k
             if others:
                 before = k - waiting[x, SUCCESSORS]
                 k = expand_unaided(tables, scratch, met.rows, at, met.restarts, 0, k, before)
@@ -174,7 +190,8 @@ def mark_ahead(
             return -1
         k = 0
         for y in range(first, x):
-            at, many = waiting[y, STATE], waiting[y, SUCCESSORS]
+            at = waiting[y, STATE]
+            many = waiting[y, SUCCESSORS]
             found = successor_marks(scratch, met, keys, sweep, at, k, k + many)
             found &= mark | waiting[y, FOUND]
             k += many
@@ -183,11 +200,9 @@ def mark_ahead(
                 sweep.tally[0] += 1
                 sweep.tally[1] += found == mark
             else:
-                waiting[left, STATE], waiting[left, SUCCESSORS], waiting[left, FOUND] = (
-                    at,
-                    many,
-                    found,
-                )
+                waiting[left, STATE] = at
+                waiting[left, SUCCESSORS] = many
+                waiting[left, FOUND] = found
                 left += 1
     return -1 if status[FULL] else left
 
@@ -195,7 +210,10 @@ def mark_ahead(
 @inlined
 def mark_parent(tables: Tables, met: Met, sweep: Sweep, at: int) -> None:
     """Pass the mark of a state to its parent if the step is unaided. This edge needs no expansion."""
-    marks, mark, parent, n = met.marks, sweep.mark, max(met.parents[at], 0), tables.n
+    marks = met.marks
+    mark = sweep.mark
+    parent = max(met.parents[at], 0)
+    n = tables.n
     # One branch, which is rarely taken, instead of two that would be mispredicted.
     is_due = (marks[at] & mark != 0) & (marks[parent] & (mark | GOOD) == 0) & (met.parents[at] >= 0)
     if is_due and field(tables, met.rows, parent, n) == field(tables, met.rows, at, n):
@@ -244,12 +262,15 @@ def sweep_back(
 ) -> None:
     """Among the `count` states before `end`, mark those with a marked successor. Stops at a miss or an
     overflow. taken: (1,), the number of states that workers have claimed."""
-    marks, mark, waiting = met.marks, sweep.mark, sweep.waiting
+    marks = met.marks
+    mark = sweep.mark
+    waiting = sweep.waiting
     while True:
         begin = take(taken, waiting.shape[0])
         if begin >= count:
             return
-        last, first = end - 1 - begin, end - min(begin + waiting.shape[0], count)
+        last = end - 1 - begin
+        first = end - min(begin + waiting.shape[0], count)
         left = 0
         for at in range(last, first - 1, -1):
             waiting[left, STATE], waiting[left, FOUND] = at, SETTLED | LAST
@@ -278,7 +299,8 @@ def follow_links(
         if marks[after] & mark and latest[after] == 0:
             stack[top] = after
             top += 1
-        links[at, 1], latest[after] = latest[after], at + 1
+        links[at, 1] = latest[after]
+        latest[after] = at + 1
     while top > 0:
         top -= 1
         at = latest[stack[top]] - 1

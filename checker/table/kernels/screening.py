@@ -34,7 +34,9 @@ def screen_states(tables: Tables, scratch: Scratch, job: Screening, rows: Int64_
         end = min(begin + job.block, job.end)
         evaluate_state_range(tables, scratch, rows, begin, end, job.open_properties)
         job.stops[number] = scratch.found[0]
-        scratch.status[MISSES], scratch.status[FULL], scratch.status[EVENTS] = 0, 0, 0
+        scratch.status[MISSES] = 0
+        scratch.status[FULL] = 0
+        scratch.status[EVENTS] = 0
         number = take(job.taken, 1)
 
 

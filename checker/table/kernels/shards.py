@@ -28,7 +28,8 @@ def flag_candidates(keys: Keys, states: Expansions, recent: Int64_1D, flags: Int
     count = 0
     for state in range(states.count):
         for k in range(states.begins[state], states.ends[state]):
-            code, difference = keys.hashes[k], 1
+            code = keys.hashes[k]
+            difference = 1
             entry = recent[code & (recent.shape[0] - 1)]
             recent[code & (recent.shape[0] - 1)] = (code & ~PLACE) | (k + 1)
             if entry != 0 and (entry ^ code) & ~PLACE == 0:
@@ -46,7 +47,8 @@ def insert_new_keys(slots: Int64_2D, keys: Int64_2D, is_new: Int8_1D, homes: Int
 
     homes: (keys,), scratch.
     """
-    count, last = 0, keys.shape[0] - 1
+    count = 0
+    last = keys.shape[0] - 1
     for k in range(last + 1):
         homes[k] = home_slot(hash_of(keys, k), slots)
     for k in range(last + 1):

@@ -27,7 +27,8 @@ def packed_views(tables: Tables, rows: Int64_2D, at: int) -> int:
     """The views in rows[at], `Tables.view_width` bits each, or -1 if one is unknown or too wide.
     Histories also intern views, so a number can exceed the chosen width."""
     world = field(tables, rows, at, tables.n)
-    views, bits = 0, tables.known[world] - 1
+    views = 0
+    bits = tables.known[world] - 1
     for i in range(tables.n):
         view = tables.views[tables.down[world, i], i, field(tables, rows, at, i)]
         views = (views << tables.view_width) | view
@@ -41,7 +42,8 @@ def views_of(tables: Tables, rows: Int64_2D, at: int) -> int:
     if tables.view_width:
         views = packed_views(tables, rows, at)
         return -1 if views < 0 else memo_get(tables.combinations, packed_key(views))
-    views, world = 0, field(tables, rows, at, tables.n)
+    views = 0
+    world = field(tables, rows, at, tables.n)
     if tables.known[world] == 0:
         return -1
     for i in range(tables.n):
@@ -57,7 +59,8 @@ def views_of(tables: Tables, rows: Int64_2D, at: int) -> int:
 @device
 def sight(tables: Tables, rows: Int64_2D, at: int, views: int, footprint: int) -> int:
     """The number of the input that the SEES_* bits in `footprint` select from rows[at], or -1."""
-    n, sights = tables.n, tables.sights
+    n = tables.n
+    sights = tables.sights
     seen = memo_get(
         sights, memo_key(SIGHT_BEGIN, footprint, views if footprint & SEES_VIEWS else 0)
     )

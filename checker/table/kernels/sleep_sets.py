@@ -78,7 +78,9 @@ def heads_of(tables: Tables, rows: Int64_2D, at: int, unit: int) -> int:
 @inlined
 def idle_among(tables: Tables, rows: Int64_2D, at: int, units: int) -> int:
     """The subset of `units` that is idle in rows[at]."""
-    timers, channels, idle = units & timeout_units(tables), units & ~timeout_units(tables), 0
+    timers = units & timeout_units(tables)
+    channels = units & ~timeout_units(tables)
+    idle = 0
     while channels != 0:
         unit = lowest(channels)
         channels &= channels - 1

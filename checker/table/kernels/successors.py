@@ -26,11 +26,14 @@ def next_history(
     tables: Tables, scratch: Scratch, history: int, i: int, local: int, world: int
 ) -> int:
     """The history after process i moves to this local state and world, or -1 after a miss."""
-    n, fields = tables.n, scratch.fields
-    was_down, down = tables.down[fields[n], i], tables.down[world, i]
+    n = tables.n
+    fields = scratch.fields
+    was_down = tables.down[fields[n], i]
+    down = tables.down[world, i]
     if local == fields[i] and down == was_down:
         return history
-    old, new = tables.views[was_down, i, fields[i]], tables.views[down, i, local]
+    old = tables.views[was_down, i, fields[i]]
+    new = tables.views[down, i, local]
     if old < 0:
         record_miss(scratch, VIEW, was_down, i, fields[i])
     if new < 0:
@@ -48,10 +51,13 @@ def next_history(
 @device
 def prune(tables: Tables, scratch: Scratch, out: Int64_2D, k: int) -> bool:
     """Remove the dead messages from the successor out[k]. Returns False after a miss."""
-    n, fields, complete = tables.n, scratch.fields, True
+    n = tables.n
+    fields = scratch.fields
+    complete = True
     for x in range(tables.channels):
         c = tables.used[x]
-        content, i = field(tables, out, k, n + 2 + c), tables.target[c]
+        content = field(tables, out, k, n + 2 + c)
+        i = tables.target[c]
         local = field(tables, out, k, i)
         if content and (local != fields[i] or content != fields[n + 2 + c]):
             live = memo_get(tables.combinations, memo_key(MEMO_PRUNING, local * n * n + c, content))
@@ -75,12 +81,19 @@ def write_successors(
 ) -> int:
     """Write a successor for each effect in `Scratch.events` from index k, and clear that list.
     Self-loops are written only if `loops` is set. Returns the next index."""
-    n, words, lists, fields = tables.n, tables.words, tables.lists, scratch.fields
-    out, events = successors.rows, scratch.events
+    n = tables.n
+    words = tables.words
+    lists = tables.lists
+    fields = scratch.fields
+    out = successors.rows
+    events = scratch.events
     world = fields[n]
     for number in range(scratch.status[EVENTS]):
-        effects, i, w = events[number, 0], events[number, 1], events[number, 2]
-        c, q = events[number, 3], events[number, 4]
+        effects = events[number, 0]
+        i = events[number, 1]
+        w = events[number, 2]
+        c = events[number, 3]
+        q = events[number, 4]
         if tables.known[w] == 0:
             record_miss(scratch, WORLD, w)
             continue
@@ -90,14 +103,16 @@ def write_successors(
                 continue
         here = effects + 2
         for _ in range(lists[effects]):
-            local, sends = lists[here], lists[here + 1]
+            local = lists[here]
+            sends = lists[here + 1]
             here += 2 + 2 * sends
             if k >= out.shape[0]:
                 scratch.status[FULL] = 1
                 break
             for x in range(words):
                 out[k, x] = rows[at, x]
-            complete, history = True, fields[n + 1]
+            complete = True
+            history = fields[n + 1]
             if local >= 0:
                 change_field(tables, out, k, i, local ^ fields[i])
                 if tables.folds:
@@ -114,7 +129,8 @@ def write_successors(
                         change_field(tables, out, k, n + 2 + to, content)
             graves = tables.graves[w]
             for s in range(here - 2 * sends, here, 2):
-                to, group = lists[s], lists[s + 1]
+                to = lists[s]
+                group = lists[s + 1]
                 if to < 0:
                     # This entry is another process's new local state, not a message.
                     j = -1 - to

@@ -73,7 +73,10 @@ def expand_unaided(
 ) -> int:
     """Write the remaining successors of `System.unaided` from index k. Returns the next index.
     unlimited: ignore the scope's bounds. k - first: the number of deliveries."""
-    n, fields, events, status = tables.n, scratch.fields, scratch.events, scratch.status
+    n = tables.n
+    fields = scratch.fields
+    events = scratch.events
+    status = scratch.status
     world = field(tables, rows, at, n)
     if not unlimited and is_local(tables, world):
         omitted = ~timeout_units(tables)

@@ -50,7 +50,8 @@ def home_slot(code: int, slots: Int64_2D) -> int:
 @inlined
 def find_or_put(slots: Int64_2D, low: int, high: int, keys: Int64_2D, k: int, at: int) -> int:
     """Insert keys[k], probing [low, high) from `at`. Returns its slot if new, otherwise -1 - slot."""
-    first, words = keys[k, 0] | OCCUPIED, keys.shape[1]
+    first = keys[k, 0] | OCCUPIED
+    words = keys.shape[1]
     while slots[at, 0] != 0:
         same = slots[at, 0] == first
         # Unrolled, because most keys have one or two words.
@@ -87,12 +88,17 @@ def insert_successors(
     spans: (parts, 2), the states of each part. is_new: (workers, successors), output, with a row per
     worker to avoid false sharing. counts: output, the new states of each part. owned: scratch.
     """
-    slots, low, high = shard.slots, shard.low, shard.high
+    slots = shard.slots
+    low = shard.low
+    high = shard.high
     for part in range(spans.shape[0]):
-        new, mine, state = 0, 0, spans[part, 0]
+        new = 0
+        mine = 0
+        state = spans[part, 0]
         while state < spans[part, 1]:
             # One loop covers adjacent successors of many states: the end of each would be mispredicted.
-            begin, end = expansions.begins[state], expansions.begins[state]
+            begin = expansions.begins[state]
+            end = expansions.begins[state]
             while state < spans[part, 1] and expansions.begins[state] == end:
                 end = expansions.ends[state]
                 state += 1
@@ -118,7 +124,8 @@ def rehash(shard: Shard, larger: Shard) -> None:
     """Copy a shard into the same worker's shard of a larger set."""
     for batch in range((shard.high - shard.low + BATCH - 1) // BATCH):
         # A bit mask replaces a branch for each slot.
-        begin, occupied = shard.low + batch * BATCH, 0
+        begin = shard.low + batch * BATCH
+        occupied = 0
         for at in range(begin, min(begin + BATCH, shard.high)):
             occupied |= (shard.slots[at, 0] != 0) << (at - begin)
         while occupied != 0:
@@ -138,7 +145,8 @@ def rehash(shard: Shard, larger: Shard) -> None:
 @kernel
 def compact(whole: Shard) -> int:
     """Move all keys and numbers to the first slots, which destroys the set. Returns their count."""
-    slots, count = whole.slots, 0
+    slots = whole.slots
+    count = 0
     for at in range(whole.high):
         for x in range(slots.shape[1]):
             slots[count, x] = slots[at, x]

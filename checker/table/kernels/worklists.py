@@ -11,13 +11,16 @@ from splitbrain.table.native.kernel import device, kernel
 from splitbrain.table.native.record import Int64_1D, Int64_2D
 
 #: Indices into `Scratch.status`: the miss count, the buffer overflow flag and the event count.
-MISSES, FULL, EVENTS = 0, 1, 2
+MISSES = 0
+FULL = 1
+EVENTS = 2
 
 
 @device
 def record_miss(scratch: Scratch, kind: int, a: int, b: int = 0, c: int = 0, d: int = 0) -> None:
     """Record a missing entry, unless the list is full."""
-    misses, at = scratch.misses, scratch.status[MISSES]
+    misses = scratch.misses
+    at = scratch.status[MISSES]
     if at < misses.shape[0]:
         misses[at, 0] = kind
         misses[at, 1] = a
@@ -31,7 +34,8 @@ def record_miss(scratch: Scratch, kind: int, a: int, b: int = 0, c: int = 0, d: 
 @device
 def record_state(tables: Tables, scratch: Scratch, kind: int, rows: Int64_2D, at: int) -> None:
     """Record a miss for a whole state. It is stored unpacked, because the layout may change."""
-    misses, place = scratch.misses, scratch.status[MISSES]
+    misses = scratch.misses
+    place = scratch.status[MISSES]
     if place < misses.shape[0]:
         misses[place, 0] = kind
         for f in range(misses.shape[1] - 1):
@@ -56,7 +60,8 @@ def add_event(
     unit: int = AWAKE,
 ) -> None:
     """List an event, if it has effects."""
-    events, at = scratch.events, scratch.status[EVENTS]
+    events = scratch.events
+    at = scratch.status[EVENTS]
     if effects <= 0:
         return
     if at >= events.shape[0]:

@@ -9,7 +9,8 @@ from typing import Any, NamedTuple
 
 from llvmlite import ir
 
-WORD, BIT = ir.IntType(64), ir.IntType(1)
+WORD = ir.IntType(64)
+BIT = ir.IntType(1)
 
 _COMPARISONS: dict[type[ast.cmpop], str] = {
     ast.Eq: "==", ast.NotEq: "!=", ast.Lt: "<", ast.LtE: "<=", ast.Gt: ">", ast.GtE: ">="
@@ -28,7 +29,9 @@ class OperandError(Exception):
 def compute(builder: ir.IRBuilder, operator: ast.operator, left: Number, right: Number) -> Number:
     if left.signed != right.signed:
         raise OperandError("a number with a sign beside one without")
-    signed, a, b = left.signed, left.bits, right.bits
+    signed = left.signed
+    a = left.bits
+    b = right.bits
     match operator:
         case ast.Add():
             found = builder.add(a, b)

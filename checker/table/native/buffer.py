@@ -35,7 +35,8 @@ class Block:
         size = WIDTHS[kind]
         for length in shape:
             size *= length
-        is_small, padding = size < self.granule, -size % self.granule
+        is_small = size < self.granule
+        padding = -size % self.granule
         memory = bytearray(size + 2 * LINE) if is_small else pages.allocate(size + padding)
         address = ctypes.addressof(ctypes.c_char.from_buffer(memory))
         begin = -address % LINE
@@ -45,8 +46,11 @@ class Block:
     def _take(
         self, kind: str, shape: tuple[int, ...], memory: Any, address: int, flat: memoryview
     ) -> None:
-        self.kind, self.shape, self.flat = kind, shape, flat
-        self._memory, self._address = memory, address
+        self.kind = kind
+        self.shape = shape
+        self.flat = flat
+        self._memory = memory
+        self._address = address
         self.words = (address, *shape)
         self._head = array("q", self.words)
         self.head = self._head.buffer_info()[0]

@@ -96,7 +96,8 @@ class Compilation:
 
         from splitbrain.host.processes import child
 
-        folder, listed = kernel_cache.writable_folder(), _list()
+        folder = kernel_cache.writable_folder()
+        listed = _list()
         self._temporary: Path | None = None
         try:
             with ExitStack() as stack:
@@ -108,7 +109,8 @@ class Compilation:
                 self._errors = stack.enter_context(TemporaryFile(dir=folder))
                 module = "splitbrain.table.native.compiler"
                 command = [sys.executable, "-m", module, str(folder), listed, search]
-                command += ["draft"] * draft
+                if draft:
+                    command.append("draft")
                 self._process = stack.enter_context(
                     child(command, stdin=DEVNULL, stdout=DEVNULL, stderr=self._errors)
                 )

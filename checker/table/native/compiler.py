@@ -80,8 +80,9 @@ def object_code(text: str, machine: Any = None, *, draft: bool = False) -> bytes
         setattr(options, name, value)
     builder = llvm.create_pass_builder(machine, options)
     passes = llvm.create_new_module_pass_manager() if draft else builder.getModulePassManager()
-    for name in _DRAFT_PASSES if draft else ():
-        getattr(passes, f"add_{name}_pass")()
+    if draft:
+        for name in _DRAFT_PASSES:
+            getattr(passes, f"add_{name}_pass")()
     passes.run(module, builder)
     code: bytes = machine.emit_object(module)
     return code
@@ -104,7 +105,9 @@ def target_machine(triple: str, cpu: str, features: str, draft: bool = False) ->
 
 def main(place: str, listed: str, search: str, draft: str = "") -> None:
     """Write the kernel list and the kernels that a search needs, unless they exist."""
-    folder, names, digest = Path(place), list(kernels()), sources_digest()
+    folder = Path(place)
+    names = list(kernels())
+    digest = sources_digest()
     if listed != f"{digest}{LIST}":
         raise SplitbrainError(
             "splitbrain's source changed during compilation; run the command again"

@@ -41,8 +41,10 @@ def call_intrinsic(builder: ir.IRBuilder, function: Any, given: list[Any]) -> Nu
 
 
 def _prefetch(builder: ir.IRBuilder, place: Any) -> Number:
-    number, pointer = ir.IntType(32), ir.IntType(8).as_pointer()
-    name, module = "llvm.prefetch.p0", builder.module
+    number = ir.IntType(32)
+    pointer = ir.IntType(8).as_pointer()
+    name = "llvm.prefetch.p0"
+    module = builder.module
     if name not in module.globals:
         kinds = [pointer, number, number, number]
         ir.Function(module, ir.FunctionType(ir.VoidType(), kinds), name)

@@ -13,8 +13,12 @@ from pathlib import Path
 from splitbrain.table.native import private_files
 from splitbrain.table.native.private_files import DAY, PART
 
-#: The suffixes of object files, of lists, and of the time that searches have spent on drafts.
-CODE, LIST, TALLY = ".kernel", ".kernels", ".seconds"
+#: The suffix of object files.
+CODE = ".kernel"
+#: The suffix of lists of object files.
+LIST = ".kernels"
+#: The suffix of the file with the time that searches have spent on drafts.
+TALLY = ".seconds"
 #: Precedes the suffix in the names of drafts and of their list.
 DRAFT = ".draft"
 #: The entry symbol of an object file.
@@ -22,8 +26,10 @@ ENTRY = "kernel"
 #: The prefix of the symbols by which object code refers to linked functions.
 SYMBOL = "splitbrain."
 
-#: The lifetime of an unread list, and the maximum number of lists.
-_LISTS_LAST, _MOST_LISTS = 30 * DAY, 100
+#: The lifetime of an unread list, in seconds.
+_LISTS_LAST = 30 * DAY
+#: The maximum number of lists.
+_MOST_LISTS = 100
 
 
 write = private_files.write

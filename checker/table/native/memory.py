@@ -54,7 +54,8 @@ def tell_sizes(function: ir.Function, given: Sequence[Number | Array | Fields]) 
 
 def read_field(builder: ir.IRBuilder, record: Fields, name: str) -> Number | Array | Fields:
     """Read a field of a record. Raises KeyError if it does not exist."""
-    expected, at = record.type.types[name], record.type.field_words[name].start
+    expected = record.type.types[name]
+    at = record.type.field_words[name].start
     if expected is int:
         return Number(_read(builder, record.head, at))
     # Emit in the entry block, so that the value dominates all its uses.
@@ -71,8 +72,9 @@ def length(builder: ir.IRBuilder, array: Array, axis: int) -> Any:
 
 def place(builder: ir.IRBuilder, array: Array, index: list[Any]) -> Any:
     """The address of an array element."""
-    for axis, number in enumerate(index if CHECKS_BOUNDS else ()):
-        _check_bound(builder, number, length(builder, array, axis))
+    if CHECKS_BOUNDS:
+        for axis, number in enumerate(index):
+            _check_bound(builder, number, length(builder, array, axis))
     at = index[0]
     for axis, number in enumerate(index[1:], 1):
         begin = builder.mul(at, length(builder, array, axis), flags=["nsw"])
@@ -90,8 +92,9 @@ def flat_place(builder: ir.IRBuilder, array: Array, at: Any) -> Any:
 
 def word_place(builder: ir.IRBuilder, array: Array, offset: Any) -> Any:
     """The address of the word at any byte offset of an int64 array."""
-    for byte in (0, 7) if CHECKS_BOUNDS else ():
-        flat_place(builder, array, builder.ashr(builder.add(offset, WORD(byte)), WORD(3)))
+    if CHECKS_BOUNDS:
+        for byte in (0, 7):
+            flat_place(builder, array, builder.ashr(builder.add(offset, WORD(byte)), WORD(3)))
     start = builder.bitcast(address(builder, array), TYPES["int8"].as_pointer())
     return builder.bitcast(builder.gep(start, [offset], inbounds=True), WORD.as_pointer())
 

@@ -42,7 +42,8 @@ class Record:
 
     def __init_subclass__(cls) -> None:
         cls.types = {name: type_of(hint) for name, hint in cls.__annotations__.items()}
-        cls.field_words, cls.word_count = {}, 0
+        cls.field_words = {}
+        cls.word_count = 0
         for name, expected in cls.types.items():
             words = 1 + len(expected.axes) if isinstance(expected, ArrayType) else 1
             cls.field_words[name] = slice(cls.word_count, cls.word_count + words)
@@ -64,7 +65,8 @@ class Record:
 
     def _write(self, words: list[int], fields: dict[str, Any]) -> None:
         """Encode `fields` into `words`, which already holds all other fields."""
-        types, places = self.types, self.field_words
+        types = self.types
+        places = self.field_words
         for name, value in fields.items():
             expected = types[name]
             if expected is int:

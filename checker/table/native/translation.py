@@ -71,7 +71,8 @@ class _Functions:
     """The functions of a module, each translated once for each combination of kinds of arguments."""
 
     def __init__(self, module: ir.Module, kernel: Kernel) -> None:
-        self.module, self._kernel = module, kernel
+        self.module = module
+        self._kernel = kernel
         self._translated: dict[Any, _Function] = {}
 
     def call(self, builder: ir.IRBuilder, function: Any, given: Sequence[Argument]) -> Any:
@@ -110,7 +111,8 @@ class _Body:
 
     def __init__(self, functions: _Functions, function: Any, given: Sequence[Argument]) -> None:
         """given: sample arguments, of which only the types matter."""
-        self._functions, self._function = functions, function
+        self._functions = functions
+        self._function = function
         self._definition = definition(function)
         returns = [
             node.value for node in ast.walk(self._definition) if isinstance(node, ast.Return)
@@ -221,13 +223,16 @@ class _Body:
     def _for(self, node: ast.AST, name: str, limits: list[ast.expr], body: list[ast.stmt]) -> None:
         match limits:
             case [end]:
-                first, step = WORD(0), 1
+                first = WORD(0)
+                step = 1
             case [begin, end]:
-                first, step = self._number(begin).bits, 1
+                first = self._number(begin).bits
+                step = 1
             case [begin, end, ast.Constant(int(step))] if step > 0:
                 first = self._number(begin).bits
             case [begin, end, ast.UnaryOp(ast.USub(), ast.Constant(int(back)))] if back > 0:
-                first, step = self._number(begin).bits, -back
+                first = self._number(begin).bits
+                step = -back
             case _:
                 raise self._error(node, "such a range")
         last = self._number(end).bits
@@ -358,7 +363,8 @@ class _Body:
 
     def _decide(self, one_is_enough: bool, values: list[ast.expr]) -> Number:
         """Emit a short-circuit `or` or `and`."""
-        place, (end,) = self._flow.new_place(), self._flow.new_blocks(1)
+        place = self._flow.new_place()
+        (end,) = self._flow.new_blocks(1)
         for value in values[:-1]:
             found = is_true(self._builder, self._keep(value, place))
             (following,) = self._flow.new_blocks(1)
