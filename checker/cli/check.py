@@ -200,10 +200,12 @@ def check_command(
     ):
         sweep = sweep_cases(selected, plan, ticker.tick, begun) if selected.cases else None
         if sweep:
-            report, names = sweep.shown.report, hosts(selected, sweep.shown)
+            report = sweep.shown.report
+            names = hosts(selected, sweep.shown)
             selected = selected._replace(plan=sweep.shown.case.plan)
         else:
-            report, names = search(plan, ticker.tick, begun), {}
+            report = search(plan, ticker.tick, begun)
+            names = {}
         if quiescent_faults:
             report = _without_races(report)
         if out:
@@ -294,7 +296,9 @@ def _refuse_unwritable(files: tuple[str, ...]) -> None:
 
 def _refuse_export(plan: Plan, files: tuple[str, ...]) -> None:
     """Raise TraceError before the search if a model is to be exported like real code."""
-    for name in () if plan.subject.can_export else files:
+    if plan.subject.can_export:
+        return
+    for name in files:
         from splitbrain.traces import jsonl
 
         if name.lower().endswith(jsonl.SUFFIX):
@@ -339,7 +343,8 @@ def _suggest_hunt(plan: Plan, named: set[str], report: Report) -> None:
 
 def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
     """Print how a breadth-first search that ran out of memory can get further."""
-    request, stopped = plan.request, report.exploration.stopped
+    request = plan.request
+    stopped = report.exploration.stopped
     if not stopped or stopped.kind != "memory":
         return
     if request.sharding and request.sharding.spill:
@@ -350,7 +355,8 @@ def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
 
 def _print_resumption(plan: Plan, report: Report) -> None:
     """Print the command that resumes an unfinished search, if there is a checkpoint."""
-    kept, stopped = plan.request.checkpoints, report.exploration.stopped
+    kept = plan.request.checkpoints
+    stopped = report.exploration.stopped
     if kept is None or stopped is None or stopped.kind == "decided" or not kept.exists():
         return
     words = click.get_current_context().meta[WORDS]

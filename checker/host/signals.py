@@ -92,7 +92,8 @@ class Timer:
 
     def __init__(self, clock: Literal["wall", "cpu"], handler: Handler) -> None:
         self._now, self._timer, self._signal, self._substitute = _CLOCKS[clock]
-        self._handler, self._stack = handler, ExitStack()
+        self._handler = handler
+        self._stack = ExitStack()
         self._is_native = False
         self._due = self._interval = inf
 
@@ -126,7 +127,8 @@ class Timer:
         if self._is_native:
             signal.setitimer(getattr(signal, self._timer), seconds, interval)
         else:
-            self._due, self._interval = self._now() + seconds, interval
+            self._due = self._now() + seconds
+            self._interval = interval
 
     def stop(self) -> None:
         """Make no more calls until the next `start`."""

@@ -26,8 +26,10 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import NAMED
 from splitbrain.spec.values import Id, Reordered, value_type
 
-#: For each function: the calls that are all repeated, and the sampling interval of the rest.
-ALL, SHARE = 64, 16
+#: The number of each function's first calls, which are all repeated.
+ALL = 64
+#: The sampling interval of each function's later calls.
+SHARE = 16
 #: The minimum number of repetitions with copies for each function, which exposes a coin toss.
 COPIES = 24
 #: The maximum number of values in those repetitions: there may be thousands of initial states.
@@ -70,7 +72,8 @@ def ask_again(system: System, monitor: Monitor) -> None:
     """
     copies = Copies()
     for prop, words in reversed([*system.bounds_said.items(), *monitor.values.items()]):
-        ask, where = partial(holds, system, monitor, prop), partial(place, prop.function)
+        ask = partial(holds, system, monitor, prop)
+        where = partial(place, prop.function)
         for copy, watched, args in _share(list(words)):
             _compare(ask, args, words[args] is True, copies if copy else None, where, watched)
     calls = system.model_cache.all_calls()
@@ -215,13 +218,16 @@ def behaviour(system: System, word: Any) -> Any:
 
 def place_of(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
     """File, line and name of the function that is called."""
-    model, name, handler = system.model_cache, call.what.rpartition(" ")[2], None
+    model = system.model_cache
+    name = call.what.rpartition(" ")[2]
+    handler = None
     if call in (model.deliver, model.ignores):
         handler = model.handler_of(type(args[1].message), args[0])
     elif call.handler and call.handler.kind not in NAMED:
         handler = model.handler_of(call.handler.kind, args[0])
     function = getattr(system.protocol, handler.name if handler else name, None)
-    for fold in () if handler or call.handler else system.folds:
-        function = fold.update if fold.name == call.what else function
+    if not (handler or call.handler):
+        for fold in system.folds:
+            function = fold.update if fold.name == call.what else function
     what = "" if function is None or " " not in call.what else f", {call.what},"
     return (place(function) if function else call.what) + what

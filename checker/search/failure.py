@@ -62,7 +62,8 @@ def find_failure(system: System, monitor: Monitor, run: Run) -> Failure | None:
                 run = ((None, state),)
                 enter(state)
             return None
-        reached, state = run, run[-1][1]
+        state = run[-1][1]
+        reached = run
         if len(run) > 1:
             monitor.on_step(run[-2][1], state, run[-1][0])
         enter(state)
@@ -83,7 +84,9 @@ def find_failure(system: System, monitor: Monitor, run: Run) -> Failure | None:
 
 def failed_action(error: CallError, system: System, state: ClusterState) -> Action:
     """The event, property or view in this state to which the failed call belongs."""
-    call, arguments, note = error.call, error.arguments, error.what
+    call = error.call
+    arguments = error.arguments
+    note = error.what
     if isinstance(call, Property):
         return Action("property", call.name, note=note.removeprefix(f"property {call.name} "))
     assert isinstance(call, MemoisedCall)

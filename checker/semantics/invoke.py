@@ -20,8 +20,10 @@ from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
 from splitbrain.spec.views import missing_family
 
-#: The number of a handler's first calls that are made twice, and the sampling interval afterwards.
-DOUBLE_RUNS, SAMPLED = 100, 16
+#: The number of a handler's first calls that are made twice.
+DOUBLE_RUNS = 100
+#: The sampling interval of a handler's later calls.
+SAMPLED = 16
 #: The exceptions that count as errors in the model, including an attempt to exit.
 FAULTS = (Exception, SystemExit, KeyboardInterrupt)
 #: The result of a disabled event. The empty tuple is a singleton.
@@ -50,12 +52,14 @@ class Effect:
 def place(function: Callable[..., Any]) -> str:
     """File, line and name of a function of the model."""
     try:
-        file, (_, line) = getsourcefile(unwrap(function)), getsourcelines(function)
+        file = getsourcefile(unwrap(function))
+        _, line = getsourcelines(function)
     except (OSError, TypeError):
         code = getattr(unwrap(function), "__code__", None)
         if code is None:
             return function.__qualname__
-        file, line = code.co_filename, code.co_firstlineno
+        file = code.co_filename
+        line = code.co_firstlineno
     return f"{Path(file or '?').name}:{line}: {function.__qualname__}"
 
 
@@ -200,7 +204,8 @@ class HandlerCall:
         self._keys = {} if keys is None else keys
         self._method = getattr(protocol, handler.name)
         self.shares = handler.shares
-        self._message, self._poll = handler.kind == "deliver", handler.kind == "poll"
+        self._message = handler.kind == "deliver"
+        self._poll = handler.kind == "poll"
         #: The names under which the handler receives and returns the step's other participants.
         self._partners = tuple(share.name for share in handler.shares)
         if handler.kind == "meet" and not handler.reply:
@@ -211,7 +216,8 @@ class HandlerCall:
             self._peers = tuple(signature(self._method).parameters)[1]
         self._ids = protocol.processes()
         self._value = value.__call__
-        self._fresh, self._lags = fresh, lags
+        self._fresh = fresh
+        self._lags = lags
         self._breaks_disk = handler.kind == "disk-failed"
         self._held = held
         self._anonymous = anonymous
@@ -222,7 +228,8 @@ class HandlerCall:
     @calls_model
     def __call__(self, local: Any, *event: Any) -> tuple[Effect, ...]:
         """The distinct effects of this event."""
-        method, partners = self._method, NOTHING
+        method = self._method
+        partners = NOTHING
         now = memory(local) if self._fresh else local
         parts = self._held.get(id(now)) or self._parts(now)
         if self._poll:
@@ -328,7 +335,8 @@ class HandlerCall:
         envelopes: tuple[Envelope, ...] = ()
         if outcome.sends:
             envelopes = tuple([self._envelope(local.id, send) for send in outcome.sends])
-        after, others = self._after(local, outcome.state, outcome.sync), NOTHING
+        after = self._after(local, outcome.state, outcome.sync)
+        others = NOTHING
         if outcome.others:
             for before, made in self._changed(local, outcome, partners, peers):
                 if isinstance(made, Outcome):

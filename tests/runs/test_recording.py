@@ -1,4 +1,4 @@
-"""What a search found, as a trace; and the trace, run again on its model."""
+"""Recording a search result as a trace, and replaying it on its model."""
 
 import attrs
 import pytest
@@ -53,11 +53,13 @@ def violated(report: Report, name: str) -> Trace:
         ("nobody", ()),
     ],
 )
-def test_who_breaks_a_property_is_named_in_its_reason(reason: str, guilty: tuple[str, ...]) -> None:
+def test_culprits_are_the_processes_named_in_the_reason(
+    reason: str, guilty: tuple[str, ...]
+) -> None:
     assert culprits(reason, ("n1", "n1-b", "lock-client1")) == guilty
 
 
-def test_a_trace_says_what_it_is_of(bully: Model) -> None:
+def test_a_trace_names_its_model_property_and_scope(bully: Model) -> None:
     trace = violated(searched(bully, ["no_lasting_split_brain"]), "no_lasting_split_brain")
     assert (trace.model, trace.property) == ("bully", "no_lasting_split_brain")
     assert trace.knobs["quorum"] == "off" and "nodes" not in trace.knobs
@@ -118,7 +120,7 @@ class Server:
 
 @attrs.frozen
 class Lasting(Protocol[Server]):
-    """Whoever leads has it on disk."""
+    """Leadership is stored on disk."""
 
     def initial(self, id: Id) -> Server:
         return Server(id)
@@ -128,7 +130,7 @@ class Lasting(Protocol[Server]):
         return Outcome(attrs.evolve(s, leads=True))
 
 
-def test_whoever_is_down_does_not_lead() -> None:
+def test_a_crashed_node_does_not_lead() -> None:
     system = System(Lasting(nodes=1), Environment(budget=Budget(crashes=1, restarts=1)))
     states = [next(iter(system.initial_states()))]
     for name in ("lead", "crash", "restart"):

@@ -94,7 +94,7 @@ def again(trace: Trace, **changes: object) -> Rerun:
     return rerun(evolve(schedule, **changes), MODEL)
 
 
-def test_outcomes_and_starts_are_told_by_what_tells_them_apart(trace: Trace) -> None:
+def test_outcomes_and_initial_states_are_labelled_by_their_differences(trace: Trace) -> None:
     schedule = load(dump(trace))
     assert schedule.start == "n1 likes 1"
     assert {*schedule.steps} == {
@@ -126,7 +126,7 @@ def test_it_departs_at_the_first_step_that_is_not_possible(
     assert why in outcome.why
     first = [*map(str.__eq__, steps, changed)].index(False) + 1
     assert outcome.departs == (len(steps) if "does not violate" in why else first)
-    # What is left of the run claims nothing.
+    # The remaining part of the run claims nothing.
     assert found is not None and (found.reason, found.culprits) == ("", ())
 
 
@@ -156,7 +156,7 @@ def test_another_start_another_claim_and_another_model_depart(trace: Trace) -> N
     assert "has no parameter or setting 'colour'" in again(trace, knobs={"colour": 1}).outcome.why
 
 
-def test_what_a_schedule_leaves_out_is_told_but_for_budgets_of_0(trace: Trace) -> None:
+def test_settings_missing_from_a_schedule_are_reported_except_budgets_of_0(trace: Trace) -> None:
     assert again(trace).outcome.assumed == ()
     cut = {"steps": ("partition: n1 | n2",)}
     assert again(trace, **cut).outcome.why == "the last state does not violate nobody_wins"

@@ -174,7 +174,7 @@ def test_continue_reports_each_property(command):
     assert "holds" not in {prop["verdict"] for prop in every["properties"]}
 
 
-def test_the_report_names_what_was_never_reached(command):
+def test_the_report_names_unreached_events(command):
     assert command("check", "raft", "--search", "hunt", "--walks", 30, "--workers", 1) == 20
     assert "30 walks" in command.out and "never reached: PreVote" in command.out
     assert "holds" not in command.out

@@ -33,7 +33,7 @@ def unsafe(**how: object) -> Plan:
 
 
 def found(report: Report) -> tuple[object, ...]:
-    """What a user sees of a check."""
+    """The user-visible results of a check."""
     counts = report.exploration.counts
     runs = [(r.verdict, r.reason, r.run, r.found) for r in report.results]
     return counts.distinct, counts.transitions, counts.depth, runs
@@ -48,7 +48,7 @@ def early(monkeypatch):
 
 
 @pytest.mark.extended
-def test_walks_find_what_the_search_would_find_late(early):
+def test_walks_find_a_violation_that_the_search_would_find_late(early):
     reports = [
         check(unsafe(engine="reference")),
         check(unsafe(engine="auto")),
@@ -69,7 +69,7 @@ def all_is_well(views: object) -> bool:
 
 @pytest.mark.sampled(1)
 @pytest.mark.parametrize("engine", ["reference", "table"])
-def test_what_a_walk_finds_ends_the_search_though_other_properties_are_open(
+def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
     early, monkeypatch, engine
 ):
     plan = unsafe(engine=engine)

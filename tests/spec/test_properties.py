@@ -300,7 +300,7 @@ def firsts(memory: tuple[Id, ...], before: Any, after: Any) -> tuple[Id, ...]:
 
 @invariant(folds=[seen])
 def remembered(views: Views, counts: frozenset[int]) -> bool:
-    """Whatever anybody counts is in the history."""
+    """Every current count is in the history."""
     return {v.lost for v in views} <= counts
 
 

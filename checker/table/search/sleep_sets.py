@@ -33,11 +33,13 @@ class SleepSets:
         if self.enabled:
             count = end - first
             known = first == self._end and count <= len(self._next)
-            spare, self._here = self._here, self._next if known else Block("int64", count, 2)
+            spare = self._here
+            self._here = self._next if known else Block("int64", count, 2)
             # Over-allocate: untouched pages are free, but growing needs a copy.
             room = 0 if self._capacities.gradual else 3 * count
             is_reusable = room <= len(spare) <= REUSED
-            self._first, self._end = first, end
+            self._first = first
+            self._end = end
             self._next = spare if is_reusable else Block("int64", _rounded(room), 2)
 
     def of(self, first: int, count: int) -> Block:
