@@ -149,9 +149,10 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[_Trial, 
 
 def _measured_lease_ms(program: Program, nodes: int, able: list[int]) -> int | None:
     """The time for which a crashed holder excludes another contender; None if that is forever."""
-    if len(able) < 2:
+    if not able:
         return None
-    holder, successor = able[:2]
+    holder = able[0]
+    successor = able[-1]
 
     def succession_ms(start_seconds: int) -> int | None:
         trial = _Trial(program, nodes)

@@ -90,7 +90,8 @@ class Choices:
         for skewed in _subsets(range(count), world.budgets.get("clock_skews", 0)):
             options = [(lease_ms, -lease_ms) if i in skewed else (0,) for i in range(count)]
             skews += list(product(*options))
-        for late in _subsets(range(1, count), self._bounds.late_starts):
+        first_late = max(1, count - self._bounds.late_starts)
+        for late in _subsets(range(first_late, count), count):
             for skews_ms in skews:
                 yield Choice(Steps.begin, (late, skews_ms))
 

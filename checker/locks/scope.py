@@ -35,9 +35,16 @@ def scope_text(model: LockModel) -> str:
     parts = [
         size_text(model),
         f"up to {listed(faults)}" if faults else "no faults",
-        "any races" if model.races is None else f"up to {amount(model.races, 'races')}",
-        f"up to {amount(model.late_starts, 'late starts')}",
+        _at_most(model.races, "races"),
+        _at_most(model.late_starts, "late starts"),
     ]
     if model.repeats is not None:
-        parts.append(f"faults and races in the first {model.repeats} of each series of equal polls")
+        polls = "poll" if model.repeats == 1 else f"{model.repeats} polls"
+        parts.append(f"faults and races only at the first {polls} of a series")
     return "; ".join(parts)
+
+
+def _at_most(bound: int | None, plural: str) -> str:
+    if bound is None:
+        return f"any number of {plural}"
+    return f"up to {amount(bound, plural)}" if bound else f"no {plural}"

@@ -124,8 +124,11 @@ class Steps:
     def call(self, world: World, flight: Flight) -> None:
         """Execute a call and deliver its reply."""
         self._take(world, flight)
+        remark = "(reads the reply)" if isinstance(flight.reply, bytes) else ""
         flight = self._send(world, flight)
-        self._listener.on_call(world, flight, "blocks" if flight.stage is BLOCKED else "")
+        if flight.stage is BLOCKED:
+            remark = "blocks"
+        self._listener.on_call(world, flight, remark)
         self._deliver(world, flight)
 
     def outage_reply(self, world: World, flight: Flight) -> Reply | None:

@@ -21,14 +21,14 @@ TEMPLATES = """
     GETDEL k, GETEX k PX ms, MGET k k, MSET k v k v, MSETNX k v k v, APPEND k v, STRLEN k, INCR k,
     INCRBY k 2, DECR k, DECRBY k 2, DEL k, DEL k k, UNLINK k, EXISTS k, TYPE k, RENAME k k,
     KEYS k, EXPIRE k s, EXPIRE k s NX, EXPIRE k s LT, EXPIRE k 0, PEXPIRE k ms, EXPIREAT k 1,
-    PEXPIREAT k 1, PERSIST k, TTL k, PTTL k, HSET k f v, HSETNX k f v, HMSET k f v, HGET k f, HMGET k f,
-    HGETALL k, HKEYS k, HLEN k, HEXISTS k f, HDEL k f, HINCRBY k f 1, LPUSH k v, RPUSH k v, LPOP k,
-    RPOP k, LLEN k, LINDEX k 0, LRANGE k 0 -1, LREM k 0 v, LTRIM k 0 0, RPOPLPUSH k k, BLPOP k 0.002,
-    BRPOP k k 0.002, SADD k f, SREM k f, SCARD k, SISMEMBER k f, SMEMBERS k, ZADD k 2 v, ZADD k NX 1.5 v,
+    PEXPIREAT k 1, PERSIST k, TTL k, PTTL k, HSET k f v, HSETNX k f v, HMSET k f v, HGET k f,
+    HGETALL k, HKEYS k, HLEN k, HEXISTS k f, HDEL k f, HINCRBY k f 1, LPUSH k v, RPUSH k v,
+    RPOP k, LLEN k, LINDEX k 0, LRANGE k 0 -1, LREM k 0 v, LTRIM k 0 0, RPOPLPUSH k k,
+    BRPOP k k 0.002, SADD k f, SREM k f, SCARD k, SISMEMBER k f, SMEMBERS k, ZADD k 2 v,
     ZREM k v, ZCARD k, ZCOUNT k 0 2, ZRANK k v, ZSCORE k v, ZRANGE k 0 0, ZRANGEBYSCORE k 0 9,
     ZREMRANGEBYSCORE k 0 1.5, PING, PUBLISH k v, WATCH k, WATCH k k, UNWATCH, EVAL release 1 k v,
     EVAL extend 1 k v ms, EVAL take 1 k v ms, SCAN 0 MATCH k COUNT 99, GETSET k v,
-    RENAMENX k k
+    RENAMENX k k, LPOP k, BLPOP k 0.002, ZADD k NX 1.5 v, HMGET k f
 """
 SCRIPTS = {
     "release": "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end",
