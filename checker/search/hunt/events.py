@@ -67,6 +67,14 @@ class EventTable:
         self.requests = [event for event in self.events if event.kind == "request"]
         #: The events that probably start an election.
         self.elections = self._find_elections()
+        #: The timers that fire in every round of a recovery, such as heartbeats.
+        self.periodic = self._find_periodic()
+        #: The requests that append an entry.
+        self.writes = self._find_writes(system)
+        #: The other timeouts and requests, such as snapshots, transfers and membership changes.
+        self.admin_events = self._find_admin_events(system)
+        #: Whether `Steering` can elect a leader. A model's scope has too few terms for it.
+        self.can_be_steered = self.is_live and bool(self.elections) and _shows_leader(system)
         self.message_types = list(dict.fromkeys(h.message for h in model.of("deliver")))
         #: For each event, how many differ from it only in their argument, itself included.
         self.family_size = _family_sizes(self.events)
@@ -128,6 +136,28 @@ class EventTable:
             candidates = [event for event in self.events if event.has_limit]
         timeouts = [event for event in candidates if event.kind == "timeout"]
         return timeouts or candidates
+
+    def _find_periodic(self) -> list[Event]:
+        if self._recovery:
+            return [event for event in self.events if event.family in self._recovery.periodic]
+        timeouts = [event for event in self.events if event.kind == "timeout"]
+        return [event for event in timeouts if event not in self.elections]
+
+    def _find_writes(self, system: System) -> list[Event]:
+        if self._recovery and self._recovery.write:
+            return [event for event in self.requests if event.family == self._recovery.write]
+        reads = system.subject.clients.reads if system.subject.clients else ()
+        return [event for event in self.requests if event.family not in reads]
+
+    def _find_admin_events(self, system: System) -> list[Event]:
+        routine = {*self.elections, *self.periodic, *self.writes}
+        routine.update(e for e in self.requests if hasattr(system.subject.clients, e.family))
+        return [event for event in self.events if event.handler and event not in routine]
+
+
+def _shows_leader(system: System) -> bool:
+    start = next(system.initial_states())
+    return all(hasattr(view, "leads") for view in system.views(start))
 
 
 def _declared_events(system: System) -> Iterator[Event]:

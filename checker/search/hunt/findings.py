@@ -123,7 +123,8 @@ class Investigation:
         testbed = self._hunter.testbed(settings)
         used = Counter(action.name for action, _ in self._draft.run[1:])
         allowed = {name: random.randint(1, count) for name, count in used.items()}
-        scale = Scale(max_occurrences={e: allowed.get(e.name, 0) for e in testbed.table.events})
+        occurrences = {event: allowed.get(event.name, 0) for event in testbed.table.events}
+        scale = Scale(max_occurrences=occurrences, is_binding=True)
         names = [prop.name for prop in self._properties]
         return self._hunter.extra_walk(random, names, testbed, scale).get(self._name), testbed
 

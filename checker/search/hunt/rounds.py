@@ -5,7 +5,7 @@ to the steps or to the random draws here therefore changes the result of stored 
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
 
 from splitbrain.search.hunt.walk import PendingMessage, Walk
 from splitbrain.semantics.event_names import family_of
@@ -34,12 +34,17 @@ class Rounds:
         self.hold_probability = 0.0
         #: Whether election timeouts vary in length, as random timers do.
         self.varies_timeouts = False
+        #: Called with the node after each timeout, request and delivery.
+        self.after_input: Callable[[int], None] = lambda node: None
         self._obeys_limits = obeys_limits
         self._is_fifo = walk.system.environment.network == "fifo"
         #: By `id()`, because equal messages can be in flight at once.
         self._held: dict[int, PendingMessage] = {}
         #: The rounds since each node heard from its leader. The first round may have an election.
         self._silent_rounds = Counter(dict.fromkeys(group, ELECTION_TIMEOUT_ROUNDS - 1))
+        self._round = 0
+        #: The round in which each node last got a message that its leader sent unprompted.
+        self._contact_rounds: dict[int, int] = {}
         self._handlers: dict[tuple[str, ...], list[Handler]] = {}
 
     def leaders(self) -> list[int]:
@@ -90,7 +95,10 @@ class Rounds:
         moves = walk.system.moves_of(
             walk.state, handler.kind, handler.name, process, self._obeys_limits
         )
-        return walk.take_one(moves)
+        if not walk.take_one(moves):
+            return False
+        self.after_input(node)
+        return True
 
     def hold(self, messages: Iterable[PendingMessage]) -> None:
         """Keep messages in flight until `release`."""
@@ -124,12 +132,16 @@ class Rounds:
                 blocked_channels.add(message.channel)
                 continue
             any_arrived = True
+            self.after_input(message.receiver)
             if self.follows(message.receiver, message.sender):
                 self._silent_rounds[message.receiver] = 0
+                if message.hop == 1:
+                    self._contact_rounds[message.receiver] = self._round
         return any_arrived
 
     def tick(self) -> None:
         """The first half of a round: fire every periodic timer."""
+        self._round += 1
         leaders = self.leaders()
         for node in self.group:
             if node in leaders:
@@ -139,13 +151,16 @@ class Rounds:
         self.fire_all(self.timers.periodic, self.group)
         self.deliver()
 
-    def has_timed_out(self, node: int) -> bool:
-        """Whether a node has not heard from its leader for an election timeout."""
-        return self._silent_rounds[node] >= ELECTION_TIMEOUT_ROUNDS
+    def gets_heartbeats(self, node: int) -> bool:
+        """Whether a node's leader has recently sent it a message other than a reply."""
+        contact_round = self._contact_rounds.get(node)
+        return contact_round is not None and self._round - contact_round < ELECTION_TIMEOUT_ROUNDS
 
     def start_election(self, candidates: Iterable[int]) -> None:
         """The second half of a round: fire an election timer at one candidate that has timed out."""
-        timed_out = [node for node in candidates if self.has_timed_out(node)]
+        timed_out = [
+            node for node in candidates if self._silent_rounds[node] >= ELECTION_TIMEOUT_ROUNDS
+        ]
         candidate = self.fire_one(self.timers.election, timed_out)
         if candidate is None:
             return

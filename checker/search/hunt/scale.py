@@ -31,6 +31,8 @@ class Scale:
     max_occurrences: dict[Event, int] = attrs.field(factory=dict)
     #: The length of the walk, as a fraction of the default.
     length_fraction: float = 1
+    #: Whether it also applies to strategies that otherwise use the whole scope.
+    is_binding: bool = False
 
     @classmethod
     def draw(cls, random: Random, table: EventTable, walk_number: int) -> "Scale":

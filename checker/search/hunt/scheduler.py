@@ -3,7 +3,9 @@
 from collections.abc import Collection, Sequence
 from itertools import product
 from math import inf
-from typing import NamedTuple
+from typing import Any, NamedTuple
+
+import attrs
 
 from splitbrain.search.hunt.events import Event, EventTable
 from splitbrain.search.hunt.scale import Scale
@@ -73,6 +75,10 @@ class Scheduler:
         """The events that no guard or limit rules out at a node."""
         return self.table.enabled(self.walk.state.locals[node])
 
+    def is_enabled(self, event: Event, node: int) -> bool:
+        """Like `enabled`, for one event."""
+        return self.table.is_enabled(event, self.walk.state.locals[node])
+
     def enables_any(self, events: Collection[Event], node: int) -> bool:
         """Whether one of these events is enabled at a node."""
         return not set(events).isdisjoint(self.enabled(node))
@@ -82,6 +88,15 @@ class Scheduler:
         enabled = [self.enabled(node) for node in self.walk.nodes]
         servers = self.walk.random.sample(self.table.servers, len(self.table.servers))
         return min(servers, key=lambda node: enabled.count(enabled[node]))
+
+    def likely_candidates(self) -> list[int]:
+        """All nodes, beginning with those that can campaign and have a view that few others have."""
+        walk = self.walk
+        views = [_fields_without_id(walk.view(node)) for node in walk.nodes]
+        nodes = walk.random.sample(walk.nodes, len(walk.nodes))
+        nodes.sort(key=lambda node: views.count(views[node]))
+        nodes.sort(key=lambda node: not self.enables_any(self.table.elections, node))
+        return nodes
 
     def attempt(self, event: Event, node: int, partners: Collection[int] = ()) -> bool:
         """Try an event at a node, and return whether it changed the state.
@@ -259,3 +274,9 @@ class Scheduler:
             if self.attempt(event, node, self.group) or len(walk.in_flight) > messages_before:
                 return True
         return False
+
+
+def _fields_without_id(view: Any) -> list[Any]:
+    if not attrs.has(type(view)):
+        return []
+    return [getattr(view, field.name) for field in attrs.fields(type(view)) if field.name != "id"]

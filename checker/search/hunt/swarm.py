@@ -26,9 +26,6 @@ _WEIGHTS = (0, 1, 1, 1, 1, 1, 1, 3, 3, 3, 3, 10)
 class Swarm:
     """The parameters of one walk."""
 
-    #: The probability of a delivery if events interleave freely, and 0 if they do not.
-    interleaved_delivery_probability: float
-
     #: The relative frequency of each event as a disturbance.
     weights: dict[Event, float]
     #: How often each event may be a disturbance.
@@ -74,18 +71,7 @@ class Swarm:
         choice = random.choice
         unlimited_eagerness = choice((1, 1, 0.8, 0.5))
         limited_eagerness = choice((0, 0, 0.5, 1))
-        reboot_probability = choice((0, 0, 0.3, 1))
-        delivery_probability = choice((0.4, 0.7, 0.9))
-        # The larger the cluster, the less likely a free interleaving is to complete a quorum.
-        interleaves = random.random() < 2 / len(table.servers) ** 1.5
-
-        omitted_kinds = set()
-        if reboot_probability == 1 and not interleaves:
-            # The reboots between phases need the whole budget.
-            omitted_kinds |= {"crash", "restart"}
-        if random.random() < LASTING_FAULTS_PROBABILITY:
-            omitted_kinds |= {"heal", "resume"}
-        weights = _draw_weights(random, table, omitted_kinds, interleaves)
+        weights = _draw_weights(random, table)
         quotas = {event: choice(_possible_quotas(event, table)) for event in table.events}
         eager_events = frozenset(
             event
@@ -96,16 +82,15 @@ class Swarm:
         # Under synchronous timing, a message to a node outside the group holds back every timer.
         whole_cluster_probability = 0.8 if table.is_synchronous else 0.05
         return cls(
-            interleaved_delivery_probability=delivery_probability if interleaves else 0,
             weights=weights,
             quotas=quotas,
-            eager_events=frozenset() if interleaves else eager_events,
+            eager_events=eager_events,
             preferred_nodes=random.sample(range(node_count), preferred_count),
             uses_whole_cluster=random.random() < whole_cluster_probability,
             any_size_probability=choice((0, 0, 0.2, 0.5)),
             least_overlap_probability=choice((0, 0.5, 1)),
             non_server_probability=choice((0, 0.5, 1)),
-            reboot_probability=reboot_probability,
+            reboot_probability=choice((0, 0, 0.3, 1)),
             partial_phase_probability=choice((0, 0.3, 0.3, 0.6)),
             skip_old_messages_probability=choice((0, 0.5, 1)),
             further_disturbance_probability=choice((0, 0, 0.3, 0.5)),
@@ -113,7 +98,7 @@ class Swarm:
             rollback_probability=choice((0, 0.8, 1, 1)),
             early_timer_probability=choice((0, 0.1, 0.5)),
             redelivery_probability=choice((0, 0, 0.05)),
-            delivery_order="random" if interleaves else choice(_ORDERS),
+            delivery_order=choice(_ORDERS),
             priorities=[random.random() for _ in range(node_count)],
         )
 
@@ -125,19 +110,10 @@ class Swarm:
         )
 
 
-def _draw_weights(
-    random: Random, table: EventTable, omitted_kinds: set[str], interleaves: bool
-) -> dict[Event, float]:
-    weights: dict[Event, float] = {event: random.choice(_WEIGHTS) for event in table.events}
-    # A free interleaving draws an event at every step, and would spend its faults at once.
-    fault_factor = random.choice((0.1, 0.3, 1)) if interleaves else 1
-    for event in table.events:
-        if event.kind in omitted_kinds:
-            weights[event] = 0
-        elif event.is_fault:
-            weights[event] *= fault_factor
-        else:
-            weights[event] /= table.family_size[event]
+def _draw_weights(random: Random, table: EventTable) -> dict[Event, float]:
+    weights = {event: random.choice(_WEIGHTS) / table.family_size[event] for event in table.events}
+    if random.random() < LASTING_FAULTS_PROBABILITY:
+        weights.update(dict.fromkeys(table.faults("heal", "resume"), 0))
     return weights
 
 

@@ -53,13 +53,27 @@ class Membership:
         return self._indexes(set(map(str, learners)))
 
     def is_quorum(self, group: Collection[int]) -> bool:
-        """Whether a group has a majority in the configuration of each of its nodes."""
-        names = {self._names[node] for node in group}
-        for node in group:
-            for voters in self.voter_sets(node):
-                if 2 * len(voters & names) <= len(voters):
-                    return False
-        return True
+        """Whether a group has a majority in each configuration of its nodes that matters."""
+        return all(
+            self.has_majority(group, node) or self._is_outdated_non_voter(node, group)
+            for node in group
+        )
+
+    def has_majority(self, group: Collection[int], node: int) -> bool:
+        """Whether a group has a majority in the configuration of one node."""
+        names = {self._names[member] for member in group}
+        return all(2 * len(voters & names) > len(voters) for voters in self.voter_sets(node))
+
+    def _is_outdated_non_voter(self, node: int, group: Collection[int]) -> bool:
+        """Such a node never campaigns, and need not: another has applied more than its whole log."""
+        log = getattr(self._walk.view(node), "log", None)
+        if log is None or node in self.voters(node):
+            return False
+        own = max(len(log), self._version(node))
+        return any(self._version(other) > own for other in group)
+
+    def _version(self, node: int) -> int:
+        return getattr(self._walk.view(node), "version", None) or 0
 
     def _indexes(self, names: set[str]) -> set[int]:
         return {node for node, name in enumerate(self._names) if name in names}

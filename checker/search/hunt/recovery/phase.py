@@ -73,8 +73,8 @@ class Phase:
         max_steps = MAX_STEPS_PER_NODE_ROUND * node_rounds
         self.walk = Walk(system, start, Random(str(tuple(ending))), max_steps, self._notice_panic)
         self._rounds = Rounds(self.walk, self._recovery, list(ending.core), obeys_limits=False)
-        self._membership = Membership(self.walk)
-        self._progress = self.progress_class(self._rounds, self._membership)
+        self.membership = Membership(self.walk)
+        self._progress = self.progress_class(self._rounds, self.membership)
         self.has_recovered = False
         self._round_starts: list[int] = []
         #: The missing stage after each round.
@@ -86,13 +86,17 @@ class Phase:
         """The messages in flight when the phase begins."""
         return surviving_messages(self.system, state, self.ending)
 
+    def has_quorum(self) -> bool:
+        """Whether the core owes progress."""
+        return self.membership.is_quorum(self.ending.core)
+
     def run(self, known_groups: Container[str] = (), is_brief: bool = False) -> Stall | None:
         """None if the core recovers, is no quorum, or runs out of steps early. Raises CallError.
 
         The phase ends as soon as it has a symptom if that is among `known_groups`, or if it
         `is_brief`. Such a stall is unconfirmed, and must not be reported.
         """
-        if not self._membership.is_quorum(self.ending.core):
+        if not self.has_quorum():
             return None
         try:
             for node in self._restarting:
@@ -159,7 +163,7 @@ class Phase:
         self._stages.append(stage)
         self.has_recovered = not stage
         # A membership change that commits in the phase can leave the core without a majority.
-        return self.has_recovered or not self._membership.is_quorum(self.ending.core)
+        return self.has_recovered or not self.has_quorum()
 
     def _notice_panic(self, before: ClusterState, action: Action, after: ClusterState) -> None:
         view = self.walk.view(self.walk.last_actor)
@@ -202,7 +206,7 @@ class Phase:
 
         if not leaders:
             culprit = "no leader"
-        elif lagging and self._membership.voters(leaders[0]).isdisjoint(lagging):
+        elif lagging and self.membership.voters(leaders[0]).isdisjoint(lagging):
             culprit = "a learner"
         else:
             culprit = "a voter"

@@ -104,7 +104,7 @@ class Progress:
                 for node in self.rounds.group
                 if getattr(self.walk.view(node), "member", True)
                 and self.rounds.follows(node, leader)
-                and not self.rounds.has_timed_out(node)
+                and self.rounds.gets_heartbeats(node)
             }
         members = {leader, *self.membership.voters(leader), *learners}
         return [node for node in self.rounds.group if node in members]

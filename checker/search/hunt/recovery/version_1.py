@@ -91,6 +91,10 @@ class PhaseV1(Phase):
     def initial_messages(self, state: ClusterState) -> Flight:
         return () if self.ending.loses_messages else state.flight
 
+    def has_quorum(self) -> bool:
+        core = self.ending.core
+        return all(self.membership.has_majority(core, node) for node in core)
+
     def ends_with_other_timings(self) -> bool:
         return False
 

@@ -2,6 +2,7 @@
 
 from abc import ABC, abstractmethod
 
+from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scheduler import Scheduler
 
 #: The probability that a walk ends with all nodes settling, which exposes what separate groups decided.
@@ -10,6 +11,14 @@ REUNION_PROBABILITY = 0.3
 
 class Strategy(ABC):
     """Chooses the steps of one walk. It never names an event of a particular model or library."""
+
+    #: False if it needs the whole scope of real code, instead of a random `Scale`.
+    uses_small_scopes = True
+
+    @staticmethod
+    def weight(table: EventTable) -> float:
+        """The relative frequency of its walks. It is 0 for a system that it does not suit."""
+        return 1
 
     def __init__(self, scheduler: Scheduler) -> None:
         self.scheduler = scheduler

@@ -1,5 +1,6 @@
 """A strategy for stale reads and lost writes in real code that declares `clients`."""
 
+from splitbrain.search.hunt.background import BackgroundWork
 from splitbrain.search.hunt.rounds import ELECTION_TIMEOUT_ROUNDS, MAX_HOPS, Rounds
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.strategies.base import Strategy
@@ -16,6 +17,8 @@ ADMIN_EVENT_PROBABILITIES = (0, 0, 0.2, 0.5)
 PAUSE_LEADER_PROBABILITY = 0.7
 #: The probability that a node restarts before a read, and so may reuse the id of an earlier request.
 REBOOT_BEFORE_READ_PROBABILITY = 0.15
+#: The probability that one node stops some background work, such as applying entries.
+SLOW_NODE_PROBABILITY = 0.5
 #: How often periodic timers fire while an operation has no answer.
 MAX_RETRANSMISSIONS = 2
 #: The most operations with late messages that precede a scenario.
@@ -34,6 +37,8 @@ class Clients(Strategy):
         timeouts = [handler.name for handler in system.model_cache.of("timeout")]
         self._timers = system.subject.recovery or Recovery(periodic=timeouts, election=timeouts)
         self._rounds = Rounds(self.walk, self._timers, self.walk.nodes, obeys_limits=True)
+        self._background = BackgroundWork(scheduler)
+        self._rounds.after_input = self._background.finish
 
         requests = list(dict.fromkeys(event.family for event in self.table.requests))
         operations = [name for name in requests if hasattr(service, name)]
@@ -65,6 +70,7 @@ class Clients(Strategy):
         ]
         for _ in range(choice((1, 1, 2))):
             self.complete_write()
+            self._maybe_slow_down_a_node()
             rounds.hold_probability = choice(HOLD_PROBABILITIES)
             for _ in range(self.random.randint(0, MAX_DELAYED_OPERATIONS)):
                 self._operate(choice((self._writes, self._reads, self._reads)), self.walk.nodes)
@@ -74,6 +80,13 @@ class Clients(Strategy):
             rounds.group = self.walk.nodes
             rounds.release()
             rounds.deliver()
+
+    def _maybe_slow_down_a_node(self) -> None:
+        background = self._background
+        background.withheld.clear()
+        if background.events and self.walk.chance(SLOW_NODE_PROBABILITY):
+            event = self.random.choice(background.events)
+            background.withheld.add((event, self.random.choice(self.walk.nodes)))
 
     def read_at_paused_node(self) -> None:
         """A node misses a write. It then takes a read, and only after that its old messages."""

@@ -5,20 +5,35 @@ from contextlib import suppress
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.scheduler import Scheduler
+from splitbrain.search.hunt.strategies.base import Strategy
 from splitbrain.search.hunt.strategies.clients import Clients
+from splitbrain.search.hunt.strategies.factions import Factions
+from splitbrain.search.hunt.strategies.failovers import Failovers
 from splitbrain.search.hunt.strategies.interleaving import Interleaving
 from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.strategies.rivals import Rivals
+from splitbrain.search.hunt.strategies.straggler import Straggler
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 
-#: The default length of a walk for each node, and the least default.
+#: The strategies of a hunt. A walk draws one by `Strategy.weight`.
+HUNT_STRATEGIES: tuple[type[Strategy], ...] = (
+    Interleaving,
+    Phases,
+    Rivals,
+    Factions,
+    Failovers,
+    Straggler,
+)
+#: Those of `--search random` in real code.
+RANDOM_STRATEGIES: tuple[type[Strategy], ...] = (Interleaving, Phases)
+
+#: The default length of a walk is this for each node, and at least MIN_STEPS.
 STEPS_PER_NODE = 40
 MIN_STEPS = 200
-#: The share of the walks that `Clients` continues, if the subject has clients.
-CLIENTS_PROBABILITY = 0.7
+#: The share of a hunt's walks that `Clients` continues, if the subject has clients.
+CLIENTS_PROBABILITY = 0.3
 #: Such a walk draws one of these as the most steps of its first strategy.
 STEPS_BEFORE_CLIENTS = (0, 10, 30, 60)
-RIVALS_PROBABILITY = 0.35
 
 
 class StrategyMix:
@@ -35,25 +50,25 @@ class StrategyMix:
 
     def drive(self, walk: Walk, table: EventTable, scale: Scale) -> None:
         """Set the length of a walk, and take all its steps."""
+        strategies = HUNT_STRATEGIES if self._is_hunt else RANDOM_STRATEGIES
+        (strategy,) = walk.random.choices(strategies, [each.weight(table) for each in strategies])
+        if not (strategy.uses_small_scopes or scale.is_binding):
+            scale = Scale()
         default_steps = max(STEPS_PER_NODE * len(walk.nodes), MIN_STEPS)
         self._allow_steps(walk, int(default_steps * scale.length_fraction))
         has_clients = self._is_hunt and walk.system.subject.clients is not None
         uses_clients = has_clients and walk.chance(CLIENTS_PROBABILITY)
         if uses_clients:
             walk.max_steps = min(walk.max_steps, walk.random.choice(STEPS_BEFORE_CLIENTS))
-        uses_rivals = self._is_hunt and walk.chance(RIVALS_PROBABILITY)
+
         scheduler = Scheduler(walk, table, scale)
         with suppress(WalkEndedError):
-            if uses_rivals:
-                Rivals(scheduler).run()
-            elif scheduler.swarm.interleaved_delivery_probability:
-                Interleaving(scheduler).run()
-            else:
-                Phases(scheduler).run()
+            strategy(scheduler).run()
             if self._must_rest:
                 scheduler.come_to_rest()
         if uses_clients:
             self._allow_steps(walk, walk.max_steps + default_steps)
+            scheduler.scale = Scale()
             with suppress(WalkEndedError):
                 Clients(scheduler).run()
 

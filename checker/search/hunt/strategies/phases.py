@@ -33,6 +33,10 @@ class Phases(Strategy):
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)
         self._disturber = Disturber(scheduler)
+        if scheduler.swarm.reboot_probability == 1:
+            # The reboots between phases need the whole budget.
+            for event in self.table.faults("crash", "restart"):
+                self._disturber.remaining_quotas[event] = 0
 
     def run(self) -> None:
         walk = self.walk

@@ -5,10 +5,9 @@ makes these choices independently, and in a large cluster they rarely coincide. 
 to show a role, so a node that accepts requests is assumed to lead.
 """
 
-from typing import Any
-
 import attrs
 
+from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
 from splitbrain.search.hunt.strategies.base import Strategy
 
@@ -41,6 +40,10 @@ ELECTION_HOPS = 3
 
 class Rivals(Strategy):
     """Alternates the leadership between two nodes."""
+
+    @staticmethod
+    def weight(table: EventTable) -> float:
+        return 0 if table.can_be_steered else 0.8
 
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)
@@ -87,10 +90,7 @@ class Rivals(Strategy):
         )
 
     def _choose_rivals(self) -> list[int]:
-        """Two candidates, preferably with an initial state that few other nodes have."""
-        states = [_fields_without_id(self.walk.view(node)) for node in self.walk.nodes]
-        nodes = self.random.sample(self.walk.nodes, len(self.walk.nodes))
-        nodes.sort(key=lambda node: (not self._can_campaign(node), states.count(states[node])))
+        nodes = self.scheduler.likely_candidates()
         if len(nodes) == 1:
             nodes.append(nodes[0])
         return self.random.sample(nodes[:2], 2)
@@ -219,9 +219,3 @@ class Rivals(Strategy):
         group = self.scheduler.group
         missed = self.random.sample(group, self.random.randint(1, len(group)))
         return Extent(since_step, max_hops=hops, miss_last_hop=frozenset(missed))
-
-
-def _fields_without_id(view: Any) -> list[Any]:
-    if not attrs.has(type(view)):
-        return []
-    return [getattr(view, field.name) for field in attrs.fields(type(view)) if field.name != "id"]
