@@ -85,7 +85,7 @@ def test_a_violation_in_a_walk_ends_the_search_though_other_properties_are_open(
 
 
 def test_a_search_that_finds_it_itself_shows_a_shortest_run(early, monkeypatch):
-    monkeypatch.setattr(portfolio, "PATIENCE", 100)
+    monkeypatch.setattr(portfolio, "GROWTH_AFTER_FINDING", 100)
     report = check(unsafe(engine="table"))
     broken = report.results[0]
     assert broken.found is None and not report.exploration.walked

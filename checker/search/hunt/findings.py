@@ -217,7 +217,7 @@ class Investigation:
             return isinstance(error, CallError)
 
     def _on_fresh_nodes(self, finding: Finding) -> Finding | None:
-        """The same finding in a new system, if one of a few tries has it.
+        """Repeat a finding in a new system. Returns None if a few tries all fail.
 
         Raises ModelError if the recovery phase does so in each try that reaches it.
         """

@@ -91,6 +91,9 @@ class Rounds:
 
     def _fire(self, handler: Handler, node: int) -> bool:
         walk = self.walk
+        # Most timers are disabled, which their guard shows more quickly.
+        if not walk.system.model_cache.guard(handler, walk.state.locals[node]):
+            return False
         process = walk.system.ids[node]
         moves = walk.system.moves_of(
             walk.state, handler.kind, handler.name, process, self._obeys_limits

@@ -22,7 +22,7 @@ class Steering:
         self._scheduler = scheduler
         self._walk = scheduler.walk
         self._table = scheduler.table
-        self.background = BackgroundWork(scheduler)
+        self.background = BackgroundWork(scheduler.walk)
         #: Messages that were sent before this step count as lost, until `deliver` is given one.
         self.since_step = 0
         #: The probability that an exchange delivers a random message instead of the oldest.
@@ -71,7 +71,7 @@ class Steering:
     def tick(self, node: int) -> None:
         """Fire the periodic timers of a node, such as a leader's heartbeat."""
         for event in self._table.periodic:
-            if event not in self.background.events:
+            if event.handler not in self.background.timers:
                 self.fire([event], node)
 
     def reboot(self, node: int) -> None:

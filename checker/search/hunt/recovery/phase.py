@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import attrs
 
+from splitbrain.search.hunt.background import BackgroundWork
 from splitbrain.search.hunt.recovery.endings import Ending, surviving_messages
 from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.recovery.progress import STAGES, Progress
@@ -121,38 +122,44 @@ class Phase:
         return stall
 
     def ends_with_other_timings(self) -> bool:
-        """Continue the phase with each node in turn as the fastest, and then with equal clocks.
+        """Continue with each node in turn as the fastest, with equal clocks, and with fast disks.
 
         A library may give some candidates a longer timeout, which random turns would defeat.
         """
         core = list(self.ending.core)
-        timings = [*([node] for node in core), core]
-        rounds_each = max(self._recovery.rounds // len(timings), MIN_TIMING_ROUNDS)
         self.walk.max_steps *= 2
         try:
-            for fastest in timings:
-                for _ in range(rounds_each):
-                    self._run_uneven_round(fastest)
-                    if self._ends_after_round():
-                        return True
+            for node in core:
+                if self._ends_if_fastest([node]):
+                    return True
+            if self._ends_if_fastest(core):
+                return True
+            background = BackgroundWork(self.walk, probability=1)
+            self._rounds.after_input = background.finish
+            return bool(background.timers) and self._ends_if_fastest(core)
         except WalkEndedError:
             # Neither a panic nor a storm of messages is a recovery.
-            pass
-        return False
+            return False
 
     def describe_losses(self) -> str:
         """The clause of a stall's text about lost messages."""
         return f"{amount(self._lost_messages, 'messages')} in flight got lost"
 
-    def _run_uneven_round(self, fastest: list[int]) -> None:
+    def _ends_if_fastest(self, fastest: list[int]) -> bool:
+        """Run rounds in which only these nodes start elections."""
         rounds = self._rounds
-        self._begin_round()
-        if not self._recovery.election and not rounds.leaders():
-            # The periodic timers also count down to the election.
-            rounds.fire_all(self._recovery.periodic, fastest)
-        rounds.tick()
-        for _ in fastest:
-            rounds.start_election(fastest)
+        timings = len(self.ending.core) + 2
+        for _ in range(max(self._recovery.rounds // timings, MIN_TIMING_ROUNDS)):
+            self._begin_round()
+            if not self._recovery.election and not rounds.leaders():
+                # The periodic timers also count down to the election.
+                rounds.fire_all(self._recovery.periodic, fastest)
+            rounds.tick()
+            for _ in fastest:
+                rounds.start_election(fastest)
+            if self._ends_after_round():
+                return True
+        return False
 
     def _begin_round(self) -> None:
         self._round_starts.append(self.walk.next_step)

@@ -37,7 +37,7 @@ class Clients(Strategy):
         timeouts = [handler.name for handler in system.model_cache.of("timeout")]
         self._timers = system.subject.recovery or Recovery(periodic=timeouts, election=timeouts)
         self._rounds = Rounds(self.walk, self._timers, self.walk.nodes, obeys_limits=True)
-        self._background = BackgroundWork(scheduler)
+        self._background = BackgroundWork(self.walk)
         self._rounds.after_input = self._background.finish
 
         requests = list(dict.fromkeys(event.family for event in self.table.requests))
@@ -70,7 +70,9 @@ class Clients(Strategy):
         ]
         for _ in range(choice((1, 1, 2))):
             self.complete_write()
-            self._maybe_slow_down_a_node()
+            self._background.end_slowness()
+            if self.walk.chance(SLOW_NODE_PROBABILITY):
+                self._background.slow_down(choice(self.walk.nodes))
             rounds.hold_probability = choice(HOLD_PROBABILITIES)
             for _ in range(self.random.randint(0, MAX_DELAYED_OPERATIONS)):
                 self._operate(choice((self._writes, self._reads, self._reads)), self.walk.nodes)
@@ -80,13 +82,6 @@ class Clients(Strategy):
             rounds.group = self.walk.nodes
             rounds.release()
             rounds.deliver()
-
-    def _maybe_slow_down_a_node(self) -> None:
-        background = self._background
-        background.withheld.clear()
-        if background.events and self.walk.chance(SLOW_NODE_PROBABILITY):
-            event = self.random.choice(background.events)
-            background.withheld.add((event, self.random.choice(self.walk.nodes)))
 
     def read_at_paused_node(self) -> None:
         """A node misses a write. It then takes a read, and only after that its old messages."""

@@ -85,9 +85,9 @@ class Straggler(Strategy):
             self._group = [node for node in self.walk.nodes if node != self._straggler]
             return
         if state == "connected":
-            background.withheld.clear()
-        elif background.events:
-            background.withheld.add((self.random.choice(background.events), self._straggler))
+            background.end_slowness()
+        else:
+            background.slow_down(self._straggler)
         self._reconnect()
 
     def _reconnect(self) -> None:
