@@ -13,6 +13,7 @@ COMMANDS = {
     "two-leaders": "check examples/tutorial.py --crashes 1 --restarts 1",
     "job-queue": "check examples/job_queue.py --property done_once",
     "fencing-token": "check examples/fencing_token.py --set fencing=false",
+    "nightly-job": "check examples/nightly_job.py --pauses 1 --set races=0 --set late_starts=0",
     "lease": "check examples/lease.py --drifts 1",
     "replicated-register": "check examples/replicated_register.py --set write_back=false",
     "states": "graph raft --nodes 2 --set terms=1 --requests 0 --symmetry",

@@ -31,7 +31,9 @@ class RedisPy(Contenders):
     stores = REDIS
 
     def main(self, node):
-        with node.redis(socket_timeout=5).lock("job", timeout=30), node.holding():
+        from redis.client import Lock
+
+        with Lock(node.redis(socket_timeout=5), "job", timeout=30), node.holding():
             time.sleep(10)
 
 
@@ -110,3 +112,39 @@ class KubernetesElector(Contenders):
         lock = ConfigMapLock("job", "default", node.name)
         config = electionconfig.Config(lock, 17, 15, 5, work, None)
         leaderelection.LeaderElection(config).run()
+
+
+class Pottery(Contenders):
+    stores = THREE_REDIS
+
+    def main(self, node):
+        from pottery import Redlock
+
+        masters = [store(socket_timeout=1) for store in (node.a, node.b, node.c)]
+        with Redlock(key="job", masters=masters, auto_release_time=10), node.holding():
+            time.sleep(2)
+
+
+class Walrus(Contenders):
+    stores = REDIS
+
+    def main(self, node):
+        from walrus import Database
+
+        database = Database(host=node.redis.host, socket_timeout=5)
+        with database.lock("job", ttl=30_000), node.holding():
+            time.sleep(10)
+
+
+class Aioredlock(Contenders):
+    stores = THREE_REDIS
+
+    async def main(self, node):
+        import aioredlock
+
+        manager = aioredlock.Aioredlock([node.a.url, node.b.url, node.c.url])
+        with suppress(aioredlock.LockError):
+            async with await manager.lock("job", lock_timeout=10):
+                with node.holding():
+                    await asyncio.sleep(2)
+        await manager.destroy()

@@ -65,6 +65,9 @@ def requested_plan(
 ) -> Plan:
     """The plan for a user's options. names: of properties. given: the parameters that are set."""
     protocol, rules = subject_of(protocol).with_faults(rules)
+    if request.engine == "auto" and not subject_of(protocol).nodes_are_processes:
+        # No call of the model recurs, so tables would only add the time to compile.
+        request = attrs.evolve(request, engine="reference")
     wanted = select_properties(protocol, names, "all" if all_properties else "promised")
     plan = Plan(model, protocol, Environment(), wanted, request)
     given = [*given, "properties"] if names else given

@@ -145,7 +145,8 @@ def _print_verdict(console: Console, table: FaultTable) -> None:
     elif verdict is Verdict.VACUOUS:
         words = "No bug was found, but the runs do not test the lock."
     else:
-        words = "No bug was found, but some searches did not finish: raise --time-limit."
+        words = "No bug was found, but some searches did not finish: raise --time-limit,"
+        words += " or try --nodes 2."
     line = Text.assemble((f"\nverdict: {verdict}. ", f"bold {COLOURS[verdict]}"), words)
     console.print(line, soft_wrap=not console.is_terminal)
 

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
-from types import ClassMethodDescriptorType, ModuleType
+from types import ClassMethodDescriptorType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
 #: The time at which every clock starts.
@@ -212,6 +212,15 @@ class _Binding(NamedTuple):
     real: Callable[..., Any]
 
 
+class _Attribute(NamedTuple):
+    """An attribute of a class or function, with its own value and the one with replacements."""
+
+    owner: Any
+    name: str
+    real: Any
+    replaced: Any
+
+
 class Patches:
     """The replacements for `time` and `random`, and further ones.
 
@@ -223,12 +232,18 @@ class Patches:
         functions: Callable[[], Mapping[Any, Callable[..., Any]]],
         methods: Mapping[tuple[type, str], Callable[..., Any]],
         standard_modules: Collection[str] = (),
+        covers_definitions: bool = False,
     ) -> None:
         """functions: returns the substitute of each function, and is called again after an import.
 
         methods: the substitute for each class and method name.
         standard_modules: the further parts of the standard library in which functions are replaced.
+        covers_definitions: also replace clocks in default arguments and class attributes.
         """
+        self._covers_definitions = covers_definitions
+        #: The size of each module's namespace when it was searched, and the clocks that it has saved.
+        self._definitions: dict[ModuleType, tuple[int, list[_Attribute]]] = {}
+        self._attributes: list[_Attribute] = []
         self._functions = functions
         self._methods = {
             (owner, name): _replacement_method(owner, name, substitute)
@@ -267,7 +282,7 @@ class Patches:
     def _apply(self) -> None:
         modules_key = (len(sys.modules), id(next(reversed(sys.modules.values()))))
         if modules_key != self._modules_key:
-            self._bindings = self._find_bindings()
+            self._search_modules()
             self._modules_key = modules_key
         for binding in self._bindings:
             namespace, name, real = binding
@@ -278,20 +293,25 @@ class Patches:
         for (owner, name), method in self._methods.items():
             self._replaced_methods.append((owner, name, vars(owner).get(name)))
             _set_method(owner, name, method)
+        for attribute in self._attributes:
+            setattr(attribute.owner, attribute.name, attribute.replaced)
 
     def _undo(self) -> None:
         for namespace, name, real in self._replaced_bindings:
             namespace[name] = real
         self._replaced_bindings.clear()
+        for attribute in self._attributes:
+            setattr(attribute.owner, attribute.name, attribute.real)
         while self._replaced_methods:
             _set_method(*self._replaced_methods.pop())
 
-    def _find_bindings(self) -> list[_Binding]:
+    def _search_modules(self) -> None:
         for real, substitute in self._functions().items():
             if id(real) not in self._replacements:
                 self._replacements[id(real)] = _Replacement(len(_FAKES))
                 _FAKES.append(_Fake(real, substitute))
-        bindings = []
+        self._bindings = []
+        self._attributes = []
         for module_name, module in list(sys.modules.items()):
             package = module_name.partition(".")[0]
             if package in self._skipped or type(module) is not ModuleType:
@@ -299,8 +319,40 @@ class Patches:
             namespace = vars(module)
             for name, value in list(namespace.items()):
                 if id(value) in self._replacements:
-                    bindings.append(_Binding(namespace, name, value))
-        return bindings
+                    self._bindings.append(_Binding(namespace, name, value))
+            if self._covers_definitions:
+                size, attributes = self._definitions.get(module, (0, []))
+                if size != len(namespace):
+                    attributes = list(_saved_clocks(module))
+                    self._definitions[module] = (len(namespace), attributes)
+                self._attributes += attributes
+
+
+def _saved_clocks(module: ModuleType) -> Iterator[_Attribute]:
+    """The attributes of a module's classes and functions that hold a function of `time` or `random`."""
+    members = list(vars(module).values())
+    for cls in [each for each in members if issubclass(type(each), type)]:
+        if vars(cls).get("__module__") != module.__name__:
+            continue
+        for name, value in vars(cls).items():
+            member = value.__func__ if type(value) in (staticmethod, classmethod) else value
+            members.append(member)
+            if id(member) in _REPLACEMENTS:
+                yield _Attribute(cls, name, value, _replaced(member))
+    for function in members:
+        if type(function) is not FunctionType:
+            continue
+        defaults = function.__defaults__ or ()
+        if any(id(value) in _REPLACEMENTS for value in defaults):
+            yield _Attribute(function, "__defaults__", defaults, tuple(map(_replaced, defaults)))
+        keywords = function.__kwdefaults__ or {}
+        if any(id(value) in _REPLACEMENTS for value in keywords.values()):
+            replaced = {name: _replaced(value) for name, value in keywords.items()}
+            yield _Attribute(function, "__kwdefaults__", keywords, replaced)
+
+
+def _replaced(value: object) -> object:
+    return _REPLACEMENTS.get(id(value), value)
 
 
 def _replacement_method(owner: type, name: str, substitute: Callable[..., Any]) -> Any:

@@ -63,8 +63,7 @@ class _Deepening:
         #: The CPU time of the last search of each row whose bounds can still rise.
         self._costs: dict[str, float] = {}
         self._model = model
-        # Every state is new to the model, so the compiled engine would have nothing to reuse.
-        self._plan = plan.searched(engine="reference", until="decided", workers=1)
+        self._plan = plan.searched(until="decided")
         self._show = show
         self._levels = _levels(model, given)
         self._table = FaultTable(

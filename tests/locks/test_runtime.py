@@ -11,6 +11,7 @@ import subprocess
 import sys
 import threading
 import time
+import timeit
 import types
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -40,6 +41,18 @@ def test_all_clocks_show_simulated_time():
         return monotonic() - start, datetime.now(UTC), date.today().month, time.gmtime().tm_yday
 
     assert run_alone(main) == (3_456_000.25, datetime(2030, 2, 10, 0, 0, 0, 250_000, UTC), 2, 41)
+
+
+class SavedClocks:
+    clock = time.monotonic
+
+    def read(self, first=time.monotonic, *, second=time.monotonic):
+        return {self.clock(), first(), second(), timeit.default_timer()}
+
+
+def test_clocks_in_definitions_are_simulated():
+    assert run_alone(lambda node: SavedClocks().read() == {monotonic()})
+    assert SavedClocks.read.__defaults__ == (time.monotonic,)
 
 
 @pytest.mark.parametrize(
@@ -94,6 +107,16 @@ def test_asyncio_runs_inside_blocking_code():
     assert run_alone(lambda node: asyncio.run(work(node)), {"redis": Redis()}) == (3, b"value")
 
 
+def test_sets_of_clients_and_futures_iterate_in_one_order():
+    def main(node):
+        clients = {node.redis(db=number) for number in range(6)}
+        with ThreadPoolExecutor() as pool:
+            futures = {pool.submit(client.get_connection_kwargs) for client in clients}
+        return [future.result()["db"] for future in futures]
+
+    assert sorted(run_alone(main, {"redis": Redis()})) == list(range(6))
+
+
 def test_an_assertion_in_a_forgotten_task_is_an_error():
     async def fail():
         raise AssertionError("in the background")
@@ -113,6 +136,7 @@ def listener():
 
 @pytest.mark.parametrize("way", ["create_connection", "socket", "saved class", "asyncio", "import"])
 def test_a_real_server_is_never_reached(listener, way, tmp_path, monkeypatch):
+    monkeypatch.setattr("splitbrain.locks.runtime.guards.TICK_SECONDS", 0.002)
     address = listener.getsockname()
     saved_class = socket.socket
     (tmp_path / "connects.py").write_text(f"import socket\nsocket.create_connection({address})")
@@ -127,7 +151,7 @@ def test_a_real_server_is_never_reached(listener, way, tmp_path, monkeypatch):
 
     def main(node):
         while True:
-            with suppress(BaseException):
+            with suppress(Exception):
                 connect()
 
     assert "must not reach a real server" in refusal(main)

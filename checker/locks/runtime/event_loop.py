@@ -9,6 +9,7 @@ from greenlet import GreenletExit
 
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.runtime import guards, sockets
+from splitbrain.locks.runtime.hashing import with_repeatable_hash
 from splitbrain.locks.runtime.process import DEFECTS, MAX_UNWINDS, Process
 
 _READ_BYTES = 1 << 20
@@ -39,8 +40,8 @@ class EventLoop(asyncio.BaseEventLoop):
         self._process.mark_path()
         return super().call_at(*args, **options)
 
-    def create_task(self, *args: Any, **options: Any) -> Any:
-        task: Any = super().create_task(*args, **options)
+    def create_task(self, coro: Any, **options: Any) -> Any:
+        task = with_repeatable_hash(asyncio.Task)(coro, loop=self, **options)
         task.origin = self._process.site()
         self._tasks.append(task)
         return task

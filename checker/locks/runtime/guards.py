@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
 from time import process_time
+from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
@@ -53,7 +54,7 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
     if event in _REFUSED_EVENTS or (event == "sqlite3.connect" and arguments[0] != ":memory:"):
         process = current()
         if isinstance(process, Process):
-            process.refuse(_REFUSED_EVENTS.get(event, REAL_CONNECTION))
+            raise process.reject(_REFUSED_EVENTS.get(event, REAL_CONNECTION))
 
 
 class StepWatch:
@@ -68,6 +69,11 @@ class StepWatch:
         process = current()
         if not isinstance(process, Process):
             return
+        # Python disables profiling during a hook. Stopping a thread there would leave it disabled.
+        if any(
+            each.f_code in (_audit.__code__, _on_call.__code__) for each, _ in walk_stack(frame)
+        ):
+            return
         # Importing a large library is slow, but it is progress.
         step = (process, process.step_count, len(sys.modules))
         if step != self._step:
@@ -75,7 +81,7 @@ class StepWatch:
             self._first_cpu_seconds = process_time()
             self._ticks = 0
         self._ticks += 1
-        if process_time() - self._first_cpu_seconds > STEP_SECONDS:
+        if process.refusal or process_time() - self._first_cpu_seconds > STEP_SECONDS:
             self._step = None
             process.refuse("is in an endless loop: time passes only while it sleeps or waits")
         if self._ticks * TICK_SECONDS > BLOCKED_SECONDS:
@@ -108,5 +114,5 @@ def _on_call(frame: FrameType, event: str, function: Any) -> None:
         name = f"{owner}.{function.__name__}"
         process.reject(
             f"uses the real clock, through a reference to {name} that was saved before main"
-            f" started, such as a default argument: call {name} directly, or pass it from main"
+            f" started: call {name} directly, or pass it from main"
         )

@@ -151,7 +151,8 @@ class Histories:
         raise ModelError(
             f"{site}: {history.identity.name} is not deterministic: after the same inputs it"
             f" {self._describe(first)} in one run, and {self._describe(second)} in another. All runs"
-            " share global variables and files: create clients, locks and tokens inside main"
+            " share global variables and files: create clients, locks and tokens inside main,"
+            " and iterate over no set of objects"
         )
 
     def _describe(self, observation: Observation) -> str:
@@ -159,7 +160,7 @@ class Histories:
             return f"raises {observation.uncaught[0].text}"
         if observation.sent:
             call = observation.sent[0]
-            return f"sends {self._stores[call.store].request_text(call.request)}"
+            return f"sends {self._stores[call.store].request_text(call.request)} to {call.store}"
         if observation.has_ended:
             return "ends"
         return f"waits until {seconds_text(observation.next_timer_ms)}"

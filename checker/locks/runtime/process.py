@@ -1,6 +1,7 @@
 """One contender, whose threads run as greenlets until each waits for a store, a lock or the clock."""
 
 import asyncio
+import itertools
 import re
 import sys
 import threading
@@ -85,6 +86,7 @@ class Process(Isolation):
         self.now_ms = 0
         self.step_count = 0
         self.call_count = 0
+        self.hashes = itertools.count()
         #: The end of each open `holding` block.
         self.claims_ms: list[int] = []
         self.loops: list[Any] = []
@@ -99,7 +101,8 @@ class Process(Isolation):
         self._open_calls: dict[int, OpenCall] = {}
         self._has_exited = False
         self._is_closed = False
-        self._refusal: Exception | None = None
+        #: The error in which the current step will end.
+        self.refusal: Exception | None = None
         # The output of the current step.
         self._sent: list[tuple[int, OpenCall]] = []
         self._abandoned: list[int] = []
@@ -128,10 +131,10 @@ class Process(Isolation):
         self._is_closed = True
         self._enter()
         try:
-            for loop in self.loops:
-                self._unwind(self.spawn(loop.discard_tasks, is_daemon=True), starts=True)
             for strand in list(self._strands):
                 self._unwind(strand)
+            for loop in self.loops:
+                self._unwind(self.spawn(loop.discard_tasks, is_daemon=True), starts=True)
         finally:
             self._leave()
 
@@ -166,8 +169,8 @@ class Process(Isolation):
             else:
                 return
             self._switch(strand, strand.switch)
-            if self._refusal:
-                raise self._refusal
+            if self.refusal:
+                raise self.refusal
             # Threads take turns, so that sleep(0) lets the others run.
             self._strands.remove(strand)
             if not strand.dead:
@@ -281,7 +284,7 @@ class Process(Isolation):
             except (GreenletExit, KeyboardInterrupt, MemoryError):
                 raise
             except UsageError as error:
-                self._refusal = error
+                self.refusal = error
             except BaseException as error:
                 self.report(error, origin)
 
@@ -326,9 +329,9 @@ class Process(Isolation):
 
     def reject(self, problem: str) -> Exception:
         """Make the current step end in a ModelError. problem: a verb phrase, with its fix."""
-        if self._refusal is None:
-            self._refusal = ModelError(f"{self.site()}: {self.identity.name} {problem}")
-        return self._refusal
+        if self.refusal is None:
+            self.refusal = ModelError(f"{self.site()}: {self.identity.name} {problem}")
+        return self.refusal
 
     def refuse(self, problem: str) -> NoReturn:
         """Reject the step, and stop the thread in a way that the code cannot catch."""

@@ -24,6 +24,7 @@ import threading
 import time
 import uuid
 from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from datetime import UTC, date, datetime, tzinfo
 from functools import partial
@@ -32,6 +33,7 @@ from typing import Any
 from splitbrain.host.signals import Timer
 from splitbrain.implementation.isolation import Patches
 from splitbrain.locks.runtime import event_loop, guards, sockets, threads
+from splitbrain.locks.runtime.hashing import with_repeatable_hash
 from splitbrain.locks.runtime.process import Process
 
 #: The entry points of drivers that open their sockets in C, where no audit event shows them.
@@ -45,6 +47,7 @@ _NATIVE_CLIENTS = {
     "grpc.aio": ("insecure_channel", "secure_channel"),
 }
 _real_import = importlib._bootstrap._find_and_load  # type: ignore[attr-defined]
+_real_init_future = Future.__init__
 _real_seed = random.Random.seed
 _real_strftime = time.strftime
 
@@ -71,6 +74,11 @@ def _strftime(process: Process, pattern: str, moment: Any = None) -> str:
 
 def _seed(process: Process, generator: random.Random, a: Any = None, version: int = 2) -> None:
     _real_seed(generator, process.generator().getrandbits(64) if a is None else a, version)
+
+
+def _init_future(process: Process, future: Future[Any]) -> None:
+    _real_init_future(future)
+    future.__class__ = with_repeatable_hash(type(future))  # type: ignore[arg-type]
 
 
 def _host_name(process: Process, name: str = "") -> str:
@@ -136,6 +144,7 @@ _METHODS: dict[tuple[type, str], Callable[..., Any]] = {
     (datetime, "now"): _now,
     (datetime, "utcnow"): lambda process, cls: _now(process, cls, UTC).replace(tzinfo=None),
     (date, "today"): lambda process, cls: cls.fromtimestamp(process.wall_seconds()),
+    (Future, "__init__"): _init_future,
     (random.Random, "seed"): _seed,
     # Every line runs thousands of times, and a log handler may lead to a file or a server.
     (logging.Logger, "isEnabledFor"): lambda process, logger, level: False,
@@ -148,9 +157,9 @@ _METHODS: dict[tuple[type, str], Callable[..., Any]] = {
 }
 _STANDARD_MODULES = (
     "_frozen_importlib", "_threading_local", "asyncio", "atexit", "os", "platform", "queue",
-    "select", "signal", "socket", "threading", "uuid",
+    "select", "signal", "socket", "threading", "timeit", "uuid",
 )  # fmt: skip
-_PATCHES = Patches(_functions, _METHODS, _STANDARD_MODULES)
+_PATCHES = Patches(_functions, _METHODS, _STANDARD_MODULES, covers_definitions=True)
 
 
 class _Discard(io.TextIOBase):

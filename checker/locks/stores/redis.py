@@ -4,6 +4,7 @@ import re
 from importlib import import_module
 from typing import Any, NamedTuple
 
+from splitbrain.locks.runtime.hashing import with_repeatable_hash
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.sockets import host_of
 from splitbrain.locks.stores.base import Served, Store, abbreviated
@@ -45,7 +46,7 @@ class Redis(Store):
         """`redis.Redis(**options)`, or with `aio` that of `redis.asyncio`."""
         module = import_module("redis.asyncio" if aio else "redis")
         # Before redis-py 3, only this name had today's order of arguments.
-        return module.StrictRedis(**options | {"host": host_of(name)})
+        return with_repeatable_hash(module.StrictRedis)(**options | {"host": host_of(name)})
 
     def session(self, process: Process, name: str) -> RedisSession:
         shared = process.session_data.setdefault(name, {"connections": 0, "scripts": {}})
