@@ -131,7 +131,8 @@ class Position:
         if not self.state.world.budget.partitions:
             return
         seen = set()
-        for action, state in self.recorder.system.successors(self.state, [only] if only else None):
+        selection = [only] if only else None
+        for action, state in self.recorder.system.successors(self.state, selection):
             if action.kind == "cut" and state.world not in seen:
                 # After an earlier partition, two can block the same additional links.
                 if self.state.world.blocked:

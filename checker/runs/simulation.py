@@ -162,7 +162,8 @@ class Simulation:
             starts = with_alternatives(schedule.start, (p.start for p in self._starts))
             return [], f"the system does not start with {starts}"
         # The last line of a model error is the event that fails.
-        for line in schedule.steps[: -1 if schedule.property == MODEL_ERROR else None]:
+        completed = schedule.steps[:-1] if schedule.property == MODEL_ERROR else schedule.steps
+        for line in completed:
             longer = {(p.state, s): p.after(s) for p in runs for s in named_steps(p, line)}
             if not longer:
                 return [*map(self._at, runs)], impossible(runs[0], line)

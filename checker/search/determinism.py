@@ -228,6 +228,7 @@ def place_of(system: System, call: MemoisedCall, args: Sequence[Any]) -> str:
     function = getattr(system.protocol, handler.name if handler else name, None)
     if not (handler or call.handler):
         for fold in system.folds:
-            function = fold.update if fold.name == call.what else function
+            if fold.name == call.what:
+                function = fold.update
     what = "" if function is None or " " not in call.what else f", {call.what},"
     return (place(function) if function else call.what) + what

@@ -195,7 +195,8 @@ class Vocabulary:
     def state(self, cx: Context, cls: type, process: Expr, from_disk: bool = False) -> Record:
         """Return the local state of a process. from_disk: take its durable fields from the disk."""
         fields = self._arbitrary_fields(cls) | {"id": Term(process, Id)}
-        for name, symbol in (self.memory[cls] | (self.disk[cls] if from_disk else {})).items():
+        field_symbols = self.memory[cls] | (self.disk[cls] if from_disk else {})
+        for name, symbol in field_symbols.items():
             if symbol.result is not None:
                 fields[name] = symbol.result.read(symbol(process))
             else:
