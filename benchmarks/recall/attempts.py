@@ -69,10 +69,10 @@ def without_fault(trace: Trace, control: Model, library: str = "") -> str:
         return "persists"
     if outcome.why.startswith("the model has changed"):
         raise ValueError(f"cannot replay {trace.property} without the fault: {outcome.why}")
-    if replayed and len(replayed.steps) > schedule.length:
-        return "passes"
     if resembles_known_bug(library, trace.property, dump(trace)):
         return "may be a known bug"
+    if replayed and len(replayed.steps) > schedule.length:
+        return "passes"
     return "diverges"
 
 

@@ -1,7 +1,7 @@
 """Recognises traces that may show a bug of an unmodified library (docs/authors/libraries.md).
 
-A fault can change a message of such a trace. Its replay without the fault then diverges, although
-the fault did not cause the violation.
+A fault can change a message of such a trace, or shorten the way to the bug. The replay without the
+fault then shows no violation, although the fault is not its cause.
 """
 
 import re

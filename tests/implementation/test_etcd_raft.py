@@ -6,8 +6,10 @@ from functools import cache
 
 import pytest
 
+from benchmarks.recall.drivers import build
+from benchmarks.recall.faults import VARIABLE, read_faults
 from tests.support.places import ROOT
-from tests.support.toolchains import require, run
+from tests.support.toolchains import ENVIRONMENT, require, run
 
 pytestmark = pytest.mark.slow
 STORE = ROOT / "examples/implementations/etcd_raft/store"
@@ -35,6 +37,24 @@ def splitbrain(folder, words, *more):
     return json.loads(run([*MAIN, *words.split(), *more, "--json"], folder).stdout)
 
 
+def test_a_hunt_finds_a_reverted_fix(tmp_path, monkeypatch):
+    """Before the library's commit bd3c759, a leader could leave a joint configuration twice."""
+    require(["go", "mod", "download"], STORE)
+    # The suite's own cache folder would make Go compile its standard library again.
+    with monkeypatch.context() as context:
+        context.delenv("XDG_CACHE_HOME", raising=False)
+        folder = build("etcd", read_faults("tuning"), ROOT, tmp_path)
+    monkeypatch.setitem(ENVIRONMENT, VARIABLE, "leaves-joint-twice")
+    options = "--walks 100 --set joint=true --property no_panic --out bug.trace"
+    found = splitbrain(folder, f"check membership.py {HUNT} {options}")
+    assert found["exit_code"] == 12
+    assert "can't leave a non-joint config" in (folder / "bug.trace").read_text()
+    replay = "replay --model membership.py bug.trace"
+    assert splitbrain(folder, replay)["replays"]
+    monkeypatch.delitem(ENVIRONMENT, VARIABLE)
+    assert not splitbrain(folder, replay)["replays"]
+
+
 @pytest.mark.parametrize(
     ("version", "options", "code"),
     [
@@ -56,6 +76,7 @@ def test_a_bug_is_found_and_replays(release, tmp_path, version, options, code):
     [
         ("../etcd_raft.py", {"propose"}),
         ("etcd_store.py --set pre_vote=true", {"get", "retry", "compact", "transfer"}),
+        ("etcd_store.py --set late_flush=true --set late_apply=true", {"flush", "apply"}),
         ("membership.py --set least_voters=2", {"add", "remove", "demote"}),
     ],
 )

@@ -107,7 +107,7 @@ def test_pysyncobj_is_stuck_without_the_checker(release, size, committed):
 
 def test_pysyncobj_recovers_with_one_batch(release):
     hunt = "--search hunt --workers 1 --walks 50 --time-limit 3600 --property recovers"
-    found = check("syncobj.py", hunt, release("0.3.17"))
+    found = check("syncobj.py", f"{hunt} --set batch=65536", release("0.3.17"))
     assert (found["exit_code"], found["tallies"]["recovered"]) == (20, 50)
 
 

@@ -66,7 +66,7 @@ class Hashicorp(Subprocess):
         voters=lambda view: [view.voters],
         learners=lambda view: view.learners,
     )
-    # The other properties of Raft assume fixed members or a durable state machine.
+    # The remaining property of Raft assumes a durable state machine.
     properties = (
         election.election_safety,
         election.terms_never_fall,
@@ -74,6 +74,7 @@ class Hashicorp(Subprocess):
         replication.log_matching,
         replication.leader_completeness,
         replication.state_machine_safety,
+        replication.committed_entries_are_durable,
     )
 
     def is_voter(self, target):

@@ -9,8 +9,6 @@ import raft_rs
 
 from splitbrain import Id, bound, request, timeout
 from splitbrain.properties.objects import KeyValue
-from splitbrain.properties.replication import committed_entries_are_durable
-from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
 
 
@@ -34,8 +32,6 @@ class Store(raft_rs.RaftRs):
     has_clients: bool = True
 
     view_class = MemberView
-    # That property needs a majority of all nodes, whatever the membership.
-    properties = tuple(each for each in RAFT if each is not committed_entries_are_durable)
     clients = KeyValue()
     recovery = attrs.evolve(
         raft_rs.RaftRs.recovery,

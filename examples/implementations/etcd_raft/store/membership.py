@@ -8,8 +8,6 @@ import attrs
 from etcd_store import EtcdStore
 
 from splitbrain import Id, bound, option, timeout
-from splitbrain.properties.replication import committed_entries_are_durable
-from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
 
 
@@ -43,8 +41,6 @@ class EtcdMembership(EtcdStore):
     steps_down: bool = True
 
     view_class = MemberView
-    # That property counts a majority of all nodes.
-    properties = tuple(p for p in RAFT if p is not committed_entries_are_durable)
     recovery = attrs.evolve(
         EtcdStore.recovery,
         voters=lambda view: [view.voters, view.outgoing],
