@@ -45,7 +45,8 @@ def test_a_hunt_finds_a_reverted_fix(tmp_path, monkeypatch):
         context.delenv("XDG_CACHE_HOME", raising=False)
         folder = build("etcd", read_faults("tuning"), ROOT, tmp_path)
     monkeypatch.setitem(ENVIRONMENT, VARIABLE, "leaves-joint-twice")
-    options = "--walks 100 --set joint=true --property no_panic --out bug.trace"
+    scope = "--set joint=true --nodes 3 --crashes 0 --drops 0 --requests 2 --depth 80"
+    options = f"{scope} --walks 100 --property no_panic --out bug.trace"
     found = splitbrain(folder, f"check membership.py {HUNT} {options}")
     assert found["exit_code"] == 12
     assert "can't leave a non-joint config" in (folder / "bug.trace").read_text()
