@@ -12,6 +12,8 @@ KNOWN_BUGS = {
     "etcd": [("recovers", _LEADER_LEAVES)],
     "raft-rs": [(".*", r" n\d+ request_snapshot\b")],
     "hashicorp": [
+        # With RestoreCommittedLogs, a restart loses the membership.
+        (".*", r"(?s)restores_committed = true.* n\d+ crash"),
         ("election_safety", r"\bheartbeat\("),
         ("recovers", _LEADER_LEAVES),
         ("recovers", r" n\d+ snapshot\b"),

@@ -169,6 +169,11 @@ struct Node {
 
 impl Node {
     fn start(cx: &mut Context, disk: Rc<RefCell<Disk>>) -> Node {
+        // The library panics if a priority rejects a pre-vote in term 0, so its maintainers advise
+        // against that term: https://github.com/tikv/raft-rs/issues/511.
+        if cx.parameters["priorities"] == true && disk.borrow().hard_state.term == 0 {
+            disk.borrow_mut().hard_state.term = 1;
+        }
         let mut store = Store { dirty: disk.borrow().clone() };
         if store.dirty.applied == 0 {
             store.dirty.members = ConfState::from((1..=cx.nodes.len() as u64, []));
