@@ -313,6 +313,7 @@ def hashicorp(starter, tmp_path):
 def test_hashicorp_raft_serves_clients_and_recovers(hashicorp, command):
     build(hashicorp)
     options = "--walks=30", "--set=changes=0", "--set=trailing=10240", "--json"
+    options += ("--set=restores_committed=false",)
     assert command("check", hashicorp / "hashicorp_raft.py", *HUNT, *options) == 20
     tallies = json.loads(command.out)["tallies"]
     assert tallies["answered"] > 30 and tallies["recovered"] > 15
