@@ -102,14 +102,16 @@ def calibrate(
     """Derive the durations that are None. The others are in seconds. Call this inside `sandbox`."""
     solos = [_Trial(program, nodes) for _ in range(nodes)]
     able = [index for index, solo in enumerate(solos) if solo.acquires(index)]
-    lease_ms = max((ms for index in able for ms in solos[index].leases_ms), default=None)
-    origin = "seen by the store"
+    seen_ms = {ms for index in able for ms in solos[index].leases_ms}
+    lease_ms = max(seen_ms, default=None)
+    origin = "seen by the store" if seen_ms else ""
     if lease is not None:
         lease_ms = to_ms(lease)
         origin = "given"
-    elif lease_ms is None:
-        lease_ms = _measured_lease_ms(program, nodes, able)
-        origin = "measured" if lease_ms else ""
+    # With several durations, some belong to other data than the lock.
+    elif len(seen_ms) != 1 and (measured_ms := _measured_lease_ms(program, nodes, able)):
+        lease_ms = measured_ms
+        origin = "measured"
 
     together, longest_sleep_ms = _run_together(program, nodes, lease_ms or NEVER)
     lease_ms = lease_ms or max(MIN_SCALE_MS, together.last_news_ms // nodes)

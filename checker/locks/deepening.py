@@ -17,9 +17,12 @@ from splitbrain.locks.scope import PAUSE_CAVEAT, UNEXPLORED, size_text, timing_t
 from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.properties import Property
+from splitbrain.traces.scope import listed
 
 #: The CPU time in which the bounds rise, after every row has been searched once.
 SECONDS = 10.0
+#: The CPU time in which they rise if a bug is known, which the user should see soon.
+SECONDS_AFTER_BUG = 4.0
 #: Without late starts "holds" is weak. If no bug is known, they are tried up to this total CPU time.
 LATE_START_SECONDS = 50.0
 #: The CPU time of each row at the lowest bounds, without which it has no verdict.
@@ -78,15 +81,22 @@ class _Deepening:
         rows = self._table.rows
         for row in rows.values():
             self._deepen(row, FIRST_LEVEL_SECONDS)
-        rising_deadline = process_time() + SECONDS
+        # A race that needs no fault is the most likely bug, and the cheapest to look for.
+        baseline = rows[FAULTS[0].name]
+        while baseline.fault.name in self._costs and baseline.bounds["races"] == 0:
+            self._deepen(baseline, SECONDS)
+        rising_begun = process_time()
         while self._costs:
             row = rows[min(self._costs, key=self._priority)]
-            del self._costs[row.fault.name]
-            deadline = rising_deadline
-            if row.bounds == self._levels[0] and not any(self._table.graded(Grade.BUG)):
+            deadline = rising_begun + SECONDS
+            if any(self._table.graded(Grade.BUG)):
+                deadline = rising_begun + SECONDS_AFTER_BUG
+            elif row.bounds == self._levels[0]:
                 deadline = max(deadline, self._cpu_begun + LATE_START_SECONDS)
             if self._time_limit is not None or process_time() < deadline:
                 self._deepen(row, deadline - process_time())
+            else:
+                del self._costs[row.fault.name]
         return self._table
 
     def _priority(self, name: str) -> float:
@@ -97,6 +107,7 @@ class _Deepening:
     def _deepen(self, row: Row, cpu_seconds: float) -> None:
         """Search a row at its next level. The user's time limit replaces `cpu_seconds`."""
         start = process_time()
+        self._costs.pop(row.fault.name, None)
         properties = self._open_properties(row)
         if not properties or self._table.is_interrupted:
             return
@@ -159,6 +170,9 @@ class _Deepening:
         elif result.verdict is Verdict.UNDETERMINED:
             if not row.bounds:
                 cell.reason = result.reason
+        elif result.verdict is Verdict.VACUOUS and (idle := self._model.calibration.never_held):
+            reason = f"no run was found in which {listed(idle)} entered node.holding()"
+            row.cells[name] = Cell(Grade.VACUOUS, reason)
         elif cell.grade is not Grade.LIMIT:
             row.cells[name] = Cell(Grade(result.verdict.value), result.reason)
 

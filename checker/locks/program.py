@@ -25,6 +25,7 @@ class Program:
         self.is_async = inspect.iscoroutinefunction(main)
         self.histories = Histories(main, stores)
         self._served = lru_cache(_CACHE_SIZE)(self._execute)
+        self.operation = lru_cache(_CACHE_SIZE)(self._operation)
         self.call_kind = lru_cache(_CACHE_SIZE)(self._call_kind)
         self.data_text = lru_cache(_CACHE_SIZE)(self._data_text)
 
@@ -33,7 +34,7 @@ class Program:
         try:
             return self._served(call.store, data, call.request, now_ms)
         except UnsupportedError as error:
-            raise ModelError(f"{call.site}: the code {error}") from None
+            raise ModelError(f"{call.site.prefix} the code {error}") from None
 
     def _execute(self, name: str, data: Any, request: Any, now_ms: int) -> Served:
         # A store gets its clock and guards from a process without threads. Its random numbers depend
@@ -49,8 +50,10 @@ class Program:
 
     def _call_kind(self, call: Call) -> int:
         """A number that is equal for the calls of one polling loop."""
-        operation = self.stores[call.store].operation(call.request)
-        return stable_hash((call.site.number, call.store, operation))
+        return stable_hash((call.site.number, self.operation(call.store, call.request)))
+
+    def _operation(self, name: str, request: Any) -> int:
+        return stable_hash((name, self.stores[name].operation(request)))
 
     def _data_text(self, name: str, data: Any) -> str:
         return self.stores[name].data_text(data) or "empty"

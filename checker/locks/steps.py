@@ -24,6 +24,10 @@ from splitbrain.locks.world import (
 
 #: More calls without any passage of time count as an endless loop.
 MAX_CALLS_IN_INSTANT = 500
+#: Code may retry without sleeping during an outage. So that time passes, failures are no longer
+#: immediate after this many calls in one instant, and take this long.
+MAX_IMMEDIATE_FAILURES = 30
+FAILURE_MS = 1000
 
 
 class CallFault(Enum):
@@ -126,7 +130,7 @@ class Steps:
         self._take(world, flight)
         remark = "(reads the reply)" if isinstance(flight.reply, bytes) else ""
         flight = self._send(world, flight)
-        if flight.stage is BLOCKED:
+        if flight.reply is None:
             remark = "blocks"
         self._listener.on_call(world, flight, remark)
         self._deliver(world, flight)
@@ -221,7 +225,8 @@ class Steps:
             if contender.holds:
                 self._update_holding(world, contender)
         for flight in tuple(world.flights):
-            if flight.stage is BLOCKED and not world.contenders[flight.sender].holds:
+            is_queued = flight.stage is BLOCKED and flight.reply is None
+            if is_queued and not world.contenders[flight.sender].holds:
                 world.contenders[flight.sender].is_waiting = True
             if self.timeout_ms(flight) <= time_ms:
                 self._time_out(world, flight)
@@ -232,15 +237,18 @@ class Steps:
             return NEVER
         duration_ms = flight.call.timeout_ms
         if flight.stage is BLOCKED:
-            store = self._program.stores[flight.call.store]
-            duration_ms = min(duration_ms, store.block_timeout(flight.call.request)[0])
+            duration_ms = min(duration_ms, self._block_timeout(flight)[0])
         return flight.since_ms + duration_ms
+
+    def _block_timeout(self, flight: Flight) -> tuple[int, Reply]:
+        if flight.reply is not None:
+            return FAILURE_MS, flight.reply
+        return self._program.stores[flight.call.store].block_timeout(flight.call.request)
 
     def _time_out(self, world: World, flight: Flight) -> None:
         reply: Reply = Failure.TIMEOUT
         if flight.stage is BLOCKED:
-            store = self._program.stores[flight.call.store]
-            duration_ms, empty_reply = store.block_timeout(flight.call.request)
+            duration_ms, empty_reply = self._block_timeout(flight)
             if duration_ms < flight.call.timeout_ms:
                 reply = empty_reply
         else:
@@ -259,13 +267,15 @@ class Steps:
         world.calls_in_instant += 1
         if world.calls_in_instant > MAX_CALLS_IN_INSTANT:
             raise ModelError(
-                f"{flight.call.site}: {world.contenders[flight.sender].identity.name} repeats"
+                f"{flight.call.site.prefix} {world.contenders[flight.sender].identity.name} repeats"
                 f" {self._program.call_text(flight.call)} in an endless loop in which no time"
-                " passes: sleep between attempts, also after an error"
+                " passes: sleep between attempts"
             )
 
     def _send(self, world: World, flight: Flight) -> Flight:
         if reply := self.outage_reply(world, flight):
+            if world.calls_in_instant > MAX_IMMEDIATE_FAILURES:
+                return flight._replace(reply=reply, stage=BLOCKED, since_ms=world.now_ms)
             return flight._replace(reply=reply)
         return self._serve(world, flight)
 
@@ -291,7 +301,7 @@ class Steps:
     def _serve_blocked(self, world: World) -> None:
         """Answer the blocked calls that can now proceed, the oldest first."""
         for flight in world.flights:
-            if flight.stage is not BLOCKED:
+            if flight.stage is not BLOCKED or flight.reply is not None:
                 continue
             data = world.data[flight.call.store]
             if self._program.serve(data, flight.call, world.now_ms).reply is not None:
@@ -320,8 +330,7 @@ class Steps:
         for call in observation.sent:
             world.flights.append(Flight(index, call))
             if not contender.holds and world.now_ms > contender.released_ms:
-                contender.is_waiting = True
-                contender.released_ms = -1
+                self._note_attempt(contender, call)
         for number in observation.abandoned:
             for flight in tuple(world.flights):
                 if flight.sender == index and flight.call.number == number:
@@ -333,6 +342,13 @@ class Steps:
         if observation.has_ended:
             self._stop(world, index, ENDED)
             self._event(world, contender, "exits")
+
+    def _note_attempt(self, contender: Contender, call: Call) -> None:
+        operation = self._program.operation(call.store, call.request)
+        if contender.released_ms < 0 and operation not in contender.acquisition:
+            contender.acquisition += (operation,)
+        if operation in contender.acquisition:
+            contender.is_waiting = True
 
     def _update_holding(self, world: World, contender: Contender) -> None:
         holds = contender.holds_until_ms > world.now_ms

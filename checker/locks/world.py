@@ -36,7 +36,7 @@ class Stage(Enum):
 
     #: It proceeds before time passes, unless its contender is paused.
     READY = auto()
-    #: The store keeps it until it can answer, as with BLPOP.
+    #: The store keeps it until it can answer, as with BLPOP, or an outage delays its failure.
     BLOCKED = auto()
     #: A fault delays the request or the reply.
     SLOW = auto()
@@ -70,9 +70,12 @@ class Contender:
     #: The time of its next timer; NEVER unless it is running.
     timer_ms: int = NEVER
     holds: bool = False
-    #: Whether it has made a call since `released_ms`, and so presumably wants the lock.
+    #: Whether it has tried to get the lock since it last held it.
     is_waiting: bool = False
+    #: The end of its last `holding` block, or -1.
     released_ms: int = -1
+    #: The operations that it used before its first such block. They identify a further attempt.
+    acquisition: tuple[int, ...] = ()
     #: During an outage, the reply to each of its calls.
     outage_reply: Reply | None = None
     #: The start of its pause or outage.

@@ -95,11 +95,14 @@ class _Builder:
 
     def _add_edge(self, before: Path, after: Path) -> None:
         written = self._recorder.action(after.action)
+        fields = _data(written)
+        # The label of an edge is the whole action, which includes that of its outcome.
+        fields.pop("label", None)
         self._graph.add_edge(
             self._number(before),
             self._number(after),
             label=action_text(written, self._recorder.lanes, after.state.world.blocked),
-            **{name: v for name, v in _data(written).items() if v not in (None, (), [], "")},
+            **{name: v for name, v in fields.items() if v not in (None, (), [], "")},
             violates=self._broken(self._steps, after.state, before.state, after.action),
         )
 

@@ -25,6 +25,7 @@ def job(tmp_path, monkeypatch):
     Path("job.py").write_text(EXAMPLE)
 
 
+@pytest.mark.extended
 def test_a_counterexample_is_a_story_that_replays(command):
     Path("job.py").write_text(EXAMPLE.replace('"job"', '"<b>[/x]"'))
     outputs = [f"--out=run.{kind}" for kind in ("trace", "json", "svg", "html", "mmd", "dot")]
@@ -57,13 +58,20 @@ def test_the_example_is_violated(command):
     assert command(*shlex.split(cells["failover"]["command"])[1:]) == 12
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 def test_the_starter_releases_atomically_and_passes(command):
     assert command("new", "redis", "--adapter", "lock") == 2
     assert command("new", "mine", "--adapter", "lock") == 0
     assert command("check", "mine.py", *SMALLEST) == 0
     assert "limit (pause)" in command.out
     assert "holds. No bug for 3 contenders over 26 s" in command.out
+
+
+def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
+    Path("beside_the_lock.py").write_text("SECONDS = 2")
+    Path("job.py").write_text(EXAMPLE.replace("(2)", "(__import__('beside_the_lock').SECONDS)"))
+    assert command("check", "job.py", "--property", "no_error", *SMALLEST) == 0
+    assert command("graph", "job.py", *SMALLEST, "--out", "graph.dot") == 0
 
 
 @pytest.mark.slow

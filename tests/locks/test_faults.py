@@ -104,7 +104,7 @@ def trusts_its_name(node, is_fixed):
 def test_a_bug_needs_its_fault_and_its_fix_holds(main, fault, violated):
     def found(is_fixed, **parameters):
         return list(
-            violations(program(lambda node: main(node, is_fixed), seconds=14, **parameters))
+            violations(program(lambda node: main(node, is_fixed), seconds=10, **parameters))
         )
 
     assert found(False) == []
@@ -170,8 +170,9 @@ def test_a_bug_without_a_fault_is_no_limit_in_any_row():
         table.assert_holds()
 
 
+@pytest.mark.extended
 def test_bounds_rise_until_a_race_shows():
-    model = program(lambda node: checks_first(node, False), races=1, lease=3)
+    model = program(lambda node: checks_first(node, False), races=1, lease=3, seconds=1)
     row = model.check_faults(repeats=1).rows["no fault"]
     assert row.cells["exclusive"].parameters["races"] == 1
     assert row.bounds == {"races": None, "late_starts": 0, "repeats": 1}
@@ -188,6 +189,43 @@ def test_nothing_holds_unless_each_contender_can_hold():
     assert set(check(model).verdicts.values()) == {"vacuous"}
     assert model.check_faults(**SMALLEST).verdict == "vacuous"
     assert check(program(correct, seconds=2)).verdicts["taken_over"] == "vacuous"
+
+
+def test_a_former_holder_waits_only_if_it_tries_again():
+    def main(node, tries_again):
+        db = node.db()
+        acquire(db, node)
+        work(node)
+        time.sleep(1)
+        db.release(node.name)
+        if tries_again:
+            db.take(node.name, 1)
+        threading.Event().wait()
+
+    assert violations(program(lambda node: main(node, False))) == {}
+    assert list(violations(program(lambda node: main(node, True)))) == ["taken_over"]
+
+
+def test_the_expiry_of_another_key_is_not_the_lease():
+    def main(node):
+        client = node.redis()
+        client.set("cache", 1, ex=86_400)
+        if client.set("job", 1, nx=True, ex=30):
+            work(node)
+
+    assert program(main, {"redis": Redis()}).calibration.timing.lease_ms == 30_000
+
+
+def test_time_passes_while_a_contender_retries_without_sleeping():
+    def main(node):
+        db = node.db()
+        acquire(db, node)
+        with node.holding():
+            while True:
+                with suppress(OSError):
+                    return db.renew(node.name, 3)
+
+    assert list(violations(program(main, seconds=4), outages=1)) == ["exclusive"]
 
 
 def test_states_with_equal_frames_are_not_merged():

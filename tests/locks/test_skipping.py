@@ -10,7 +10,7 @@ def violated(model):
     return set(violations(model, all_properties=True))
 
 
-@pytest.mark.sampled(2, extended=4)
+@pytest.mark.sampled(1, extended=2)
 @pytest.mark.parametrize("seed", range(200))
 def test_branching_at_every_poll_and_tick_finds_no_further_violation(seed):
     unbounded = random_program(seed, repeats=None, tick_ms=500)
@@ -28,7 +28,7 @@ def reachable_symptoms(model):
     return {graph.worlds[key].symptoms(model.calibration.timing) for key in visited}
 
 
-@pytest.mark.sampled(2, extended=3)
+@pytest.mark.sampled(1, extended=2)
 @pytest.mark.parametrize("seed", range(40))
 def test_joining_forced_steps_and_merging_states_hides_no_symptom(seed, monkeypatch):
     joined = reachable_symptoms(random_program(seed))

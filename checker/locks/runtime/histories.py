@@ -149,7 +149,7 @@ class Histories:
         calls = (*second.sent, *first.sent)
         site = calls[0].site if calls else self.sites.start
         raise ModelError(
-            f"{site}: {history.identity.name} is not deterministic: after the same inputs it"
+            f"{site.prefix} {history.identity.name} is not deterministic: after the same inputs it"
             f" {self._describe(first)} in one run, and {self._describe(second)} in another. All runs"
             " share global variables and files: create clients, locks and tokens inside main,"
             " and iterate over no set of objects"

@@ -95,7 +95,7 @@ class Process(Isolation):
         self.session_data: dict[str, dict[Any, Any]] = {}
         #: Attributes of classes that have their own value in this process.
         self.overrides: dict[tuple[type, str], Any] = {}
-        self._sites = sites
+        self.sites = sites
         self._strands: list[Strand] = []
         self._thread_count = 0
         self._open_calls: dict[int, OpenCall] = {}
@@ -180,7 +180,7 @@ class Process(Isolation):
             if self._has_exited:
                 return
         raise ModelError(
-            f"{self._sites.of_stack(_suspended_stack(strand), strand.origin)}:"
+            f"{self.sites.of_stack(_suspended_stack(strand), strand.origin).prefix}"
             f" {self.identity.name} is in an endless loop in which no time passes: let it sleep"
         )
 
@@ -248,11 +248,11 @@ class Process(Isolation):
 
     def site(self) -> Site:
         """The place in the checked code that is running."""
-        origin = getattr(getcurrent(), "origin", self._sites.start)
+        origin = getattr(getcurrent(), "origin", self.sites.start)
         loop = asyncio._get_running_loop()
         if loop is not None:
             origin = getattr(asyncio.current_task(loop), "origin", origin)
-        return self._sites.current(origin)
+        return self.sites.current(origin)
 
     def mark_path(self) -> None:
         """Record the current site, to distinguish this step from those at other places."""
@@ -288,7 +288,7 @@ class Process(Isolation):
             except BaseException as error:
                 self.report(error, origin)
 
-        origin = self.site() if isinstance(getcurrent(), Strand) else self._sites.start
+        origin = self.site() if isinstance(getcurrent(), Strand) else self.sites.start
         self._thread_count += 1
         strand = Strand(run, origin, self._thread_count, is_daemon)
         self._strands.append(strand)
@@ -301,7 +301,7 @@ class Process(Isolation):
                 self.report(member, origin)
             return
         stack = reversed(list(walk_tb(error.__traceback__)))
-        site = self._sites.of_stack(stack, origin or self._sites.start)
+        site = self.sites.of_stack(stack, origin or self.sites.start)
         self._uncaught.append(Uncaught(f"{summary(error)} ({site})", isinstance(error, DEFECTS)))
 
     def send(self, call: OpenCall) -> int:
@@ -330,7 +330,7 @@ class Process(Isolation):
     def reject(self, problem: str) -> Exception:
         """Make the current step end in a ModelError. problem: a verb phrase, with its fix."""
         if self.refusal is None:
-            self.refusal = ModelError(f"{self.site()}: {self.identity.name} {problem}")
+            self.refusal = ModelError(f"{self.site().prefix} {self.identity.name} {problem}")
         return self.refusal
 
     def refuse(self, problem: str) -> NoReturn:

@@ -56,8 +56,17 @@ def _import(process: Process, name: str, *args: Any) -> Any:
     """Import without the substitutes. A module outlives the process, and only one run executes it."""
     if name in sys.modules:
         return _real_import(name, *args)
-    with _PATCHES.suspended():
-        return _real_import(name, *args)
+    # As in a script, `main` can import the modules beside its file.
+    folder = process.sites.folder
+    is_added = folder not in sys.path
+    if is_added:
+        sys.path.append(folder)
+    try:
+        with _PATCHES.suspended():
+            return _real_import(name, *args)
+    finally:
+        if is_added:
+            sys.path.remove(folder)
 
 
 def _now(process: Process, cls: type[datetime], tz: tzinfo | None = None) -> datetime:

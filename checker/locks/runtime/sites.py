@@ -4,7 +4,7 @@ import re
 import sys
 from collections.abc import Iterable
 from hashlib import blake2b
-from os.path import basename
+from os.path import abspath, basename, dirname
 from traceback import walk_stack
 from types import CodeType, FrameType
 from typing import NamedTuple
@@ -26,6 +26,13 @@ class Site(NamedTuple):
     #: The innermost line of other code that this line has called, if any.
     library_line: str = ""
 
+    @property
+    def prefix(self) -> str:
+        """The start of an error message."""
+        if self.library_line:
+            return f"{self.user_line}: in {self.library_line},"
+        return f"{self.user_line}:"
+
     def __str__(self) -> str:
         if self.library_line:
             return f"{self.user_line} > {self.library_line}"
@@ -42,6 +49,7 @@ class Sites:
 
     def __init__(self, main: CodeType) -> None:
         self._file = main.co_filename
+        self.folder = dirname(abspath(self._file))
         #: The definition of `main`.
         self.start = Site(0, f"{basename(self._file)}:{main.co_firstlineno}")
         self._known: dict[tuple[int, ...], Site] = {}

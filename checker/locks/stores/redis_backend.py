@@ -64,7 +64,11 @@ class Backend:
         after = [key for key in keys if key.database != request.database]
         after += [key for key in self._keys(request.database) if key.expiry_ms > now_ms]
         reply = encode(self._replies[-1], request.protocol)
-        return Executed(tuple(sorted(after)), reply, frozenset(self._written))
+        written = frozenset(self._written)
+        if commands[0][0] == b"GETEX":
+            # Unlike Redis, fakeredis counts this as a write to a key that does not exist.
+            written &= {key.name for key in keys}
+        return Executed(tuple(sorted(after)), reply, written)
 
     def _load(self, keys: list[Key]) -> None:
         self._written.clear()
