@@ -24,6 +24,7 @@ nav:
   - Check my cluster: operators/check-my-cluster.md
   - Check my algorithm: authors/your-own-model.md
   - Test my library: authors/test-my-library.md
+  - Check my lock: authors/check-my-lock.md
   - For coding agents: skills/splitbrain/SKILL.md
   - Index: contents.md
   - Gallery: gallery.md

@@ -58,15 +58,15 @@ if TYPE_CHECKING:
     from splitbrain.api import check_model as check
     from splitbrain.implementation.objects import Implementation
     from splitbrain.implementation.subprocesses import Subprocess
-    from splitbrain.locks.contenders import Contenders
+    from splitbrain.locks.contenders import Contenders as Contenders
     from splitbrain.runs.simulation import Simulation
 
+# `Contenders` needs an extra, without which `import *` must still work.
 __all__ = [
     "UNLIMITED",
     "AtLeast",
     "Budget",
     "Cluster",
-    "Contenders",
     "Count",
     "DiskDamaged",
     "DiskFailed",

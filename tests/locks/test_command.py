@@ -92,7 +92,7 @@ def test_only_a_fencing_token_protects_the_resource(command, method, code):
 @pytest.mark.sampled(1, rest="slow")
 @pytest.mark.parametrize("module", ["greenlet", "fakeredis", "lupa"])
 def test_a_missing_extra_is_named(module):
-    script = f"import runpy, sys; sys.modules[{module!r}] = None;"
+    script = f"import runpy, sys; sys.modules[{module!r}] = None; from splitbrain import *;"
     script += "runpy.run_module('splitbrain', run_name='__main__')"
     result = subprocess.run([sys.executable, "-c", script, "check", "job.py"], capture_output=True)
     assert b"pip install 'splitbrain[locks]'" in result.stderr
