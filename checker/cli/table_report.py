@@ -10,8 +10,10 @@ from rich.text import Text
 from splitbrain.audit.judgement import Judgement
 from splitbrain.cli.output import counted
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
 from splitbrain.failures.cells import HEADINGS, name_cells, rows
+from splitbrain.failures.fixes import VERIFIED
 from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.table import FailureTable, Finding
@@ -35,6 +37,8 @@ _MAX_PROBLEMS = 3
 _NARROWEST = 40
 #: The labels of the lines that many clusters share.
 _FOOTNOTES = ("n/a", "assumed", "scope", "not covered")
+#: A command in backticks stays on one line, so that it can be copied.
+_WORD_OR_COMMAND = r"(?:`[^`]*`|\S)+"
 
 
 def is_uniform(judgement: Judgement) -> bool:
@@ -67,13 +71,18 @@ class TablePrinter:
     quiet: bool = False
 
     def line(
-        self, *parts: str | tuple[str, str], indent: int = 2, wrap: bool = True, hang: int = 2
+        self,
+        *parts: str | tuple[str, str],
+        indent: int = 2,
+        wrap: bool = True,
+        hang: int = 2,
+        words: str = r"\S+",
     ) -> None:
-        """Print texts or (text, style) pairs, with a hanging indent. No word is broken."""
+        """Print texts or (text, style) pairs, with a hanging indent. No match of `words` is broken."""
         styled = ((part, "") if isinstance(part, str) else part for part in parts)
-        text = Text.assemble(*((printable(words), style) for words, style in styled))
+        text = Text.assemble(*((printable(part), style) for part, style in styled))
         starts = [0]
-        for word in re.finditer(r"\S+", text.plain) if wrap else ():
+        for word in re.finditer(words, text.plain) if wrap else ():
             margin = indent + hang * (len(starts) > 1)
             if word.start() >= hang and margin + word.end() - starts[-1] > self.console.width:
                 starts.append(word.start())
@@ -157,20 +166,42 @@ class TablePrinter:
             self.line(table.answer)
         errors = [finding for finding in table.findings if finding.diagnostic.severity == "error"]
         for finding in errors:
-            self.diagnostic(finding.diagnostic, with_fix=not (table.fix and finding.cells))
+            has_own_fix = not (table.fix and finding.cells)
+            self.diagnostic(finding.diagnostic, with_fix=has_own_fix)
+            if has_own_fix:
+                self._procedures(finding.procedures, stated)
         if table.fix:
             left = name_cells(table.fix.remaining)
             rest = f" Still possible, but no longer an error: {left}." if left else ""
             self.line(("verified fix: ", "bold green"), table.fix.text + rest)
+            self.line((VERIFIED, "dim"), indent=4, hang=0)
+            self._procedures(table.fix.procedures, stated)
         for finding in table.findings:
             if finding.diagnostic.severity != "error":
                 self.diagnostic(finding.diagnostic)
+                self._procedures(finding.procedures, stated)
         for label, text in table.remarks():
             if not (uniform or (self.quiet and label in _FOOTNOTES)):
                 self._remark(label, text, stated)
         for cell in table.cells if self.verbose else ():
             if cell.job:
                 self.line(f"{cell.scenario}, {cell.question}: {cell.job.command}", wrap=False)
+
+    def _procedures(self, procedures: Sequence[Procedure], stated: set[str]) -> None:
+        """Print the steps for a running cluster. A repeated procedure gets only its summary."""
+        for procedure in procedures:
+            summary, *details = procedure.lines()
+            key = summary + procedure.warning
+            if key in stated:
+                first_sentence = summary.partition(". ")[0].rstrip(".")
+                self.line(f"{first_sentence} (see above).", indent=4)
+                continue
+            stated.add(key)
+            self.line(summary, indent=4)
+            if procedure.warning:
+                self.line((details.pop(0), "yellow"), indent=6)
+            for step in details:
+                self.line(step, indent=6, hang=3, words=_WORD_OR_COMMAND)
 
     def diagnostic(self, diagnostic: Diagnostic, with_fix: bool = True) -> None:
         """Print severity, rule id, location, message and fix."""

@@ -19,6 +19,7 @@ from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.settings import Guess, Platform
 from splitbrain.errors import UsageError
 from splitbrain.failures.preparation import Prepared, parse_option, prepare_within
+from splitbrain.failures.table import Finding
 from splitbrain.host.ospath import Path
 
 
@@ -107,10 +108,13 @@ def with_accepted_findings(settings: Settings, judgement: Judgement) -> Judgemen
             return finding
         return evolve(finding, severity="note", fix=f"Accepted: {reasons[finding.rule]}")
 
-    tables = (
-        evolve(t, findings=tuple(evolve(f, diagnostic=noted(f.diagnostic)) for f in t.findings))
-        for t in judgement.tables
-    )
+    def without_advice(finding: Finding) -> Finding:
+        diagnostic = noted(finding.diagnostic)
+        if diagnostic is finding.diagnostic:
+            return finding
+        return evolve(finding, diagnostic=diagnostic, procedures=())
+
+    tables = (evolve(t, findings=tuple(map(without_advice, t.findings))) for t in judgement.tables)
     errors = dict.fromkeys(finding.rule for finding in findings if finding.severity == "error")
     # A guess that is not accepted would keep the other cells from holding.
     whole = errors.keys() <= reasons.keys() and (

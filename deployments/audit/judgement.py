@@ -14,6 +14,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.health import Health
 from splitbrain.configuration.settings import with_id
 from splitbrain.failures.cells import headline
+from splitbrain.failures.fixes import VERIFIED
 from splitbrain.failures.table import FailureTable, Finding
 
 NO_VERDICT = "no verdict"
@@ -145,8 +146,11 @@ class Judgement:
         for table in self.tables:
             for finding in table.findings:
                 if table.fix and finding.cells and finding.diagnostic.severity == "error":
-                    fix = f"Verified fix: {table.fix.text}"
-                    finding = evolve(finding, diagnostic=evolve(finding.diagnostic, fix=fix))
+                    fix = f"Verified fix: {table.fix.text} {VERIFIED}"
+                    diagnostic = evolve(finding.diagnostic, fix=fix)
+                    finding = evolve(
+                        finding, diagnostic=diagnostic, procedures=table.fix.procedures
+                    )
                 findings.append(finding)
         findings += map(Finding, self.diagnostics)
         return sorted(findings, key=lambda finding: finding.diagnostic.severity != "error")

@@ -21,8 +21,12 @@ def to_junit(audit: Audit) -> str:
 def _case(judgement: Judgement) -> Case:
     place, accepted = judgement.place, judgement.accepted
     skipped = accepted or (judgement.verdict == NO_VERDICT and not judgement.required)
-    findings = (finding.diagnostic for finding in judgement.findings)
-    lines = (*(f"{d.severity}[{d.rule}] {d}" for d in findings), *judgement.remarks)
+    lines = []
+    for finding in judgement.findings:
+        diagnostic = finding.diagnostic
+        lines.append(f"{diagnostic.severity}[{diagnostic.rule}] {diagnostic}")
+        lines.extend(finding.instructions)
+    lines.extend(judgement.remarks)
     return Case(
         classname=place.file,
         name=judgement.title or place.file,

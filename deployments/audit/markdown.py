@@ -43,8 +43,13 @@ def _details(judgement: Judgement) -> Iterator[str]:
         yield from _table((_text(table.check.spec.subject) or "scenario", *HEADINGS), cells)
     if judgement.tables and judgement.answer:
         yield f"- result: {_text(judgement.answer)}"
-    for diagnostic in (finding.diagnostic for finding in judgement.findings):
+    for finding in judgement.findings:
+        diagnostic = finding.diagnostic
         yield f"- {diagnostic.severity} `{diagnostic.rule}` {_text(str(diagnostic))}"
+        for procedure in finding.procedures:
+            summary, *details = map(_with_commands, procedure.lines())
+            yield f"  - {summary}"
+            yield from (f"    {line}" for line in details)
     for table in judgement.tables:
         yield from (f"- {label}: {_text(text)}" for label, text in table.remarks())
     yield from (f"- {_text(remark)}" for remark in judgement.remarks)
@@ -57,5 +62,16 @@ def _table(headings: tuple[str, ...], body: Iterable[Iterable[str]]) -> list[str
     return [*(f"| {' | '.join(row)} |" for row in (headings, ["---"] * len(headings), *body)), ""]
 
 
+def _with_commands(line: str) -> str:
+    """Escape a line of a procedure, but keep its commands as code."""
+    parts = re.split(r"(`[^`\n]+`)", printable(line))
+    parts[::2] = map(_escaped, parts[::2])
+    return "".join(parts)
+
+
+def _escaped(text: str) -> str:
+    return _MARKUP.sub(lambda match: f"&#{ord(match[0])};", text)
+
+
 def _text(text: str) -> str:
-    return _MARKUP.sub(lambda match: f"&#{ord(match[0])};", " ".join(printable(text).split()))
+    return _escaped(" ".join(printable(text).split()))

@@ -4,6 +4,9 @@ from typing import Any
 
 from splitbrain.audit.judgement import Audit, Judgement
 from splitbrain.configuration.diagnostics import Place
+from splitbrain.configuration.procedures import Procedure
+from splitbrain.failures.fixes import VERIFIED, VerifiedFix
+from splitbrain.failures.table import Finding
 
 
 def to_plain(audit: Audit) -> dict[str, Any]:
@@ -87,17 +90,38 @@ def table_data(judgement: Judgement) -> dict[str, Any]:
             for table in tables
             for cell in table.cells
         ],
-        "findings": [
-            {
-                "rule": diagnostic.rule,
-                "severity": diagnostic.severity,
-                **_line(diagnostic.location),
-                "message": diagnostic.message,
-                "fix": diagnostic.fix,
-            }
-            for diagnostic in (finding.diagnostic for finding in judgement.findings)
-        ],
-        "verified_fixes": [{"text": t.fix.text, "set": t.fix.changes} for t in tables if t.fix],
+        "findings": [_finding(finding) for finding in judgement.findings],
+        "verified_fixes": [_verified_fix(table.fix) for table in tables if table.fix],
+    }
+
+
+def _finding(finding: Finding) -> dict[str, Any]:
+    diagnostic = finding.diagnostic
+    return {
+        "rule": diagnostic.rule,
+        "severity": diagnostic.severity,
+        **_line(diagnostic.location),
+        "message": diagnostic.message,
+        "fix": diagnostic.fix,
+        "procedures": [_procedure(procedure) for procedure in finding.procedures],
+    }
+
+
+def _verified_fix(fix: VerifiedFix) -> dict[str, Any]:
+    return {
+        "text": fix.text,
+        "set": fix.changes,
+        "verified": VERIFIED,
+        "procedures": [_procedure(procedure) for procedure in fix.procedures],
+    }
+
+
+def _procedure(procedure: Procedure) -> dict[str, Any]:
+    return {
+        "effect": str(procedure.effect),
+        "summary": procedure.summary,
+        "warning": procedure.warning or None,
+        "steps": list(procedure.steps),
     }
 
 

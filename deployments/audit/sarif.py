@@ -9,6 +9,8 @@ from pathlib import PurePath
 from typing import Any
 from urllib.parse import quote
 
+from attrs import evolve
+
 from splitbrain.audit.judgement import NO_VERDICT, Audit, Judgement
 from splitbrain.audit.rules import RULES
 from splitbrain.configuration.diagnostics import Diagnostic, Place
@@ -52,7 +54,9 @@ def _diagnostics(judgement: Judgement) -> Iterator[Diagnostic]:
     if judgement.verdict in ("undetermined", "vacuous"):
         message = judgement.answer or judgement.headline
         yield Diagnostic(f"cluster/{judgement.verdict}", "error", judgement.place, message)
-    yield from (finding.diagnostic for finding in judgement.findings)
+    for finding in judgement.findings:
+        fix = "\n".join((finding.diagnostic.fix, *finding.instructions))
+        yield evolve(finding.diagnostic, fix=fix)
 
 
 def _result(judgement: Judgement, diagnostic: Diagnostic, index: int) -> dict[str, Any]:

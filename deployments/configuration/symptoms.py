@@ -21,7 +21,7 @@ from splitbrain.traces.characters import printable
 SEVERAL_LEADERS, DISAGREEMENT = "health/several-leaders", "health/members-disagree"
 TERMS_DIFFER, BEHIND = "health/terms-differ", "health/replica-behind"
 STALLED = "health/stalled"
-STOP_WRITES = "Stop the clients, back up each side, and rejoin one side to the other."
+STOP_WRITES = "Stop the clients, back up each side, and rejoin one, which discards its writes."
 _FAILED = (Role.FAILED_LEADER, Role.FAILED)
 _MAX_NAMES = 5
 

@@ -20,6 +20,7 @@ from splitbrain.configuration.formats.registry import Parser
 from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.health import Health
 from splitbrain.configuration.images import ImageSpec, split_reference
+from splitbrain.configuration.procedures import Runbook
 from splitbrain.configuration.process import Files, Process, Storage
 from splitbrain.configuration.scanning import contains
 from splitbrain.configuration.scenarios import NotSearched, Search, Violation
@@ -87,6 +88,8 @@ class Fix:
     """A candidate fix. It is verified by checking the cluster again with `changes` as `--set`.
 
     text: the edit as an imperative without a full stop, such as "set forceSync=yes".
+
+    `SystemSpec.runbook` declares how each of the changes takes effect on a running cluster.
     """
 
     changes: Values
@@ -184,6 +187,8 @@ class SystemSpec:
     )
     #: The rule ids of its diagnostics, each with a one-sentence description.
     rules: Mapping[str, str] = field(factory=dict)
+    #: Returns the procedures that apply its fixes to a running cluster.
+    runbook: Callable[[], Runbook] = Runbook
 
     #: Glob patterns for the names of its settings files; the usual name first.
     files: tuple[str, ...]

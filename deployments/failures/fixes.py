@@ -6,6 +6,7 @@ from typing import Any
 
 from attrs import evolve, frozen
 
+from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.system import Fix
 from splitbrain.failures.cells import STATUSES, Cell, name_cells, verdict_of
 from splitbrain.failures.evaluation import Evaluation, Evaluator
@@ -13,6 +14,8 @@ from splitbrain.failures.preparation import changed_checks, degraded_checks
 from splitbrain.search.monitor import Verdict
 
 MAX_ATTEMPTS = 24
+#: The meaning of "verified", which every report states beside the fix.
+VERIFIED = "Verified on the model with the change in effect; the transition was not searched."
 
 
 @frozen
@@ -24,6 +27,8 @@ class VerifiedFix:
     condition: str = ""
     #: The violated cells that become a known limit or a warning, instead of holding.
     remaining: tuple[Cell, ...] = ()
+    #: The steps that apply the edits to a running cluster.
+    procedures: tuple[Procedure, ...] = ()
 
     @property
     def changes(self) -> dict[str, Any]:
@@ -62,7 +67,8 @@ def find_fix(evaluator: Evaluator, before: Evaluation) -> VerifiedFix | None:
         condition = f"if {' and '.join(assumed)}, " if assumed else ""
         condition = "once the cluster has recovered, " * bool(check.spec.health.doubts) + condition
         remaining = (c for c in after if c.severity and not ranks[c.scenario, c.question])
-        return VerifiedFix(edits, tuple(cost), condition, tuple(remaining))
+        procedures = check.target.system.runbook().for_changes(check.spec.model, _changes(edits))
+        return VerifiedFix(edits, tuple(cost), condition, tuple(remaining), procedures)
     return None
 
 

@@ -15,6 +15,7 @@ from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnos
 from splitbrain.configuration.health import Health, census, facts_of, observations_of, outages
 from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.observations import Down, Member, Unread
+from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.checking import with_findings
 from splitbrain.configuration.rules.validation import blockers, unknown_names
 from splitbrain.configuration.schema import Value
@@ -73,6 +74,12 @@ class Check:
     def values(self) -> dict[str, Any]:
         """The parameters and facts that the files and options determine."""
         return {name: parameter.value for name, parameter in self.spec.parameters.items()}
+
+    def procedures(self, finding: Diagnostic) -> tuple[Procedure, ...]:
+        """Return the steps that apply a finding's advice to a running cluster."""
+        if not finding.fix or finding.severity not in ("error", "warning"):
+            return ()
+        return self.target.system.runbook().for_rule(self.spec.model, finding.rule)
 
     def cases(self) -> Iterator[dict[str, Any]]:
         """Yield all parameters and facts for each combination of the unspecified ones."""

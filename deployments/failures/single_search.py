@@ -37,7 +37,8 @@ def configuration_of(check: Check) -> Configuration:
             {},
             unmodelled=unmodelled(target.cluster, target.system.schema),
             warnings=tuple(
-                map(str, (*spec.health.notices, *spec.health.losses, *spec.diagnostics))
+                _with_steps(check, finding)
+                for finding in (*spec.health.notices, *spec.health.losses, *spec.diagnostics)
             ),
             hosts=spec.hosts,
             place=spec.place,
@@ -58,7 +59,12 @@ def reason_for(check: Check, result: CaseResult) -> str:
         return result.reason(configuration_of(check))
     values = check.complete({**check.values, **result.case.values})
     trace = record(result.report, result.report.decisive[0])
-    return str(explain(check, values, trace))
+    return _with_steps(check, explain(check, values, trace))
+
+
+def _with_steps(check: Check, finding: Diagnostic) -> str:
+    lines = (line for procedure in check.procedures(finding) for line in procedure.lines())
+    return " ".join((str(finding), *lines))
 
 
 def default_check(check: Check, request: SearchRequest) -> FailureTable:

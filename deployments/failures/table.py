@@ -7,6 +7,7 @@ from attrs import evolve, field, frozen
 from splitbrain.checks.check import EXIT, STUCK
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.spelling import Spelling
 from splitbrain.configuration.scenarios import QUESTIONS, ROLLING_RESTART
 from splitbrain.failures.cells import STATUSES, Cell, name_positions, verdict_of, worst_cell
@@ -28,6 +29,13 @@ class Finding:
     cells: tuple[Cell, ...] = ()
     trace: Trace | None = None
     hosts: Mapping[str, str] = field(factory=dict)
+    #: The steps that apply its fix to a running cluster.
+    procedures: tuple[Procedure, ...] = ()
+
+    @property
+    def instructions(self) -> list[str]:
+        """The lines of all its procedures."""
+        return [line for procedure in self.procedures for line in procedure.lines()]
 
     @property
     def lane_names(self) -> Mapping[str, str]:
@@ -80,7 +88,7 @@ class FailureTable:
 
 def build_table(evaluator: Evaluator) -> FailureTable:
     """Return the table of a check. If its input rests on a guess, nothing in it holds."""
-    table = _spelt(_searched(evaluator))
+    table = _with_procedures(_spelt(_searched(evaluator)))
     if not (reason := evaluator.check.target.cluster.doubt):
         return table
     cases = tuple(evolve(case, cells=_withdrawn(case.cells, reason)) for case in table.cases)
@@ -89,6 +97,20 @@ def build_table(evaluator: Evaluator) -> FailureTable:
         return table
     answer = "; ".join(filter(None, (table.answer, reason)))
     return evolve(table, verdict=Verdict.UNDETERMINED, answer=answer)
+
+
+def _with_procedures(table: FailureTable) -> FailureTable:
+    findings = (evolve(f, procedures=table.check.procedures(f.diagnostic)) for f in table.findings)
+    return evolve(table, findings=tuple(findings))
+
+
+def _stored_values(check: Check) -> Iterator[str]:
+    """Yield the assumption that the servers use the values in their files, if there are files."""
+    assumption = check.target.system.runbook().stored.get(check.spec.model)
+    cluster = check.target.cluster
+    output_files = {reply.place.file for reply in cluster.replies}
+    if assumption and any(node.place.file not in output_files for node in cluster.nodes):
+        yield assumption
 
 
 def _spelt(table: FailureTable) -> FailureTable:
@@ -142,7 +164,7 @@ def _searched(evaluator: Evaluator) -> FailureTable:
         tuple(_merged_cells(choices, cases)),
         tuple(findings),
         fix,
-        tuple(dict.fromkeys(assumed)),
+        tuple(dict.fromkeys((*assumed, *_stored_values(check)))),
         cases,
     )
 

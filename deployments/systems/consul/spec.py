@@ -1,5 +1,8 @@
 """Consul as a system: its inputs, its model and its failure table."""
 
+from functools import partial
+
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
 from splitbrain.models.systems.consul import (
@@ -61,6 +64,7 @@ SYSTEM = SystemSpec(
     findings=network.findings,
     grouping=grouping,
     membership=membership,
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=("consul.hcl", "*.hcl", "*.tf"),
     recognise=files.recognise,

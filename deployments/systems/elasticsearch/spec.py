@@ -8,6 +8,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import InputError
 from splitbrain.configuration.health import facts_of
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.schema import derived
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec, Values
 from splitbrain.configuration.vocabulary import Part, Vocabulary
@@ -172,6 +173,7 @@ SYSTEM = SystemSpec(
     references=packages,
     findings=findings,
     distribution=DISTRIBUTION,
+    runbook=partial(read_runbook, __package__),
     rules={f"elasticsearch/{rule}": text for rule, text in RULES.items()},
     files=("elasticsearch.yml", "opensearch.yml", "elasticsearch.yaml"),
     recognise=recognise,

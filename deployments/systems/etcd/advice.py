@@ -52,8 +52,8 @@ _EDITS: dict[str, tuple[object, str]] = {
     "ephemeral": ("false", "put every member's data directory on a persistent volume"),
     "remove_on_stop": (False, _NO_HOOK),
     "atomic_apply": (True, "upgrade to etcd 3.5.3 or later"),
-    "initial_cluster": ("", "bootstrap all members again, each listing all in initial-cluster"),
-    "tokens": ("", "bootstrap all members again with the same token and peer URLs"),
+    "initial_cluster": ("", "run all members, each listing all in initial-cluster"),
+    "tokens": ("", "give all members the same token and peer URLs"),
 }
 
 

@@ -1,5 +1,8 @@
 """etcd as a system."""
 
+from functools import partial
+
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
 from splitbrain.models.systems.etcd import (
@@ -53,6 +56,7 @@ SYSTEM = SystemSpec(
     r"|(?:(?<=[\"']-initial)|(?<=[\"']--initial))-cluster[\"'],\s*\w)",
     membership=membership,
     grouping=grouping,
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=(
         "etcd.conf.yml",

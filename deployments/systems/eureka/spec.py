@@ -1,5 +1,8 @@
 """Eureka as a system."""
 
+from functools import partial
+
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES, STORAGE
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
@@ -27,6 +30,7 @@ SYSTEM = SystemSpec(
     membership=membership,
     cluster_hint=r"eureka[-_]?(?:server|cluster|peer)(?![-_]?(?:ur[il]|host|port))|(?:image|chart).*eureka",
     member_sign=r"peer-?eureka-?nodes-?update|enable-?self-?preservation[\"'\]]* *[:=]",
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=(
         "application.yml",

@@ -41,6 +41,10 @@ RULES = {
     "kraft/no-pre-vote": "A controller that loses contact with the leader can depose it.",
 }
 _MINIMUM, _UNCLEAN = "min_insync_replicas", "unclean_leader_election_enable"
+#: The obvious remedy, a lower minimum, would trade the outage for lost records.
+_ADVICE = {
+    "kafka/min-isr-too-high": f"Use 3 replicas and {MIN_ISR}=2; with 1, records can be lost."
+}
 #: A rule, the parameter that locates it, and the message.
 _Cause = tuple[str, str, str]
 
@@ -65,7 +69,9 @@ def explain_quorum(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
 
 
 def _first(spec: CheckSpec, causes: Iterator[_Cause]) -> Diagnostic | None:
-    return next((Diagnostic(r, "error", spec.location(p), text) for r, p, text in causes), None)
+    for rule, parameter, message in causes:
+        return Diagnostic(rule, "error", spec.location(parameter), message, _ADVICE.get(rule, ""))
+    return None
 
 
 def _unset(spec: CheckSpec, parameter: str) -> str:

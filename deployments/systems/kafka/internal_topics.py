@@ -28,7 +28,7 @@ def internal_topics(cluster: Topology, single: bool = False) -> Iterator[Diagnos
                 yield Diagnostic("kafka/too-few-brokers", "warning", place, message, fix)
             elif 0 < factor < minimum and cluster.releases.oldest < (3, 7):
                 message = f"{isr_text} and {text}, so {users} cannot commit before Kafka 3.7"
-                yield _finding(place, message, "Keep the minimum below the replication factor.")
+                yield _finding(place, message, "Use 3 replicas and a minimum of 2.")
             elif factor == 1 and not single:
                 yield _finding(place, f"{text}, so one failed broker stops {users}", "Use 3.")
             elif 1 < factor <= minimum:

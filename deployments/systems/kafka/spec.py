@@ -1,9 +1,11 @@
 """Kafka as a system: a cluster gives checks for its topics and for its controller quorum."""
 
 import re
+from functools import partial
 
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec, Values
 from splitbrain.configuration.vocabulary import Part, Vocabulary
@@ -142,6 +144,7 @@ SYSTEM = SystemSpec(
     membership=membership,
     grouping=references.grouping,
     references=references.references,
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=(
         "server.properties",

@@ -76,5 +76,5 @@ def generated_names(cluster: Topology) -> Iterator[Diagnostic]:
                     "broker.id is generated, so a new container gets another id, and the partitions"
                     " of the old one have no leader"
                 )
-                fix = "Give each broker a fixed id."
+                fix = "Give each broker a fixed id, within reserved.broker.max.id."
                 yield Diagnostic("kafka/generated-id", "warning", node.place, message, fix)

@@ -1,5 +1,8 @@
 """MongoDB as a system."""
 
+from functools import partial
+
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
@@ -51,6 +54,7 @@ SYSTEM = SystemSpec(
     is_cluster=is_cluster,
     membership=membership,
     grouping=grouping,
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=("mongod.conf", "*.js"),
     recognise=settings.recognise,

@@ -1,10 +1,13 @@
 """Redis and Valkey, with Sentinel or as a Redis Cluster."""
 
+from functools import partial
+
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.health import facts_of, outages
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES
 from splitbrain.configuration.system import CheckSpec, ModelSpec, SystemSpec, Values
 from splitbrain.configuration.vocabulary import Vocabulary
@@ -134,6 +137,7 @@ SYSTEM = SystemSpec(
     membership=roles.membership,
     grouping=grouping,
     variables=r"(?:REDIS_)?SENTINEL_QUORUM",
+    runbook=partial(read_runbook, __package__),
     rules=RULES,
     files=("redis.conf", "*.conf"),
     recognise=roles.recognise,

@@ -158,6 +158,7 @@ def _records(records: Sequence[Record]) -> Iterator[Fact]:
             if text_of(record, "role-reported") == "slave":
                 problem = f"the master of {name} is a replica (role-reported)"
                 fix = "Promote the instance with the newest data, and let the sentinels monitor it."
+                fix += " Back up the others first: they discard their own keys."
                 yield Outage(place, Cause.NO_LEADER, problem, fix, name)
             elif problem:
                 yield Outage(place, Cause.NO_LEADER, _master_down(name), _RESTART, name)
@@ -191,7 +192,10 @@ def _slots(source: Source, members: Sequence[Setting]) -> Iterator[Fact]:
         if ranges and not {"fail", "fail?", "noaddr"}.isdisjoint(flags.split(",")):
             problem = f"the master {address.partition('@')[0]} has failed, and still has its slots"
             yield Outage(member.place, Cause.OFFLINE, problem, _RESTART)
-    fix = "Give them a working master, as with `redis-cli --cluster fix`."
+    fix = (
+        "Restart their master with its data. If that is gone, `redis-cli --cluster fix` assigns"
+        " the slots again, without their keys."
+    )
     if 0 < served < SLOTS:
         yield Outage(members[0].place, Cause.OFFLINE, f"{SLOTS - served} slots have no master", fix)
     if (at := source.text.find(f"[ERR] Not all {SLOTS} slots are covered")) >= 0:

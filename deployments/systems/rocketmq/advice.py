@@ -32,7 +32,9 @@ RULES = {
     "rocketmq/ignored-value": "RocketMQ cannot parse a value and silently uses the default.",
 }
 _EDITS = {
-    "masters": "make all brokers but one slaves",
+    "masters": "make all brokers but one slaves, each with its own brokerId above 0",
+    "broker_role": "set brokerRole={} on the master",
+    "in_sync_replicas": "on 5.x set inSyncReplicas={} (4.x has no such setting)",
     "nodes": "run {} brokers in the group",
     "version": "upgrade to {} or later",
     "ephemeral": "put the store on a persistent volume",

@@ -2,11 +2,13 @@
 
 import re
 from collections.abc import Sequence
+from functools import partial
 
 from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import InputError
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.rules.causes import PROBES
 from splitbrain.configuration.settings import require_variables
 from splitbrain.configuration.sources import Source
@@ -150,6 +152,7 @@ SYSTEM: SystemSpec = SystemSpec(
         **dict.fromkeys(PROBES, "no common probe needs a quorum"),
     },
     membership=membership,
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=(
         "broker.conf",

@@ -1,5 +1,8 @@
 """ZooKeeper as a system."""
 
+from functools import partial
+
+from splitbrain.configuration.procedures import read_runbook
 from splitbrain.configuration.system import ModelSpec, SystemSpec
 from splitbrain.configuration.vocabulary import Vocabulary
 from splitbrain.models.systems import confluent_platform
@@ -40,6 +43,7 @@ SYSTEM = SystemSpec(
     membership=membership,
     grouping=clients.grouping,
     references=clients.references,
+    runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=("zoo.cfg", "zoo*.cfg", "zookeeper*.properties", "*.cfg.dynamic*"),
     recognise=inputs.recognise,

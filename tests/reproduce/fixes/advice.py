@@ -1,0 +1,48 @@
+"""The printed steps of a fix, and what the trials on real servers share."""
+
+import re
+import shlex
+import subprocess
+
+from attrs import frozen
+
+from splitbrain.reproduce.waiting import until
+
+#: The addresses that the sandbox gives to its first nodes.
+ADDRESS = {f"n{number}": f"192.0.2.{10 + number}" for number in range(1, 7)}
+NODES = ("n1", "n2", "n3")
+
+
+@frozen
+class Advice:
+    """The steps that audit has printed."""
+
+    steps: tuple[str, ...]
+
+    def command(self, part, **placeholders):
+        """Return the first printed command that has this part, with its placeholders filled."""
+        commands = re.findall(r"`([^`]+)`", " ".join(self.steps))
+        text = next(command for command in commands if part in command)
+        return re.sub(r"\b[A-Z_]+\b", lambda word: str(placeholders.get(word[0], word[0])), text)
+
+    def arguments(self, part, **placeholders):
+        return shlex.split(self.command(part, **placeholders))
+
+
+@frozen
+class Outcome:
+    """value: the changed setting, as the servers report it."""
+
+    data_survives: bool
+    value: object
+
+
+def output_of(arguments, **options):
+    done = subprocess.run(arguments, capture_output=True, text=True, check=False, **options)
+    assert not done.returncode, done.stdout + done.stderr
+    return done.stdout
+
+
+def stop(hosts, node):
+    hosts.terminate(node)
+    until(f"{node} stops", lambda: not hosts.alive(node), 120)
