@@ -38,6 +38,7 @@ nav:
   - For operators:
       - How audit works: operators/audit.md
       - The failure table: operators/failure-table.md
+      - Apply a fix: operators/applying-fixes.md
       - My cluster is broken: operators/broken-cluster.md
       - Check a running cluster: operators/running-clusters.md
       - Guesses and "no verdict": operators/guesses.md

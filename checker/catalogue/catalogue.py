@@ -113,6 +113,8 @@ class Bug:
     reduce: bool = False
     #: The servers, with versions, on which `splitbrain reproduce` has shown the bug.
     reproduced_on: tuple[str, ...] = attrs.field(default=(), converter=tuple)
+    #: The first release with the fix, for each branch of the system that has received it.
+    fixed_in: tuple[str, ...] = attrs.field(default=(), converter=tuple)
     #: Error messages that it can cause, by which `splitbrain bugs` finds it. `...` is any text.
     messages: tuple[str, ...] = attrs.field(default=(), converter=tuple)
 

@@ -1,6 +1,7 @@
 """Compares texts by whole words, regardless of case and punctuation."""
 
 import re
+from functools import lru_cache
 
 _WORD = re.compile(r"[^\W_]+")
 _COLOUR = re.compile(r"\x1b\[[\d;]*m")
@@ -30,5 +31,7 @@ def has_term(text: str, term: str) -> bool:
     return bool(words_of(term)) and any(re.search(pattern, _spaced(form)) for form in texts)
 
 
+# A long log is compared with hundreds of phrases in a row.
+@lru_cache(maxsize=8)
 def _spaced(text: str) -> str:
     return f" {' '.join(words_of(text))} "

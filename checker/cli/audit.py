@@ -16,6 +16,7 @@ from splitbrain.audit.html import to_html
 from splitbrain.audit.judgement import EXIT, NO_VERDICT, Audit, Judgement, worst
 from splitbrain.audit.output_folder import OutputFolder
 from splitbrain.audit.projects import Project, Request, read_projects, summary
+from splitbrain.cli.audit_messages import with_known_messages
 from splitbrain.cli.audit_report import REPORTS, print_audit, print_list
 from splitbrain.cli.failure import Failure
 from splitbrain.cli.options import table_options
@@ -141,7 +142,11 @@ def audit(
     clusters = [row for project in projects for row in project.rows]
     results = map(describe, clusters) if options["list_only"] else iter(_search(clusters, options))
     concluded = [(p, p.conclude([*islice(results, len(p.rows))])) for p in projects]
-    judgements = [judgement for _, own in concluded for judgement in own]
+    judgements = [
+        with_known_messages(judgement, project.inventory.named)
+        for project, own in concluded
+        for judgement in own
+    ]
     printer = TablePrinter(options["verbose"])
     if options["list_only"]:
         print_list(*secrets.mask((clusters, summary(projects, judgements))), printer)

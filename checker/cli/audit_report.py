@@ -184,6 +184,7 @@ def _print_problem(judgement: Judgement, printer: TablePrinter) -> None:
     repeated = remedy and remedy.text == problem.fix and not accepted
     text = f"{problem.location}: {problem.message if repeated else problem.text}"
     printer.line((NO_VERDICT, "yellow"), f"  {text} [{problem.rule}]{accepted}", indent=0)
+    printer.known_messages(judgement)
     if remedy and not accepted:
         printer.line(f"to resolve: {remedy}", wrap=False)
 
@@ -202,6 +203,8 @@ def _print_causes(judgements: Sequence[Judgement], printer: TablePrinter) -> Non
         more = f" and {len(places) - _FEW} more" * (len(places) > _FEW)
         where = f"{', '.join(places[:_FEW])}{more}"
         printer.line((NO_VERDICT, "yellow"), f"  {CAUSES[cause]}: {where}", indent=0)
+        for judgement, _ in causes[cause]:
+            printer.known_messages(judgement)
         patterns = _folders([pattern for _, own in causes[cause] for pattern in own.exclude])
         printer.line(f"to resolve: {Remedy(cause, remedy.text, patterns)}", wrap=False)
     accepted = sum(bool(judgement.accepted) for judgement in judgements)

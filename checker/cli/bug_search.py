@@ -1,13 +1,14 @@
-"""Selects catalogued bugs and rules by a system's name, a release, words or a line of a log."""
+"""Selects catalogued bugs and rules by a system, a release, a symptom, words or a line of a log."""
 
 import re
 from collections.abc import Mapping, Sequence
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.catalogue.catalogue import Bug, Catalogue
+from splitbrain.catalogue.symptoms import split_query, symptoms_of
 from splitbrain.catalogue.words import has_phrase, has_term, words_of
-from splitbrain.cli.guides import Guide, Message
+from splitbrain.cli.guides import Guide, Message, quoted_messages
 from splitbrain.errors import UsageError
 from splitbrain.spec.releases import EVER, Release, release_of
 
@@ -38,17 +39,6 @@ _LIFETIMES: dict[str, tuple[Release, Release]] = {
 _RELEASE = re.compile(r"v?(?:\d\d?(?:\.(?:\d+|x)){0,2}|0\.(?:8|9|10|11)\.\d\.\d)")
 #: A longer query is a line of a log, whose numbers are no releases.
 _MAX_TERMS = 5
-_NUMBER = r"\d+(?:\.\d+)+"
-_FIXED = re.compile(
-    rf"\b(?:(?:fixed|repaired|done) in(?: [a-z]+)?|before|until) ({_NUMBER}(?:(?:,| and) {_NUMBER})*)"
-)
-
-
-def fixed_in(bug: Bug) -> list[str]:
-    """Return the releases that a bug's source, or else its control, names as having the fix."""
-    if match := _FIXED.search(bug.source):
-        return re.findall(_NUMBER, match[1])
-    return re.findall(_NUMBER, str(bug.control.get("version", ""))) if "version" in bug.set else []
 
 
 def is_fixed(fixes: Sequence[str], release: Release) -> bool:
@@ -118,13 +108,19 @@ class Query:
         rows = [(c, bug) for c in own for bug in c.bugs if self._may_occur(c, bug)]
         guides = [guide for guide in guides if models_of(guide.name, own)]
         known = [(guide, message) for guide in guides for message in guide.messages]
-        quoted = [(g, m) for g, m in known if any(has_phrase(self.line, t) for t in m.texts)]
+        quoted = quoted_messages(self.line, guides)
         found = [row for row in rows if any(has_phrase(self.line, t) for t in row[1].messages)]
         rules = {}
         if not (quoted or found):
             quoted = [(g, m) for g, m in known if self._is_part_of(m)]
             found = [row for row in rows if self._has_words(*row)]
             rules = {id: g.rules[id] for g in guides for id in g.rules if self._names_rule(g, id)}
+        symptoms, others = split_query(" ".join(self.words))
+        if symptoms:
+            narrowed = evolve(self, words=tuple(others))
+            showing = (row for row in rows if symptoms & symptoms_of_row(*row))
+            found += [row for row in showing if row not in found and narrowed._has_words(*row)]
+            rules |= narrowed._rules_with(symptoms, guides)
         for guide, message in quoted:
             models = models_of(guide.name, own)
             causes = (r for r in rows if message.texts[0] in r[1].messages and r[0] in models)
@@ -138,6 +134,16 @@ class Query:
             own = [catalogue for guide in guides for catalogue in models_of(guide.name, own)]
         outages = [row for row in rows if row[0] in own and _concerns_availability(*row)]
         return Answer(suggestions=outages, helpful=guides)
+
+    def _rules_with(self, symptoms: set[str], guides: Sequence[Guide]) -> dict[str, str]:
+        """Return the rules that find a cause of these symptoms, and have the words."""
+        return {
+            id: guide.rules[id]
+            for guide in guides
+            for symptom in sorted(symptoms)
+            for id in guide.symptoms.get(symptom, ())
+            if not self.words or self._names_rule(guide, id)
+        }
 
     def _is_part_of(self, message: Message) -> bool:
         """One plain word, such as "leader", is part of too many messages."""
@@ -154,7 +160,7 @@ class Query:
     def _may_occur(self, catalogue: Catalogue, bug: Bug) -> bool:
         since, until = _LIFETIMES.get(catalogue.system, ((), EVER))
         is_real = bug.kind != "textbook-mutation" and since <= self.release < until
-        return not self.release or (is_real and not is_fixed(fixed_in(bug), self.release))
+        return not self.release or (is_real and not is_fixed(bug.fixed_in, self.release))
 
     def _has_words(self, catalogue: Catalogue, bug: Bug) -> bool:
         about = (bug.title, bug.story, bug.source, bug.property, bug.kind, *bug.ids, *bug.set)
@@ -162,8 +168,17 @@ class Query:
         return all(has_term(text, word) for word in self.words)
 
 
-def _concerns_availability(catalogue: Catalogue, bug: Bug) -> bool:
+def symptoms_of_row(catalogue: Catalogue, bug: Bug) -> set[str]:
+    """Return the symptoms of the property that a bug violates."""
+    return symptoms_of(bug.property, _property_kind(catalogue, bug))
+
+
+def _property_kind(catalogue: Catalogue, bug: Bug) -> str:
     kinds = {prop.name: prop.kind for prop in catalogue.model.build({}).properties}
-    kind = kinds.get(bug.property)
+    return kinds.get(bug.property, "")
+
+
+def _concerns_availability(catalogue: Catalogue, bug: Bug) -> bool:
+    kind = _property_kind(catalogue, bug)
     stops = kind == "recoverable" or (bug.messages and kind == "at_rest")
     return bool(stops) and bug.kind != "textbook-mutation"

@@ -12,7 +12,7 @@ from rich.padding import Padding
 from rich.table import Table
 
 from splitbrain.catalogue.catalogue import KINDS, Bug, Catalogue, find_row, model_of_bug, read
-from splitbrain.cli.bug_search import Answer, Query, fixed_in, models_of
+from splitbrain.cli.bug_search import Answer, Query, models_of
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.guides import installed_guides
 from splitbrain.cli.output import counted, json_option, print_json
@@ -101,9 +101,10 @@ def _is_system(name: str | None) -> bool:
 def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: bool) -> int:
     """List the bugs and rules that match all terms, one on each line.
 
-    A term is a system's usual name (zookeeper, redis, opensearch), a release, a setting, a word of the
-    description, or a quoted error message or line of a log. A release omits the bugs that are recorded
-    as fixed in it, and textbook mutations.
+    A term is a system's usual name (zookeeper, redis, opensearch), a release, a setting, a symptom
+    (split brain, data loss, outage, stale read, flapping), a word of the description, or a quoted error
+    message or line of a log. A release omits the bugs that are recorded as fixed in it, and textbook
+    mutations.
     """
     model, as_json = inherited[0], as_json or inherited[1]
     if model and _is_system(model):
@@ -134,7 +135,7 @@ def _print_answer(answer: Answer, query: Query) -> None:
         click.echo("Nothing matches. These bugs concern the system's availability:")
     rows = answer.rows or answer.suggestions
     for catalogue, bug in rows:
-        fixes = [f"fixed in {' and '.join(fixes)}"] if (fixes := fixed_in(bug)) else []
+        fixes = [f"fixed in {' and '.join(bug.fixed_in)}"] if bug.fixed_in else []
         tags = ", ".join(filter(None, (*catalogue.references(bug), *fixes))) or bug.kind
         click.echo(
             printable(f"{catalogue.full_name(bug)}  {bug.title}" + f" ({tags})" * bool(tags))
@@ -184,6 +185,8 @@ def show_bug(
     if references := catalogue.references(bug):
         facts.add_row("tickets", escape(", ".join(references)))
     facts.add_row("source", escape(bug.source))
+    if bug.fixed_in:
+        facts.add_row("fixed in", escape(", ".join(bug.fixed_in)))
     if bug.messages:
         facts.add_row("messages", escape("\n".join(bug.messages)))
     facts.add_row("violates", f"{bug.property}, after {counted(bug.depth, 'step')}")

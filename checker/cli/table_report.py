@@ -128,6 +128,7 @@ class TablePrinter:
             self.line(f"and {more} more; --verbose shows all")
         for note in () if self.quiet else judgement.notes:
             self._remark("assumed", note, stated)
+        self.known_messages(judgement)
         if judgement.remedy and not judgement.accepted:
             self.line(f"to resolve: {judgement.remedy}", wrap=False)
         if provenance or self.verbose:
@@ -137,6 +138,11 @@ class TablePrinter:
         for label, text in (("accepted", judgement.accepted), ("written", judgement.picture)):
             if text:
                 self.line(f"{label}: {text}")
+
+    def known_messages(self, judgement: Judgement) -> None:
+        """Print the explanations of the error messages in a text that could not be read."""
+        for explanation in judgement.known_messages:
+            self.line(("known message: ", "bold"), explanation, wrap=False)
 
     def verdict(self, judgement: Judgement) -> None:
         """Repeat the headline as the last line of a check."""

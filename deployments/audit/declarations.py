@@ -86,6 +86,22 @@ def without_accepted_guesses(settings: Settings, row: Prepared, used: set[Accept
     return with_cluster(row, evolve(cluster, notes=notes)) if accepted else row
 
 
+def without_accepted_denials(settings: Settings, row: Prepared) -> Prepared:
+    """Let cells hold beside the warnings that the settings file accepts."""
+    rules = {e.finding for e in settings.accepted if e.finding and _covers(e.scope, row)}
+
+    def accepted(finding: Diagnostic) -> Diagnostic:
+        if finding.severity == "warning" and finding.rule in rules:
+            return evolve(finding, denies=())
+        return finding
+
+    checks = []
+    for check in row.checks:
+        spec = evolve(check.spec, diagnostics=tuple(map(accepted, check.spec.diagnostics)))
+        checks.append(evolve(check, spec=spec))
+    return evolve(row, checks=tuple(checks))
+
+
 def _without_notes(cluster: Cluster, removed: Collection[str]) -> Cluster:
     def others(notes: Sequence[str]) -> tuple[str, ...]:
         return tuple(note for note in notes if note not in removed)

@@ -39,6 +39,7 @@ CAUSES = {
     "code": "a build script or a source file was not read",
     "log": "a log is not read",
     "guess": "the result rests on a guess",
+    "finding": "a warning denies an assumption of the model",
 }
 
 
@@ -82,6 +83,7 @@ class Judgement:
     aliases: the names of its workloads. picture: the diagram of its first error.
     failure: the exit code if the check itself failed. accepted: the reason for accepting it.
     family: the title of its `SystemSpec`. required: it is declared, and has no verdict.
+    known_messages: an explanation of each known error message in a text that could not be read.
     """
 
     system: str
@@ -105,6 +107,7 @@ class Judgement:
     family: str = ""
     required: bool = False
     remedy: Remedy | None = None
+    known_messages: tuple[str, ...] = ()
 
     @property
     def declared(self) -> list[str]:
@@ -113,9 +116,10 @@ class Judgement:
 
     @property
     def remarks(self) -> list[str]:
-        """The declarations and the remedy, as labelled lines."""
+        """The declarations, the known messages and the remedy, as labelled lines."""
         remedy = [f"to resolve: {self.remedy}"] if self.remedy and not self.accepted else []
-        return [*(f"assumed: {note}" for note in self.declared), *remedy]
+        known = (f"known message: {text}" for text in self.known_messages)
+        return [*(f"assumed: {note}" for note in self.declared), *known, *remedy]
 
     @property
     def exit_code(self) -> int:
@@ -180,6 +184,7 @@ class Audit:
     omitted: the paths that were not searched, by reason.
     without_row: why each other file that mentions a system has no row of its own.
     settings: the settings files that were applied.
+    unused: the files that the user gave, and on which no result rests.
     """
 
     judgements: Sequence[Judgement]
@@ -188,13 +193,16 @@ class Audit:
     omitted: Mapping[str, Sequence[Place]] = field(factory=dict)
     without_row: Sequence[Diagnostic] = ()
     settings: Sequence[str] = ()
+    unused: Sequence[str] = ()
 
     def omissions(self, most: int | None = _MAX_OMITTED) -> Iterator[str]:
-        """Yield a sentence for each reason why paths were not searched, with `most` of them."""
+        """Yield a sentence for each reason why paths were not searched or used, with `most` of them."""
         for reason, places in self.omitted.items():
             shown = [place.file for place in places[:most]]
             more = f" and {len(places) - len(shown):,} more" * (len(shown) < len(places))
             yield f"not searched ({reason}): {', '.join(shown)}{more}"
+        if self.unused:
+            yield f"not used: {', '.join(self.unused)}"
 
     @property
     def clusters(self) -> list[Judgement]:

@@ -33,6 +33,7 @@ def to_plain(audit: Audit) -> dict[str, Any]:
             ),
         ],
         "without_row": [{"file": r.location.file, "why": r.text} for r in audit.without_row],
+        "unused": list(audit.unused),
         "settings": list(audit.settings),
     }
 
@@ -43,6 +44,7 @@ def _resolution(judgement: Judgement) -> dict[str, Any]:
         "accepted": judgement.accepted or None,
         "required": judgement.required,
         "cause": remedy.cause if remedy else None,
+        "known_messages": list(judgement.known_messages),
         "remedy": str(remedy) if remedy else None,
     }
 

@@ -19,6 +19,7 @@ from splitbrain.audit.settings_file import (
     read_settings,
     settings_in,
 )
+from splitbrain.audit.unused import unused_files
 from splitbrain.configuration.declared import HelmValues
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.discovery.inventory import Inventory
@@ -147,7 +148,16 @@ def summary(projects: Sequence[Project], judgements: Sequence[Judgement]) -> Aud
         omitted,
         [*dict.fromkeys(reason for project in projects for reason in _without_row(project))],
         [project.settings.file for project in projects if project.settings.file],
+        [file for project in projects for file in _unused(project, judgements)],
     )
+
+
+def _unused(project: Project, judgements: Sequence[Judgement]) -> list[str]:
+    if not project.rows:
+        return []  # The report says that it found no cluster.
+    reported = {file for judgement in judgements for file in judgement.files}
+    reported.update(f.diagnostic.location.file for j in judgements for f in j.findings)
+    return unused_files(project.inventory, reported)
 
 
 def _without_row(project: Project) -> Iterator[Diagnostic]:
@@ -172,6 +182,7 @@ def _rows(
     taken = [o for o in options if not (takers := systems_taking(systems, *o)) or own & {*takers}]
     declare = partial(declarations.with_facts, settings, inventory)
     rows = prepare_all(inventory, taken, request.accepted, declare)
+    rows = [declarations.without_accepted_denials(settings, row) for row in rows]
     return [declarations.without_accepted_guesses(settings, row, project.guessed) for row in rows]
 
 

@@ -13,6 +13,7 @@ from splitbrain.configuration.discovery.logs import BROKEN_CLUSTER
 from splitbrain.configuration.images import split_reference
 from splitbrain.configuration.limits import RULE as LIMIT
 from splitbrain.configuration.platforms.kubernetes.kustomization import NAMES
+from splitbrain.configuration.rules.assumptions import denied_questions
 from splitbrain.configuration.settings import ON_DOCKER, Platform
 from splitbrain.failures.preparation import Prepared
 from splitbrain.host import ospath
@@ -39,6 +40,8 @@ def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | N
         ids = dict.fromkeys(id for id, _ in judgement.guesses)
         entries = ", ".join(f'{{ guess = "{id}", reason = "..." }}' for id in ids)
         return Remedy("guess", f"If that is so, add to {SETTINGS_FILE}: accepted = [{entries}]")
+    if judgement.verdict == "undetermined":
+        return _accepting_warnings(judgement)
     if judgement.verdict != NO_VERDICT:
         return None
     problem, nodes = judgement.diagnostics[0], row.target.cluster.nodes if row else ()
@@ -89,6 +92,19 @@ def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | N
     if problem.severity == "error" and problem.rule in (INVALID, "input/misspelt-setting"):
         return Remedy("invalid", f"Correct {problem.location}.", own)
     return Remedy("format" if problem.cause is Cause.UNREAD_DEPLOYMENT else "other", _COPY, own)
+
+
+def _accepting_warnings(judgement: Judgement) -> Remedy | None:
+    """Something outside the files, such as a flag or a proxy, may make a warning void."""
+    findings = (finding.diagnostic for finding in judgement.findings)
+    rules = dict.fromkeys(
+        d.rule for d in findings if d.severity == "warning" and denied_questions(d)
+    )
+    if not rules:
+        return None
+    entries = ", ".join(f'{{ finding = "{rule}", reason = "..." }}' for rule in rules)
+    text = f"Follow the warning, or if it does not apply, add to {SETTINGS_FILE}:"
+    return Remedy("finding", f"{text} accepted = [{entries}]")
 
 
 def _unset(node: Node, places: set[Place]) -> Iterator[str]:

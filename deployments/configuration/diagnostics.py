@@ -5,6 +5,7 @@ from typing import Any, Literal
 
 from attrs import field, frozen
 
+from splitbrain.configuration.scenarios import Question
 from splitbrain.errors import ConfigurationError
 
 Severity = Literal["error", "warning", "known limit", "note"]
@@ -65,6 +66,8 @@ class Diagnostic:
 
     subject: the path or name in the user's files that it is about.
     system: the title of the system that it concerns, if that is known.
+    denies: the columns of the failure table that rest on an assumption that it contradicts. They
+        cannot hold, whatever its severity. With None, `rules/assumptions.py` decides by its rule.
     """
 
     rule: str
@@ -76,6 +79,7 @@ class Diagnostic:
     cause: Cause = field(eq=False)
     subject: str = field(default="", eq=False)
     system: str = field(default="", eq=False)
+    denies: tuple[Question, ...] | None = field(default=None, eq=False)
 
     @cause.default
     def _cause(self) -> Cause:

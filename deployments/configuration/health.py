@@ -21,10 +21,12 @@ from splitbrain.configuration.observations import (
     Notice,
     Observation,
     Outage,
+    Version,
 )
 from splitbrain.configuration.observations import REPLICAS as REPLICAS
 from splitbrain.configuration.settings import Document, Setting, Workload
 from splitbrain.configuration.symptoms import with_symptoms
+from splitbrain.configuration.versions import release_of
 
 MEMBER_DOWN = "health/member-down"
 
@@ -45,6 +47,20 @@ def reply(place: Place, facts: Iterable[Observation], settings: Iterable[Setting
 def observations_of(cluster: Cluster) -> list[Observation]:
     """Return all that the replies about a cluster say."""
     return [fact for node in cluster.replies if isinstance(node, Reply) for fact in node.facts]
+
+
+def with_reported_version(cluster: Cluster) -> Cluster:
+    """Give the nodes without a version the oldest one that a reply shows."""
+    versions = [seen for seen in observations_of(cluster) if isinstance(seen, Version)]
+    if not versions or cluster.nodes == cluster.replies:
+        return cluster
+    oldest = min(versions, key=lambda version: release_of(version.text))
+    setting = Setting("version", oldest.text, oldest.place)
+    nodes = (
+        evolve(node, workload=evolve(node.workload, version=node.workload.version or setting))
+        for node in cluster.nodes
+    )
+    return evolve(cluster, nodes=tuple(nodes))
 
 
 def facts_of(cluster: Cluster) -> list[Fact]:

@@ -134,6 +134,14 @@ class Claim:
 
 
 @frozen
+class Version:
+    """The release that a server reports. It applies to the servers whose files give none."""
+
+    place: Place
+    text: str
+
+
+@frozen
 class Unread:
     """A part of the output that was not understood. The rest can show an outage, but nothing holds."""
 
@@ -143,4 +151,4 @@ class Unread:
 
 
 Fact = Down | Count | Outage | Notice
-Observation = Fact | Member | View | Claim | Unread
+Observation = Fact | Member | View | Claim | Version | Unread

@@ -33,6 +33,9 @@ _VARIANT = re.compile(
 _MAX_BYTES = 500_000
 #: Extensions of documentation, which is read only for its commands.
 PROSE = (".md", ".adoc", ".rst")
+_KEY_AND_VALUE = re.compile(r"\r[\w.]+ *[=:]")
+#: A fence within a YAML value is indented.
+FENCE = re.compile(r"(?m)^`{3,} ?[\w-]* *$")
 _DIGITS = bytes.maketrans(b"123456789", b"0" * 9)
 _COMMENT = re.compile(rb"(?m)^[ \t]*#.*")
 _YAML_COMMENT = re.compile(rb"(?<!\S)#.*")
@@ -102,6 +105,13 @@ def _bytes(name: str | Path) -> bytes:
 def _decoded(file: str, data: bytes, ending: str) -> str:
     """The text of a file with this ending, its lines ended as on Unix: none of the systems minds."""
     text = _text(printable(file), data, ending).replace("\r\n", "\n")
+    if "\r" in text.rstrip() and "\n" not in text.rstrip():
+        # YAML, JSON and Java properties allow this. Scripts and files of directives do not.
+        if ending == ".sh" or (ending == ".conf" and not _KEY_AND_VALUE.search(text)):
+            message = "its lines end in CR alone, so a server or a shell reads them as one line"
+            raise InputError(Place(printable(file), 1), message, "Convert the line ends to LF.")
+        text = text.replace("\r", "\n")
+    text = _without_fence(file, text, ending)
     if "\0" in text:
         line = text.count("\n", 0, text.index("\0")) + 1
         raise InputError(Place(printable(file), line), "not a text file: it contains U+0000")
@@ -111,6 +121,31 @@ def _decoded(file: str, data: bytes, ending: str) -> str:
             place = Place(printable(file), text.count("\n", 0, number.start()) + 1)
             raise InputError(place, f"a number of {len(number[0]):,} digits")
     return text
+
+
+def _without_fence(file: str, text: str, ending: str) -> str:
+    """Blank the Markdown fence around standard input. Raises InputError for one in a YAML file."""
+    if "```" not in text:
+        return text
+    fences = [*FENCE.finditer(text)]
+    if file == "standard input":
+        is_one_block = (
+            len(fences) == 2 and not (text[: fences[0].start()] + text[fences[1].end() :]).strip()
+        )
+        return FENCE.sub("", text) if is_one_block else text
+    if fences and ending in (".yml", ".yaml"):
+        raise fence_error(Source(printable(file), text), fences[0].start())
+    return text
+
+
+def fence_error(source: Source, offset: int) -> InputError:
+    """Return the error for a Markdown fence at this position of a text."""
+    message = "this line is a Markdown code fence, which is no part of the settings"
+    return InputError(
+        source.place_at(offset),
+        message,
+        "Save only the text between the fences, under the usual name of that file.",
+    )
 
 
 def _text(file: str, data: bytes, ending: str) -> str:

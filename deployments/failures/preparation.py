@@ -12,7 +12,14 @@ from attrs import evolve, field, frozen
 from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.conclusions import Origin
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, diagnose, unknown
-from splitbrain.configuration.health import Health, census, facts_of, observations_of, outages
+from splitbrain.configuration.health import (
+    Health,
+    census,
+    facts_of,
+    observations_of,
+    outages,
+    with_reported_version,
+)
 from splitbrain.configuration.limits import LimitExceeded, ReadLimits, reading
 from splitbrain.configuration.observations import Down, Member, Unread
 from splitbrain.configuration.procedures import Procedure
@@ -101,7 +108,9 @@ class Prepared:
 
 def prepare(target: Target) -> Prepared:
     """Return what to check. The present state is reported even if nothing can be searched."""
-    prepared, facts = _prepare(target), facts_of(target.cluster)
+    target = evolve(target, cluster=with_reported_version(target.cluster))
+    prepared = _prepare(target)
+    facts = facts_of(target.cluster)
     system, cluster, health = target.system, target.cluster, outages(facts)
     if prepared.checks:
         return _with_unclaimed(prepared, health)

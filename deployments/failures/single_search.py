@@ -8,6 +8,7 @@ from attrs import evolve
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.configuration.conclusions import Configuration
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE, denial_reason, denied_questions
 from splitbrain.configuration.rules.validation import unmodelled
 from splitbrain.errors import ModelError
 from splitbrain.failures.evaluation import explain
@@ -44,12 +45,15 @@ def configuration_of(check: Check) -> Configuration:
             place=spec.place,
         )
     )
+    # Servers that cannot meet only have fewer behaviours, so a search for safety covers them.
+    unsafe = (denial_reason(d) for d in spec.diagnostics if {*denied_questions(d)} - {*UNAVAILABLE})
+    doubt = "; ".join((*map(str, spec.health.doubts), *unsafe))
     return evolve(
         base,
         knobs=check.knobs(check.values),
         origins=origins,
         open=tuple(c for c in spec.unspecified if c.knob not in check.rules.facts),
-        doubt="; ".join(map(str, spec.health.doubts)) or target.cluster.doubt or base.doubt,
+        doubt=doubt or target.cluster.doubt or base.doubt,
     )
 
 

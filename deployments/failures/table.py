@@ -8,6 +8,7 @@ from splitbrain.checks.check import EXIT, STUCK
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.procedures import Procedure
+from splitbrain.configuration.rules.assumptions import denial_reason, denied_questions
 from splitbrain.configuration.rules.spelling import Spelling
 from splitbrain.configuration.scenarios import QUESTIONS, ROLLING_RESTART
 from splitbrain.failures.cells import STATUSES, Cell, name_positions, verdict_of, worst_cell
@@ -139,21 +140,26 @@ def _searched(evaluator: Evaluator) -> FailureTable:
     check = evaluator.check
     spec, choices = check.spec, check.spec.unspecified
     warnings = [Finding(diagnostic) for diagnostic in spec.diagnostics]
-    obstacle = next((d for d in spec.diagnostics if d.severity == "error"), None)
+    denials = [diagnostic for diagnostic in spec.diagnostics if denied_questions(diagnostic)]
+    denials.sort(key=lambda diagnostic: diagnostic.severity != "error")
+    obstacle = next((d for d in denials if "availability" in denied_questions(d)), None)
     if spec.single:
         return _single_node(evaluator, spec.single, warnings, obstacle)
     searched = tuple(evaluator.evaluate(values) for values in check.cases())
-    cases = tuple(_doubted(case, obstacle) for case in searched) if obstacle else searched
+    cases = tuple(_doubted(case, denials) for case in searched)
     if reason := parallel_rollout(check.target.cluster):
         cases = tuple(_without_rollout(case, reason) for case in cases)
     verdicts = Verdicts(choices, [(case.values, verdict_of(case.cells)) for case in cases])
     violated = [case for case in searched if verdict_of(case.cells) is Verdict.VIOLATED]
     fix = find_fix(evaluator, violated[0]) if violated else None
-    if fix and obstacle:
-        fix = evolve(fix, condition=f"once the nodes reach each other, {fix.condition}")
+    if fix and denials:
+        rules = " and ".join(dict.fromkeys(denial.rule for denial in denials))
+        fix = evolve(fix, condition=f"after resolving {rules}, {fix.condition}")
     findings = list(_findings(check, violated[:1] or cases))
     explained = {finding.diagnostic.rule for finding in findings}
-    findings += [warning for warning in warnings if warning.diagnostic.rule not in explained]
+    findings += [
+        w for w in warnings if w.diagnostic.rule not in explained or w.diagnostic in denials
+    ]
     origins = (parameter.origin for parameter in spec.parameters.values())
     assumed = (*spec.assumptions, *(origin.text for origin in origins if origin.kind == "assumed"))
     answer = filter(None, (verdicts.answer(), *(choice.beyond for choice in choices)))
@@ -169,13 +175,12 @@ def _searched(evaluator: Evaluator) -> FailureTable:
     )
 
 
-def _doubted(case: Evaluation, obstacle: Diagnostic) -> Evaluation:
-    """Withdraw "holds" for availability: the searches assume that the nodes start and meet."""
-    action = (
-        "reach each other" if obstacle.rule.startswith("network/") else "start or work together"
-    )
-    reason = f"the nodes may not {action} ({obstacle.location})"
-    return evolve(case, cells=_withdrawn(case.cells, reason, ["availability"]))
+def _doubted(case: Evaluation, denials: Sequence[Diagnostic]) -> Evaluation:
+    """Withdraw "holds" from the cells that rest on an assumption that a finding denies."""
+    cells = case.cells
+    for denial in denials:
+        cells = _withdrawn(cells, denial_reason(denial), denied_questions(denial))
+    return evolve(case, cells=cells)
 
 
 def _without_rollout(case: Evaluation, reason: str) -> Evaluation:

@@ -5,10 +5,14 @@ import sys
 
 import pytest
 
-from splitbrain.cli.bug_search import Query, models_of
+from splitbrain.cli.bug_search import Query, models_of, symptoms_of_row
 from splitbrain.cli.bugs import catalogues
 from splitbrain.cli.guides import installed_guides
+from splitbrain.configuration.rules.assumptions import APART
+from splitbrain.configuration.rules.causes import SPECIFIC
+from splitbrain.configuration.scenarios import Search
 from tests.support.places import ROOT
+from tests.support.systems import audited
 
 
 def names(command, *terms):
@@ -103,3 +107,69 @@ def test_without_a_match_it_lists_outages_and_a_command(command):
     assert command("bugs", "etcdserver: something new") == 0
     assert "etcd/star-hub-has-old-log" in command.out and "etcdctl member list" in command.out
     assert "no-fsync" not in command.out and "consul" not in command.out
+
+
+@pytest.mark.parametrize(
+    ("terms", "row", "other_row"),
+    [
+        ("redis sentinel split brain", "redis-sentinel/isolated-master", "redis-cluster/"),
+        ("mongodb lost writes", "mongodb/w1-rollback", "mongodb/arbiter-flapping"),
+        ("kafka 3.7 data-loss", "kafka/acks-1", "kafka/truncation-to-high-watermark"),
+        ("consul outage", "consul/bootstrap-expect-too-high", "consul/every-server-bootstraps"),
+    ],
+)
+def test_a_symptom_finds_the_rows_whose_property_has_it(command, terms, row, other_row):
+    found = " ".join(names(command, *terms.split()))
+    assert row in found
+    assert other_row not in found
+
+
+def test_every_system_has_causes_of_split_brain_and_data_loss():
+    known = catalogues(None)
+    for guide in installed_guides():
+        for symptom in ("split brain", "data loss"):
+            answer = Query.parse([guide.name, symptom], known).answer(known, [guide])
+            assert answer.rows, (guide.name, symptom)
+            assert answer.rules, (guide.name, symptom)
+
+
+def test_symptoms_agree_with_the_columns_of_the_failure_tables():
+    known = catalogues(None)
+    wrong = set()
+    for folder in ROOT.glob("tests/systems/*/contract/recommended-3*"):
+        check = audited(folder)[0].checks[0]
+        rows = [(c, bug) for c in models_of(check.spec.model, known) for bug in c.bugs]
+        entries = check.rules.scenarios(next(check.cases()))
+        searches = [entry for entry in entries if isinstance(entry, Search) and not entry.advisory]
+        for catalogue, bug in rows:
+            columns = {
+                q for s in searches for q, own in s.properties.items() if bug.property in own
+            }
+            if columns and not columns & symptoms_of_row(catalogue, bug):
+                wrong.add((bug.property, *columns))
+    assert not wrong
+
+
+def test_every_cause_that_keeps_nodes_apart_is_listed():
+    for guide in installed_guides():
+        files = (ROOT / "deployments/systems" / guide.name).rglob("*.py")
+        code = "".join(file.read_text("utf-8") for file in files)
+        found = {id for id in SPECIFIC if id.startswith(APART) and f'"{id}"' in code}
+        assert found <= {*guide.symptoms["unreachable"]}
+
+
+def test_a_message_leads_to_the_causes_of_its_symptom(command):
+    rules = command.json("bugs", "has not previously joined a bootstrapped (v7+) cluster")["rules"]
+    assert {"elasticsearch/never-forms", "network/loopback-listener"} <= {*rules}
+
+
+def test_the_fixed_release_is_not_that_of_the_control(command):
+    assert command("bugs", "kafka", "KIP-101") == 0
+    assert "KAFKA-1211, fixed in 0.11.0.0" in command.out
+
+
+@pytest.mark.parametrize("form", ["text", "json", "sarif", "junit", "markdown"])
+def test_audit_explains_a_message_that_it_cannot_read(command, tmp_path, form):
+    (tmp_path / "paste.txt").write_text("  [ERR] consul: 'a' and 'b' are both in bootstrap mode.\n")
+    assert command("audit", tmp_path / "paste.txt", "--format", form) == 10
+    assert "consul/several-bootstraps" in command.out

@@ -34,10 +34,12 @@ from splitbrain.configuration.platforms import compose, render, scripts
 from splitbrain.configuration.secrets import Secrets, is_env_file
 from splitbrain.configuration.settings import Workload
 from splitbrain.configuration.sources import (
+    FENCE,
     MOST_BYTES,
     PROSE,
     STANDARD_INPUT,
     Source,
+    fence_error,
     read_source,
     variant_of,
 )
@@ -179,6 +181,11 @@ class Inventory:
         read = {ospath.abspath(file) for file in (*workspace.used, *(s.file for s in named if s))}
         self.omitted = {p: why for p, why in self.omitted.items() if ospath.abspath(p) not in read}
 
+    @property
+    def named(self) -> list[Source]:
+        """The texts that the user has named, as opposed to those in folders."""
+        return [source for source in self._given.values() if isinstance(source, Source)]
+
     def mentions(self) -> Iterator[Diagnostic]:
         """Yield for each text that names a system why it would have no row."""
         for source in (source for source in self.sources if not source.file.endswith(PROSE)):
@@ -261,6 +268,8 @@ class Inventory:
         refused = any(problem.system for problem in found.problems)
         if not refused and (log := as_log(source, [system] if system else self.systems)):
             return Found(problems=[log])
+        if not refused and (fence := FENCE.search(source.text)):
+            return Found(problems=[fence_error(source, fence.start()).diagnostic])
         if found.problems:
             return found
         if any(system in (None, owner) for owner, _ in discovery.references(source)):

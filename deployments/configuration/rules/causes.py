@@ -1,6 +1,7 @@
 """The rule id of each cause that keeps servers from starting, meeting or keeping their data."""
 
 from splitbrain.configuration.diagnostics import Diagnostic, Place, Severity
+from splitbrain.configuration.scenarios import Question
 
 #: The one id that versions up to 0.2.0 gave to these causes. Baselines with it still match them.
 UNREACHABLE = "network/unreachable"
@@ -68,7 +69,12 @@ SPECIFIC = {
 
 
 def finding(
-    rule: str, place: Place, message: str, fix: str, severity: Severity = "error"
+    rule: str,
+    place: Place,
+    message: str,
+    fix: str,
+    severity: Severity = "error",
+    denies: tuple[Question, ...] | None = None,
 ) -> Diagnostic:
-    """Return a finding of one of these causes. After an error, the cluster does not hold."""
-    return Diagnostic(rule, severity, place, message, fix)
+    """Return a finding of one of these causes. `Diagnostic` describes `denies`."""
+    return Diagnostic(rule, severity, place, message, fix, denies=denies)

@@ -9,6 +9,7 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
 from splitbrain.configuration.facts import Facts
 from splitbrain.configuration.rules import storage
+from splitbrain.configuration.rules.assumptions import denied_questions
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.network import Network
 from splitbrain.configuration.rules.reachability import is_bridged, is_remote_ip
@@ -18,7 +19,10 @@ from splitbrain.configuration.system import CheckSpec, SystemSpec, Values
 def with_findings(
     system: SystemSpec, cluster: Cluster, specs: Sequence[CheckSpec], given: Values
 ) -> list[CheckSpec]:
-    """Add each error to all checks of its servers, and each warning to the first. Raises InputError."""
+    """Add the findings to the checks of their servers. Raises InputError.
+
+    A finding that denies an assumption goes to all of those checks, and any other to the first.
+    """
     groups: dict[str, list[Facts]] = {}
     for server in system.facts(cluster, given) if specs else ():
         groups.setdefault(server.group, []).append(server)
@@ -47,9 +51,7 @@ def with_findings(
         distinct = _distinct(d for d in diagnostics if d.rule not in system.exempt)
         for position, index in enumerate(checks_of(group)):
             known = specs[index].diagnostics
-            new = (
-                d for d in distinct if (not position or d.severity == "error") and d not in known
-            )
+            new = (d for d in distinct if (not position or denied_questions(d)) and d not in known)
             specs[index] = evolve(specs[index], diagnostics=(*known, *new))
     return specs
 

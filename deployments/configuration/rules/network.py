@@ -10,6 +10,7 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Facts
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.reachability import (
@@ -77,7 +78,8 @@ class Network:
             if isolated:
                 yield problem
             elif problem.rule != "network/loopback-peer":
-                yield evolve(problem, severity="warning")
+                denies = UNAVAILABLE if all(seeds) else ()
+                yield evolve(problem, severity="warning", denies=denies)
 
     def _loopback_peer(self, server: Facts, peer: Address) -> Diagnostic | None:
         alone = len(self.servers) == 1 and server.node.workload.private_network and not server.seeds
@@ -252,7 +254,10 @@ class Network:
                     " connections that are idle for 15 minutes, so nodes lose each other"
                 )
                 fix = "Set endpoint_mode: dnsrr."
-                yield finding("network/idle-connections", peer.place, message, fix, "warning")
+                # The nodes connect again, as after a partition, which the searches cover.
+                yield finding(
+                    "network/idle-connections", peer.place, message, fix, "warning", denies=()
+                )
             # The containers of one pod have different ports.
             balanced = (s for s in named if peer.host in s.node.workload.balanced)
             pods = Counter(tuple(listener.port for listener in s.listeners) for s in balanced)
@@ -262,7 +267,9 @@ class Network:
                     " reach the wrong one, or itself"
                 )
                 fix = "Use a headless Service (clusterIP: None)."
-                yield finding("network/virtual-ip", peer.place, message, fix, "warning")
+                # A seed host is tried again until it leads to another node.
+                denies = () if server.seeds else UNAVAILABLE
+                yield finding("network/virtual-ip", peer.place, message, fix, "warning", denies)
 
 
 def _probes(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:

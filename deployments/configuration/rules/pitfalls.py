@@ -7,6 +7,7 @@ from attrs import frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.scenarios import Question
 from splitbrain.configuration.settings import Setting, unfilled
 
 HARMFUL, DIFFER = "settings/harmful", "settings/nodes-differ"
@@ -24,6 +25,8 @@ class Pitfall:
     consequence: str
     fix: str = "Use the default."
     rule: str = HARMFUL
+    #: See `Diagnostic.denies`.
+    denies: tuple[Question, ...] = ()
 
 
 @frozen
@@ -34,6 +37,8 @@ class Agreement:
     name: str
     default: str | None
     consequence: str
+    #: See `Diagnostic.denies`.
+    denies: tuple[Question, ...] = ()
 
 
 def by_name(node: Node, name: str) -> Setting | None:
@@ -82,7 +87,14 @@ def harmful(
         for pitfall, name in ((p, name) for p in pitfalls for name in p.names.split()):
             if (setting := find(node, name)) and (text := plain(setting)) and pitfall.test(text):
                 message = f"{name} is {text}, so {pitfall.consequence}"
-                yield Diagnostic(pitfall.rule, "warning", setting.place, message, pitfall.fix)
+                yield Diagnostic(
+                    pitfall.rule,
+                    "warning",
+                    setting.place,
+                    message,
+                    pitfall.fix,
+                    denies=pitfall.denies,
+                )
 
 
 def disagreements(
@@ -99,7 +111,9 @@ def disagreements(
                 f" {agreement.consequence}"
             )
             fix = "Give all nodes one value."
-            yield Diagnostic(DIFFER, "warning", first, message, fix, tuple(others))
+            yield Diagnostic(
+                DIFFER, "warning", first, message, fix, tuple(others), denies=agreement.denies
+            )
 
 
 def mixed_versions(nodes: Iterable[Node], parts: int, consequence: str) -> Iterator[Diagnostic]:

@@ -165,7 +165,13 @@ class Provided:
             absent = str(mount.path)
         if absent:
             message = f"{absent}, which is mounted at {mount.target}, is not among the files"
-            fix, cause = "Add it to the checked folder.", Cause.ABSENT_FILE
+            fix = "Add it to the checked folder."
+            if mount.volume:
+                fix = (
+                    "An earlier run, or a service that shares the volume, can write settings to it."
+                    " Mount the settings from a folder, and give each service its own volume."
+                )
+            cause = Cause.ABSENT_FILE
             raise unknown(mount.place, printable(message), fix, cause=cause, subject=absent).error()
         inner = (below("/" + name, "/" + relative) for name in mount.files)
         found = [name.partition("/")[0] for name in inner if name]

@@ -79,6 +79,11 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     parameters = {"nodes": size, **_placement(members)}
     if voters:
         parameters |= _parameters(_padded(voters, size.value)) | _behaviour(voters)
+    elif version := cluster.version:
+        disabled = SCHEMA.value(cluster.nodes[0], "raft_prevote_disabled", release_of(version.text))
+        parameters["pre_vote"] = derived(
+            not disabled.value, f"Consul {version.text}", version.place
+        )
     if replicas:
         parameters["enterprise"] = edition
     if promoted and len(promoted) < len(voters) == size.value:
@@ -104,7 +109,7 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
             spec,
             unspecified=(_JOINED,) if apart else (),
             assumptions=(
-                *_assumptions(servers, voters, size.value, by_command),
+                *_assumptions(cluster, servers, voters, size.value, by_command),
                 *(v.origin.text for v in (size, edition) if isinstance(v.origin.text, Guess)),
                 *_autopilot_assumption(cluster, voters),
             ),
@@ -397,7 +402,7 @@ def _placement(members: Sequence[Member]) -> dict[str, Value]:
 
 
 def _assumptions(
-    servers: Sequence[Node], voters: Sequence[Node], size: int, by_command: bool
+    cluster: Cluster, servers: Sequence[Node], voters: Sequence[Node], size: int, by_command: bool
 ) -> Iterator[str]:
     if 0 < len(voters) < size:
         yield "the servers that are not in the files have the same settings"
@@ -405,7 +410,7 @@ def _assumptions(
         yield "the servers join each other"
     if not all(map(joins, servers)) and any(len(joins(node)) > 1 for node in servers):
         yield "a server without retry_join starts first: the others stop at their first success"
-    if not any(node.workload.version for node in voters):
+    if not any(node.workload.version for node in voters or cluster.nodes):
         yield "Consul 1.20 or later; for an older version, use --set pre_vote=false"
     if any(node.workload.version and node.workload.release < (0, 7) for node in voters):
         yield "servers are not stopped with SIGINT, on which they leave before Consul 0.7"

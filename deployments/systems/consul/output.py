@@ -23,6 +23,7 @@ from splitbrain.configuration.observations import (
     Role,
     Terms,
     Unread,
+    Version,
     View,
 )
 from splitbrain.configuration.settings import Document, Setting, Workload
@@ -42,6 +43,8 @@ _FIRST_LINE = re.compile(
 _OWN_FIELDS = re.compile(r'"(?:Voter|FailureTolerance|CleanupDeadServers|DelegateCur)"')
 _PEER = re.compile(r"\s*(\S+) +\S+ +(\S+) +(leader|follower) +(true|false)(?: +\S+ +(\d+))?.*")
 _MEMBER = re.compile(r"\s*(\S+) +(\S+) +(alive|leaving|left|failed) +(\S+)(?: +\S+ +\d +(\S+))?.*")
+_RELEASE = re.compile(r"\d{1,3}\.\d{1,3}\.\d{1,3}")
+_BUILD = re.compile(rf"\b(?:server +|build=)({_RELEASE.pattern})")
 #: Its lines that may look like prose.
 SENTENCES = re.compile(
     r"Node +(?:ID|Address) |No cluster leader|\w+ = |\S+ +(?:\S+ +)?\S+:\d+ +(?:alive|le|f)"
@@ -141,6 +144,8 @@ def _line(line: Tree) -> Iterator[_Entry]:
         if re.search(r"^server$|\brole=consul\b", row[4]):
             yield _Server(place, MEMBERS, row[1], row[2], row[3] != "left", row[3])
             yield from [Claim(place, "the datacenter", row[5])] if row[5] else ()
+            if row[3] != "left" and (build := _BUILD.search(text, row.start(4))):
+                yield Version(place, build[1])
     elif "No cluster leader" in text:
         yield Outage(place, Cause.NO_LEADER, "no server is the leader")
     elif row := _SETTING.fullmatch(text):
@@ -153,6 +158,8 @@ def _json(root: Tree) -> Iterator[_Entry]:
     yield from (root.get(key).setting(name) for key, name in _SETTINGS.items() if root.get(key))
     for server in (*root.get("Servers").elements, *root.get("Servers").entries.values()):
         fields = server.texts
+        if release := _RELEASE.match(fields.get("Version", "")):
+            yield Version(server.place, release[0])
         state = fields.get("SerfStatus") or fields.get("NodeStatus") or "alive"
         yield _Server(
             server.place,
@@ -168,3 +175,5 @@ def _json(root: Tree) -> Iterator[_Entry]:
         state = _SERF_STATES.get(agent.get("Status").text, "unknown")
         address = f"{agent.get('Addr').text}:{agent.get('Port').text}"
         yield _Server(agent.place, MEMBERS, agent.get("Name").text, address, state != "left", state)
+        if state != "left" and (release := _RELEASE.match(agent.get("Tags", "build").text)):
+            yield Version(agent.place, release[0])

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     HARMFUL,
@@ -31,9 +32,16 @@ _PITFALLS = (
         f"{_ALLOCATION}.enable {_ALLOCATION}.disable_allocation",
         one_of("none", "primaries", "new_primaries", "true"),
         "the replicas of a failed node are never rebuilt",
+        denies=UNAVAILABLE,
     ),
     Pitfall(
         "action.write_consistency", one_of("one"), "a shard accepts writes with no replica active"
+    ),
+    Pitfall(
+        "cluster.blocks.read_only cluster.blocks.read_only_allow_delete",
+        one_of("true"),
+        "every write is rejected",
+        denies=UNAVAILABLE,
     ),
     short_timeout("discovery.zen.fd.ping_timeout", 10_000, _DROPS),
     short_timeout("cluster.publish.timeout cluster.follower_lag.timeout", 10_000, _DROPS),
@@ -95,7 +103,9 @@ def _awareness(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
             ):
                 message = f"a data node lacks the awareness attribute {name}, so it gets no shards"
                 fix = f"Set node.attr.{name} on every data node."
-                yield Diagnostic(HARMFUL, "warning", setting.place, message, fix)
+                yield Diagnostic(
+                    HARMFUL, "warning", setting.place, message, fix, denies=UNAVAILABLE
+                )
 
 
 def _roles(nodes: Sequence[Node]) -> Iterator[Diagnostic]:

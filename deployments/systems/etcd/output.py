@@ -97,8 +97,15 @@ def read_output(paste: Paste) -> list[Node] | None:
         raise InputError(row.place, "this member has no ID or address: the output is incomplete")
     status, health = ([r for r in rows if r.command == c] for c in (ENDPOINT_STATUS, _HEALTH))
     listed = max(_lists(every), key=len, default=[])
-    facts = [*_alarms(source), *_state(status, health, len(listed)), *_views(every)]
-    facts += _twins([row for row in every if row.version])
+    facts = [
+        *_alarms(source),
+        *_unstarted(listed, [*status, *health]),
+        *_state(status, health, len(listed)),
+        *_views(every),
+    ]
+    if twins := [*_twins([row for row in every if row.version])]:
+        # They replace the one member that their common id suggests.
+        facts = [*(fact for fact in facts if not isinstance(fact, Member)), *twins]
     if start.lastgroup and not (rows or facts):
         return None
     failure = re.search(r"(?m)^Error: (?!unhealthy cluster)", source.text)
@@ -125,7 +132,6 @@ def _voters(source: Source, rows: Sequence[_Row], versions: Sequence[str]) -> No
     )
     values: dict[str, str | tuple[str, ...]] = {
         "initial-cluster": ",".join(entries),
-        "unstarted": tuple(row.id for row in voters if kind == MEMBER_LIST and not row.name),
         "learners": tuple(row.name for row in rows if row.learner),
         "versions": tuple(versions),
     }
@@ -156,6 +162,21 @@ def _views(rows: Sequence[_Row]) -> Iterator[Observation]:
     known = frozenset(row.id for own in lists for row in own)
     strangers = (row for row in rows if known and row.version and row.id not in known)
     yield from (View(row.place, members=known | {row.id}) for row in strangers)
+
+
+def _unstarted(listed: Sequence[_Row], endpoints: Sequence[_Row]) -> Iterator[Down]:
+    """Yield the voters that were added to a running cluster, and have not joined it."""
+    hosts = [parse_address(row.url)[0] for row in listed]
+    failed = {parse_address(e.url)[0]: e.url for e in endpoints if e.error and not e.version}
+    fix = (
+        "Start that member empty, with initial-cluster-state=existing and all members in"
+        " initial-cluster. Keep the data of the others."
+    )
+    for row, host in zip(listed, hosts, strict=True):
+        if not (row.name or row.learner):
+            # Under the name of its failed endpoint, the member is counted only once.
+            name = failed.get(host, row.url) if hosts.count(host) == 1 else row.url
+            yield Down(row.place, printable(name), "was added, but has not started", fix=fix)
 
 
 def _twins(answered: Sequence[_Row]) -> Iterator[Member]:

@@ -83,7 +83,7 @@ def from_output(output: Server, servers: Sequence[Server]) -> list[Seat]:
     seats = []
     for name, urls in output.peers.items():
         server = by_name.get(name) or by_name.get("") or (voters or [output])[-1]
-        listed = frozenset(() if name in items(settings["unstarted"]) else output.peers)
+        listed = frozenset(output.peers)
         if name in by_name and {*server.peers} != listed and server.ephemeral():
             message = "this member restarts empty with a list that differs from the running cluster"
             raise UnknownValueError(server.place(), message, "Check the members' files alone.")

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import LOSES_DATA
 from splitbrain.configuration.rules.pitfalls import HARMFUL, amount, plain
 from splitbrain.models.systems.eureka.servers import Server
 from splitbrain.models.systems.eureka.settings import PRESERVATION
@@ -23,7 +24,9 @@ def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
         )
         if 0 < expiry <= renewal and (line := server.find(_EXPIRY) or server.find(_RENEWAL)):
             message = f"a lease lasts {expiry} s but is renewed every {renewal} s, so it can expire"
-            yield Diagnostic(HARMFUL, "warning", line.place, message, f"Raise {_EXPIRY}.")
+            yield Diagnostic(
+                HARMFUL, "warning", line.place, message, f"Raise {_EXPIRY}.", denies=LOSES_DATA
+            )
         if server.text(PRESERVATION) == "false":
             continue
         if 0 < expected < renewal and (line := server.find(_RENEWAL) or server.find(_EXPECTED)):

@@ -25,6 +25,7 @@ RULES = {
     "kafka/ephemeral-storage": "A broker restarts without its log.",
     "kafka/last-replica-standing": "The last in-sync replica loses unflushed records and leads.",
     "kafka/old-release": "Releases before 2.1 can truncate acknowledged records.",
+    "kafka/old-message-format": "A message format before 0.11 has no leader epochs.",
     "kafka/known-bugs": "The release has catalogued bugs.",
     "kafka/internal-topics": "A topic of offsets, transactions or Connect has too few replicas.",
     "kafka/retention": "Kafka deletes records or committed offsets that may still be needed.",

@@ -4,6 +4,10 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import (
+    LOSES_DATA,
+    UNAVAILABLE,
+)
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     DIFFER,
@@ -25,6 +29,7 @@ from splitbrain.configuration.rules.reachability import (
     is_machine,
     is_remote_ip,
 )
+from splitbrain.configuration.versions import release_of
 from splitbrain.models.systems.kafka.listeners import ADVERTISED, LISTENERS, inter_broker, listeners
 from splitbrain.models.systems.kafka.settings import (
     INTERNAL_FACTORS,
@@ -52,24 +57,46 @@ _PITFALLS = (
     short_timeout("replica.socket.timeout.ms", 5000, "interrupts replication"),
     long_timeout("zookeeper.session.timeout.ms broker.session.timeout.ms replica.lag.time.max.ms"),
 )
+_OLD_FORMAT = Pitfall(
+    "log.message.format.version message.format.version",
+    lambda text: release_of(text) < (0, 11),
+    "logs have no leader epochs, and a follower can truncate acknowledged records"
+    " (kafka/truncation-to-high-watermark)",
+    "Use the message format of 0.11 or later.",
+    "kafka/old-message-format",
+    LOSES_DATA,
+)
 _AGREEMENTS = (
-    Agreement("inter.broker.listener.name", None, "the brokers cannot fetch from each other"),
-    Agreement("security.inter.broker.protocol", "plaintext", "they may not reach each other"),
+    Agreement(
+        "inter.broker.listener.name",
+        None,
+        "the brokers cannot fetch from each other",
+        denies=UNAVAILABLE,
+    ),
+    Agreement(
+        "security.inter.broker.protocol",
+        "plaintext",
+        "they may not reach each other",
+        denies=UNAVAILABLE,
+    ),
     Agreement(PROTOCOL, None, "a broker may not understand the controller"),
     Agreement("message.max.bytes", None, "a new leader rejects records that the old one took"),
     Agreement(INTERNAL_FACTORS[0], None, "the first broker that is asked decides the replicas"),
 )
-#: A setting with its default, the one that it must stay below, and the consequence otherwise.
+#: A setting with its default, the one that it must stay below, the consequence otherwise, and the
+#: columns that then cannot hold.
 _ORDERS = (
     (
         ("broker.heartbeat.interval.ms", 2000),
         ("broker.session.timeout.ms", 9000),
         "healthy brokers are fenced",
+        UNAVAILABLE,
     ),
     (
         ("message.max.bytes", 1 << 20),
         ("socket.request.max.bytes", (100 << 20) + 1),
         "a large record closes the connection",
+        (),
     ),
 )
 
@@ -79,6 +106,7 @@ def findings(cluster: Topology) -> Iterator[Diagnostic]:
     brokers = cluster.brokers
     yield from harmful(cluster.servers, _PITFALLS, find)
     yield from disagreements(brokers, _AGREEMENTS, find)
+    yield from _message_format(cluster)
     yield from _racks(brokers)
     yield from _zookeeper(brokers)
     yield from _client_addresses(brokers)
@@ -87,6 +115,15 @@ def findings(cluster: Topology) -> Iterator[Diagnostic]:
         yield from _authorizer(node)
         yield from _default_advertisement(node)
         yield from _route(node, cluster)
+
+
+def _message_format(cluster: Topology) -> Iterator[Diagnostic]:
+    """The format is ignored from inter.broker.protocol.version 3.0 on, and so with KRaft."""
+    protocols = (release_of(plain(find(node, PROTOCOL))) for node in cluster.brokers)
+    is_ignored = cluster.kraft or min((cluster.releases.oldest, *protocols)) >= (3,)
+    # Before 0.11 there is no newer format, and the model has the rules of that release.
+    if not is_ignored and cluster.releases.newest >= (0, 11):
+        yield from harmful(cluster.cluster.nodes, [_OLD_FORMAT], find)
 
 
 def _racks(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
@@ -135,13 +172,15 @@ def _default_advertisement(node: Node) -> Iterator[Diagnostic]:
 
 
 def _limits(node: Node, kraft: bool) -> Iterator[Diagnostic]:
-    for (low, low_default), (high, high_default), effect in _ORDERS:
+    for (low, low_default), (high, high_default), effect, denies in _ORDERS:
         lower, upper = find(node, low), find(node, high)
         least = amount(plain(lower)) if lower else low_default
         most = amount(plain(upper)) if upper else high_default
         if (setting := lower or upper) and 0 < most < least:
             message = f"{low} exceeds {high}, so {effect}"
-            yield Diagnostic(HARMFUL, "warning", setting.place, message, f"Raise {high}.")
+            yield Diagnostic(
+                HARMFUL, "warning", setting.place, message, f"Raise {high}.", denies=denies
+            )
     limit, generates = (
         find(node, "reserved.broker.max.id"),
         find(node, "broker.id.generation.enable"),

@@ -152,6 +152,7 @@ SCHEMA = Schema(
             "topics that are created without a factor get the default either way", AUTO_CREATE
         ),
         *ignored("the model has no clock, so a timeout may have any length", _TIMERS),
+        *ignored("the model assumes a format of 0.11 or later", "*message.format.version"),
         *ignored("only an fsync after every record counts", "log.flush.*"),
         *ignored("leadership may always move", "auto.leader.rebalance.enable leader.imbalance.*"),
         *ignored("transactions are not modelled", "transaction.state.*"),

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Severity
+from splitbrain.configuration.rules.assumptions import LOSES_DATA
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.schema import Value
 from splitbrain.models.systems.kafka.fragments import APPLICATION, TOPIC, image_topics
@@ -34,7 +35,7 @@ _SHORTEST = {
 }
 
 
-def of_brokers(cluster: Topology, defaults_checked: bool) -> Iterator[Diagnostic]:
+def of_brokers(cluster: Topology, defaults_checked: bool, acks_given: bool) -> Iterator[Diagnostic]:
     """Yield the findings that all topics of a cluster share."""
     yield from _of_any_size(cluster)
     yield from internal_topics(cluster)
@@ -43,7 +44,8 @@ def of_brokers(cluster: Topology, defaults_checked: bool) -> Iterator[Diagnostic
         acks = node.document.settings[APPLICATION].text
         message = f"this application's acks={acks} loses acknowledged records when a leader fails"
         fix = f"Use all, or see its table with --set acks={acks}."
-        yield Diagnostic("kafka/acks", "warning", node.place, message, fix)
+        denies = () if acks_given else LOSES_DATA
+        yield Diagnostic("kafka/acks", "warning", node.place, message, fix, denies=denies)
     yield from known_bugs(cluster.releases, cluster.kraft, cluster.cluster.place)
     for node in cluster.brokers[:1]:
         yield from _limits(node, cluster)

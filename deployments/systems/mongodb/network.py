@@ -87,7 +87,9 @@ def own_names(found: ReplicaSet) -> Iterator[Diagnostic]:
         binds = (last(node, "net.bindIp bind_ip") for node in servers)
         if all(not b or b.text == "0.0.0.0" for b in binds) and all(map(_is_renamed, servers)):
             fix = "Give rs.initiate() the members, or set the container's hostname."
-            yield finding("network/generated-name", found.config.place, _RENAMED, fix, "warning")
+            yield finding(
+                "network/generated-name", found.config.place, _RENAMED, fix, "warning", denies=()
+            )
     yield from islice(chain.from_iterable(map(_advertised, servers)), 1)
 
 
@@ -99,7 +101,12 @@ def _advertised(node: Node) -> Iterator[Diagnostic]:
     if not (setting := node.process.variable(variable)):
         if _is_renamed(node) and not any(map(is_remote_ip, workload.aliases)):
             yield finding(
-                "network/generated-name", role.place, _RENAMED, f"Set {variable}.", "warning"
+                "network/generated-name",
+                role.place,
+                _RENAMED,
+                f"Set {variable}.",
+                "warning",
+                denies=(),
             )
     elif workload.default_bridge and plain(setting) == workload.name.lower() != workload.hostname:
         message = (

@@ -8,6 +8,7 @@ from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     HARMFUL,
@@ -88,7 +89,9 @@ def _host_names(sentinels: Sequence[Node], servers: Sequence[Node]) -> Iterator[
                 " this node takes no part in a failover"
             )
             fix = "Add: sentinel resolve-hostnames yes"
-            yield Diagnostic("redis/sentinel-address", "warning", line.place, message, fix)
+            yield Diagnostic(
+                "redis/sentinel-address", "warning", line.place, message, fix, denies=UNAVAILABLE
+            )
 
 
 def _validity(node: Node) -> Iterator[Diagnostic]:

@@ -5,6 +5,8 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
+from splitbrain.configuration.scenarios import Question
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.redis.roles import at_address, is_sentinel, master_of
 from splitbrain.models.systems.redis.settings import last, named, words
@@ -40,15 +42,24 @@ def _amount(line: Setting | None, at: int = -1, default: int = -1) -> int:
     return int(match[1]) * _UNITS[match[2]] if match else -1
 
 
-def _warning(line: Setting, message: str, fix: str) -> Diagnostic:
-    return Diagnostic("redis/replication-setting", "warning", line.place, message, fix)
+def _warning(
+    line: Setting, message: str, fix: str, denies: tuple[Question, ...] = ()
+) -> Diagnostic:
+    return Diagnostic(
+        "redis/replication-setting", "warning", line.place, message, fix, denies=denies
+    )
 
 
 def _link(node: Node) -> Iterator[Diagnostic]:
     timeout, period = last(node, "repl-timeout"), last(node, "repl-ping-replica-period")
     if (line := timeout or period) and 0 < _amount(timeout, -1, 60) <= _amount(period, -1, 10):
         message = "repl-timeout does not exceed repl-ping-replica-period, so idle links time out"
-        yield _warning(line, message, "Set repl-timeout 60 and repl-ping-replica-period 10.")
+        yield _warning(
+            line,
+            message,
+            "Set repl-timeout 60 and repl-ping-replica-period 10.",
+            denies=UNAVAILABLE,
+        )
     limits = named(node, "client-output-buffer-limit")
     for line in [s for s in limits if re.match(r"(?i)replica|slave", " ".join(words(s)))][-1:]:
         if 0 < _amount(line, 1) < _REPLICA_BUFFER // 2:

@@ -8,7 +8,9 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
 from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.process import Storage
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.scenarios import Question
 from splitbrain.configuration.settings import Platform
 from splitbrain.models.systems.redis import data
 from splitbrain.models.systems.redis.command import command_line, server_program
@@ -29,8 +31,8 @@ def findings(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             yield from _unsaved_role(node)
 
 
-def _warning(place: Place, message: str, fix: str) -> Diagnostic:
-    return Diagnostic("redis/state-file", "warning", place, message, fix)
+def _warning(place: Place, message: str, fix: str, denies: tuple[Question, ...] = ()) -> Diagnostic:
+    return Diagnostic("redis/state-file", "warning", place, message, fix, denies=denies)
 
 
 def _settings_file(node: Node) -> Iterator[tuple[Storage, bool]]:
@@ -75,7 +77,7 @@ def _sentinel_files(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
                         "several sentinels rewrite one file, so those that read it later take"
                         " the same sentinel myid and count as one voter"
                     )
-                    yield _warning(storage.place, message, copy)
+                    yield _warning(storage.place, message, copy, denies=UNAVAILABLE)
 
 
 def _forgetful(node: Node, place: Place) -> Iterator[Diagnostic]:
@@ -86,7 +88,7 @@ def _forgetful(node: Node, place: Place) -> Iterator[Diagnostic]:
             " keep counting the old one, until no failover gets a majority"
         )
         fix = "Keep sentinel.conf on a persistent volume, or give each pod a fixed sentinel myid."
-        yield _warning(place, message, fix)
+        yield _warning(place, message, fix, denies=UNAVAILABLE)
 
 
 def _nodes_file(node: Node) -> Iterator[Diagnostic]:
@@ -98,7 +100,9 @@ def _nodes_file(node: Node) -> Iterator[Diagnostic]:
             "the cluster-config-file (nodes.conf) is lost in a restart, so the node returns with a"
             " new id and does not rejoin"
         )
-        yield _warning(storage.place, message, "Put that file on a persistent volume.")
+        yield _warning(
+            storage.place, message, "Put that file on a persistent volume.", denies=UNAVAILABLE
+        )
     elif (
         node.workload.platform is Platform.KUBERNETES
         and node.workload.private_network

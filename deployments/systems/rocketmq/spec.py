@@ -33,6 +33,7 @@ from splitbrain.models.systems.rocketmq.groups import (
     membership,
     modes,
 )
+from splitbrain.models.systems.rocketmq.pitfalls import findings
 from splitbrain.models.systems.rocketmq.settings import (
     CONTROLLER_MODE,
     DLEDGER_MODE,
@@ -152,6 +153,7 @@ SYSTEM: SystemSpec = SystemSpec(
         **dict.fromkeys(PROBES, "no common probe needs a quorum"),
     },
     membership=membership,
+    findings=findings,
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     files=(

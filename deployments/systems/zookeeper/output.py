@@ -16,6 +16,7 @@ from splitbrain.configuration.observations import (
     Observation,
     Role,
     Terms,
+    Version,
     View,
 )
 from splitbrain.configuration.sources import Source
@@ -33,6 +34,7 @@ _ADDRESS = re.compile(r"(?m)\| *(?:nc|ncat|netcat) ((?!localhost|127\.)\S+ \d+)$
 #: Its lines that look like prose.
 SENTENCES = re.compile(r"version=|This ZooKeeper instance|Zookeeper version: |Mode: |Clients:|zk_")
 _SYNCED = re.compile(r"(?m)^zk_synced_followers\s+(\d{1,9})$")
+_VERSION = re.compile(r"(?:Zookeeper version:|zk_version)\s+(\d\.\d{1,3}\.\d{1,3})")
 
 
 def read_state(paste: Paste) -> list[Node]:
@@ -56,6 +58,7 @@ def read_state(paste: Paste) -> list[Node]:
         facts.append(
             Down(source.place_at(idle[0].start()), "a server", "has no leader", fix=INSPECT)
         )
+    facts += (Version(source.place_at(m.start()), m[1]) for m in _VERSION.finditer(source.text))
     return [reply(source.place(), [*facts, *_members(source, replies, idle), *_views(source)])]
 
 

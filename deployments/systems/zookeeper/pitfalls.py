@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     HARMFUL,
@@ -47,7 +48,9 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     yield from harmful(nodes, _PITFALLS, _find)
     yield from disagreements(nodes, _AGREEMENTS, _find)
     if not any(server.text("portUnification").lower() == "true" for server in servers):
-        tls = Agreement("sslQuorum", "false", "they cannot connect to each other")
+        tls = Agreement(
+            "sslQuorum", "false", "they cannot connect to each other", denies=UNAVAILABLE
+        )
         yield from disagreements(nodes, [tls], _find)
     yield from _election_ports(servers)
     yield from _wildcards(servers)
@@ -127,4 +130,6 @@ def _cached_addresses(server: Server, version: Setting) -> Iterator[Diagnostic]:
             "before 3.4.7, a server resolves its peers once (ZOOKEEPER-1506), so a pod with a new"
             " address cannot rejoin"
         )
-        yield Diagnostic(HARMFUL, "warning", version.place, message, "Upgrade it.")
+        yield Diagnostic(
+            HARMFUL, "warning", version.place, message, "Upgrade it.", denies=UNAVAILABLE
+        )

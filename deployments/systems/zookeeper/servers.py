@@ -13,6 +13,7 @@ from splitbrain.configuration.java import ANY_PROPERTY
 from splitbrain.configuration.process import Storage
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Setting, require_filled, require_variables
+from splitbrain.configuration.sources import Source
 from splitbrain.configuration.versions import Release
 from splitbrain.models.systems.zookeeper import inputs
 from splitbrain.models.systems.zookeeper.members import ServerList, number, read_list, refused
@@ -122,7 +123,7 @@ def _myid(node: Node) -> Setting | None:
         path = posixpath.join(directory.text.strip(), MYID)
         default = myid is not None and myid.form == "image"
         try:
-            if source := node.files.read(path):
+            if source := node.files.read(path) or _myid_in_copy(node, posixpath.dirname(path)):
                 first = source.text.partition("\n")[0].strip()
                 unresolved = source.missing or re.search(r"[${<]", first)
                 return None if unresolved else Setting(MYID, first, source.place())
@@ -133,6 +134,17 @@ def _myid(node: Node) -> Setting | None:
             if default:
                 return None
     return None if myid is None or myid.missing else myid
+
+
+def _myid_in_copy(node: Node, data_directory: str) -> Source | None:
+    """Return the myid of a copied data directory, if the dynamic file shows that zoo.cfg is in it."""
+    dynamic = node.document.settings.get("dynamicConfigFile")
+    if node.process or not (node.files and dynamic):
+        return None
+    folder = posixpath.dirname(dynamic.text.strip())
+    if not (posixpath.isabs(folder) and folder.startswith(f"{data_directory}/")):
+        return None
+    return node.files.read(posixpath.relpath(f"{data_directory}/{MYID}", folder))
 
 
 def ignored_list(server: Server) -> Setting | None:

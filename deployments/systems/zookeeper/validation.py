@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from splitbrain.configuration.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.settings import unfilled
 from splitbrain.models.systems.zookeeper.inputs import MEMBERSHIP
 from splitbrain.models.systems.zookeeper.members import number, refused
@@ -133,7 +134,7 @@ def _check_list(server: Server) -> None:
         raise refused(place, "standaloneEnabled is false and no server is listed")
     if len(entries) > MAX_REPLICAS:
         raise InputError(server.place, f"more than {MAX_REPLICAS} servers are not supported")
-    if server.myid and not server.standalone and server.id not in entries:
+    if server.myid and (distributed or not server.standalone) and server.id not in entries:
         raise refused(server.myid.place, f"myid {server.id} is not in the server list")
     if (oracle := server.settings.get("oraclePath")) and (len(voters) == 2 or server.listed.groups):
         raise UnknownValueError(
@@ -147,7 +148,9 @@ def _doubts(server: Server) -> Iterator[Diagnostic]:
     rule = "zookeeper/may-not-start"
     if _is_whole_file(server) and "dataDir" not in server.settings:
         message = "dataDir is not set, so ZooKeeper does not start unless something adds it"
-        yield Diagnostic(rule, "warning", server.node.place, message, "Set dataDir.")
+        yield Diagnostic(
+            rule, "warning", server.node.place, message, "Set dataDir.", denies=UNAVAILABLE
+        )
     own = server.listed.entries.get(server.id or -1)
     if own and own.votes and server.text("peerType").lower() == "observer":
         message = f"peerType is observer, but server.{server.id} lacks :observer, so it votes"
@@ -155,7 +158,7 @@ def _doubts(server: Server) -> Iterator[Diagnostic]:
     for name, line in server.settings.items():
         if name in _BOOLEANS.split() and server.text(name).lower() not in ("true", "false"):
             message = f"{name} is neither true nor false, which current versions reject"
-            yield Diagnostic(rule, "warning", line.place, message)
+            yield Diagnostic(rule, "warning", line.place, message, denies=UNAVAILABLE)
         if not name.startswith(MEMBERSHIP):
             continue
         if re.search(r"\d\s+(?:[:;]|$)|[:;]\s+\d", str(line.value)):
@@ -164,8 +167,8 @@ def _doubts(server: Server) -> Iterator[Diagnostic]:
             )
             if server.release >= (3, 5):
                 raise refused(line.place, f"{name} has white space around a number", "Remove it.")
-            yield Diagnostic(rule, "warning", line.place, message, "Remove it.")
+            yield Diagnostic(rule, "warning", line.place, message, "Remove it.", denies=UNAVAILABLE)
         if "|" in line.text and server.text("multiAddress.enabled").lower() != "true":
             message = f"{name} has several addresses, which ZooKeeper rejects by default"
             fix = "Start it with -Dzookeeper.multiAddress.enabled=true."
-            yield Diagnostic(rule, "warning", line.place, message, fix)
+            yield Diagnostic(rule, "warning", line.place, message, fix, denies=UNAVAILABLE)

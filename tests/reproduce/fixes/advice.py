@@ -6,7 +6,8 @@ import subprocess
 
 from attrs import frozen
 
-from splitbrain.reproduce.waiting import until
+from splitbrain.reproduce.cluster import GRACE_SECONDS
+from splitbrain.reproduce.waiting import within
 
 #: The addresses that the sandbox gives to its first nodes.
 ADDRESS = {f"n{number}": f"192.0.2.{10 + number}" for number in range(1, 7)}
@@ -45,4 +46,6 @@ def output_of(arguments, **options):
 
 def stop(hosts, node):
     hosts.terminate(node)
-    until(f"{node} stops", lambda: not hosts.alive(node), 120)
+    # A broker without a controller does not finish its shutdown.
+    if not within(GRACE_SECONDS, lambda: not hosts.alive(node)):
+        hosts.crash(node)

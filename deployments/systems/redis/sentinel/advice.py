@@ -5,6 +5,7 @@ from itertools import islice, permutations, starmap
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
 from splitbrain.configuration.scenarios import STABLE_LEADER, TWO_DOWN, Violation
 from splitbrain.configuration.settings import ON_DOCKER
@@ -156,7 +157,14 @@ def warnings(
     timeout = first.option("failover-timeout")
     if timeout and words(timeout)[1].isdecimal() and int(words(timeout)[1]) <= _INFO_PERIOD:
         message = "failover-timeout can expire before the promotion is observed"
-        yield Diagnostic("redis/sentinel-timeout", "warning", timeout.place, message, "Set 180000.")
+        yield Diagnostic(
+            "redis/sentinel-timeout",
+            "warning",
+            timeout.place,
+            message,
+            "Set 180000.",
+            denies=UNAVAILABLE,
+        )
     if line := replication_denied(nodes[0], nodes[1]):
         message = "the master has no matching masterauth, so it cannot replicate after a failover"
         yield Diagnostic("redis/replication-auth", "warning", line.place, message)
@@ -173,7 +181,9 @@ def warnings(
             " never discover each other"
         )
         fix = "Add &__sentinel__:hello."
-        yield Diagnostic("redis/sentinel-access", "warning", line.place, message, fix)
+        yield Diagnostic(
+            "redis/sentinel-access", "warning", line.place, message, fix, denies=UNAVAILABLE
+        )
     yield from _address_warnings(first)
     yield from _own_replica(views)
 
@@ -187,7 +197,14 @@ def _own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]:
                     f"{line.name} lists the master, so the sentinel makes it a replica of itself"
                 )
                 fix = "Stop the sentinel and delete the line."
-                yield Diagnostic("redis/sentinel-address", "warning", line.place, message, fix)
+                yield Diagnostic(
+                    "redis/sentinel-address",
+                    "warning",
+                    line.place,
+                    message,
+                    fix,
+                    denies=UNAVAILABLE,
+                )
 
 
 def _address_warnings(monitor: Monitor) -> Iterator[Diagnostic]:
@@ -208,7 +225,9 @@ def _address_warnings(monitor: Monitor) -> Iterator[Diagnostic]:
         if node.image and node.image.complete:
             yield Diagnostic("network/name-not-resolved", "error", place, message, fix)
         else:
-            yield Diagnostic("redis/sentinel-address", "warning", place, message, fix)
+            yield Diagnostic(
+                "redis/sentinel-address", "warning", place, message, fix, denies=UNAVAILABLE
+            )
     docker = node.workload.private_network and node.workload.platform in ON_DOCKER
     if docker and resolves and is_service_name(host) and release(node) >= (6, 2):
         message = (

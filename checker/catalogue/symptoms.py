@@ -1,0 +1,56 @@
+"""The symptom that a violated property has, in the words that operators search for."""
+
+import re
+
+from splitbrain.catalogue.words import words_of
+
+SPLIT_BRAIN = "split-brain"
+DATA_LOSS = "data-loss"
+UNAVAILABLE = "availability"
+STALE_READ = "stale-read"
+FLAPPING = "flapping"
+
+#: The words in a property's name that give its symptom.
+_PROPERTIES = {
+    SPLIT_BRAIN: r"split_brain|second_master|election_safety|fencing|diverge|converge|agree"
+    r"|^one_(?:leader|master|primary|broker|cluster|vote)|only_the_leader|minority_stops",
+    DATA_LOSS: r"surviv|^acknowledged_|^committed_(?:is|entries)|^commits_reach|rollback"
+    r"|leader_completeness|state_machine_safety|live_instances|writes_are_copied",
+    UNAVAILABLE: r"^(?:the_)?cluster_(?:forms|continues)|are_served|settles|blocked|can_be_won"
+    r"|no_process_fails",
+    STALE_READ: r"reads",
+    FLAPPING: r"^a_working_leader",
+}
+#: A violation of these kinds of property means that progress has stopped.
+_PROGRESS_KINDS = ("recoverable", "eventually", "eventually_always")
+_DATA = r"(?:data|writes?|messages?|records?|documents?|updates?|keys)"
+#: The phrases for each symptom, in lower case and without punctuation.
+_PHRASES = {
+    SPLIT_BRAIN: r"split ?brain|brain split"
+    r"|(?:two|multiple|several|dual|double) (?:leaders?|masters?|primar(?:y|ies)|clusters)",
+    DATA_LOSS: rf"{_DATA} ?(?:(?:is|are|was|were) )?(?:loss|lost|missing)"
+    rf"|(?:lost|loses?|losing|loss of|missing) {_DATA}",
+    UNAVAILABLE: r"unavailable|(?:un)?availability|outage|downtime|stuck|cluster down"
+    r"|no (?:leader|master|primary|quorum|failover)|quorum los[st]|lost quorum",
+    STALE_READ: r"stale reads?",
+    FLAPPING: r"(?:leader )?flapping|(?:frequent|repeated) elections",
+}
+
+
+def symptoms_of(property_name: str, kind: str) -> set[str]:
+    """Return the symptoms of a property's violation."""
+    found = {symptom for symptom, words in _PROPERTIES.items() if re.search(words, property_name)}
+    if kind in _PROGRESS_KINDS and not found:
+        return {UNAVAILABLE}
+    return found
+
+
+def split_query(query: str) -> tuple[set[str], list[str]]:
+    """Return the symptoms that a query names, and its other words."""
+    text = " ".join(words_of(query))
+    symptoms = set()
+    for symptom, phrases in _PHRASES.items():
+        text, count = re.subn(rf"\b(?:{phrases})\b", "", text)
+        if count:
+            symptoms.add(symptom)
+    return symptoms, text.split()
