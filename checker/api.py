@@ -9,12 +9,14 @@ from typing import Any, get_args
 import attrs
 
 from splitbrain.checks.check import Report, check
+from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
 from splitbrain.loading.registry import Model
 from splitbrain.runs.recording import record
+from splitbrain.runs.saved_findings import hunt_with_findings
 from splitbrain.search.api import ENDLESS, WALKS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest, Until
@@ -102,6 +104,17 @@ class CheckReport:
         if not self.report.results:
             raise AssertionError("no property was checked: list some in the model's `properties`")
 
+    def assert_passes(self) -> None:
+        """For a hunt: raise AssertionError unless it found nothing new and did exercise the code.
+
+        This is `--ci`. The verdict stays undetermined.
+        """
+        if self.report.plan.request.search != "hunt":
+            raise UsageError('assert_passes() needs search="hunt": otherwise use assert_holds()')
+        if reasons := gate(self.report).reasons:
+            traces = map(trace_text, self.traces.values())
+            raise AssertionError("\n".join([*reasons, *traces, *self.report.notes]))
+
     def raise_if_violated(self) -> None:
         """Deprecated in favour of `assert_holds`: this passes on vacuous and undetermined results."""
         advice = (
@@ -139,6 +152,7 @@ def check_model(
     checkpoint: str | Path | None = None,
     resume: str | Path | None = None,
     reduce: bool | Iterable[str] = False,
+    findings: str | Path | None = None,
     **world: Any,
 ) -> CheckReport:
     """Check every interleaving of a model, as `splitbrain check` does.
@@ -147,7 +161,7 @@ def check_model(
     time_limit: seconds. max_memory: bytes. go_on: `--continue`. world: changes to the model's
     environment, such as crashes=1. spill, checkpoint, resume: directories. cluster: "local", "auto"
     or "HOST:PORT". reduce: True, or some of "symmetry", "dead-messages" and "deferred-replies".
-    Tables are never cached on disk.
+    findings: the folder of a hunt's saved and accepted findings. Tables are never cached on disk.
 
     Raises UsageError for an invalid option and ModelError for an invalid model.
     """
@@ -171,6 +185,8 @@ def check_model(
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
     plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
     with deferring_termination():
+        if folder := _directory("findings", findings):
+            return CheckReport(hunt_with_findings(plan, folder=folder))
         return CheckReport(check(plan))
 
 

@@ -48,6 +48,7 @@ TIME_LIMITS = (
     "failures.searcher.SECONDS",
     "failures.sweeping.SECONDS",
     "runs.explanation.SECONDS",
+    "search.hunt.self_test.MAX_SECONDS",
     "semantics.watchdog.LONG",
 )
 

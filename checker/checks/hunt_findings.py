@@ -6,18 +6,23 @@ from math import inf
 from time import monotonic
 
 from splitbrain.search.hunt.findings import Investigation, StopTest
-from splitbrain.search.hunt.hunter import Finding, Hunter
+from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.outcome import Unrepeated
+from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.repeating import panic_in, step_text
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, is_stall_group, recovers
+from splitbrain.spec.recovery import RECOVERS, is_stall_group, recovers, stall_group
+from splitbrain.traces.plain import plain
 
 #: The most groups of panics that are reported. Their texts may contain data, and so all differ.
 MAX_PANIC_GROUPS = 10
 #: The share of the remaining time for shortening that a new finding gets at once. An interrupted hunt
 #: then has readable traces, and time is left for later findings.
 FIRST_PASS_SHARE = 0.2
+#: The most findings that are shortened only to see whether they need more faults than an accepted one.
+MAX_DOUBTFUL_FINDINGS = 30
 
 
 class Findings:
@@ -27,6 +32,7 @@ class Findings:
         self._watchdog = watchdog
         self._seconds_left = shortening_seconds
         self._investigations: dict[str, Investigation] = {}
+        self._doubtful_findings = 0
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._investigations)
@@ -38,17 +44,28 @@ class Findings:
         """Whether another finding of this name would add nothing."""
         if name in self._investigations:
             return True
-        if NO_PANIC not in str(name).split()[:-1]:
+        if not _is_panic(str(name)):
             return False
-        panics = [other for other in self if NO_PANIC in other.split()[:-1]]
+        panics = [other for other in self if _is_panic(other)]
         return len(panics) >= MAX_PANIC_GROUPS
 
     def add(self, hunter: Hunter, name: str, finding: Finding) -> None:
         """Confirm and shorten a finding of the hunter's latest walk. Raises UnrepeatedError."""
+        is_doubtful = hunter.is_accepted(name, finding)
+        if is_doubtful:
+            self._doubtful_findings += 1
+            if self._doubtful_findings > MAX_DOUBTFUL_FINDINGS:
+                return
         investigation = Investigation(hunter, name, finding)
         investigation.confirm()
-        self._investigations[name] = investigation
+        if not is_doubtful:
+            # It is reported even if the hunt is interrupted now.
+            self._investigations[name] = investigation
         self._spend(investigation.shorten, FIRST_PASS_SHARE)
+        if hunter.is_accepted(name, investigation.result, strictly=investigation.is_shortened):
+            self._investigations.pop(name, None)
+        else:
+            self._investigations[name] = investigation
 
     @property
     def reserved_seconds(self) -> float:
@@ -115,6 +132,11 @@ class Findings:
         return tuple(reported), findings
 
 
+def _is_panic(name: str) -> bool:
+    """Whether a group is that of a panic, in a walk or in its recovery phase."""
+    return is_panic_group(name.removeprefix(stall_group("")))
+
+
 def _numbered(first: str, taken: set[str]) -> Iterator[str]:
     for number in count(1):
         name = first if number == 1 else f"{first}_{number}"
@@ -122,14 +144,18 @@ def _numbered(first: str, taken: set[str]) -> Iterator[str]:
             yield name
 
 
-def describe_unrepeated(hunter: Hunter, name: str, finding: Finding | None, objection: str) -> str:
-    """A finding of the latest walk that did not repeat: its property, its panic and the difference."""
+def unrepeated_finding(hunter: Hunter, name: str, finding: Finding, objection: str) -> Unrepeated:
+    """Describe a finding of the hunter's latest walk that did not repeat."""
+    system = hunter.testbed(finding.settings).system
+    run = finding.run
+    if finding.stall:
+        run = (*run, *finding.stall.run[1:])
     subject, _, _ = name.partition(" ")
-    if finding and finding.failure:
-        objection = f"{step_text(finding.run, len(finding.run) - 1)} failed: {finding.failure.what}"
-    elif finding:
-        _, last_state = (finding.stall or finding).run[-1]
-        if panic := panic_in(hunter.testbed(finding.settings).system, last_state):
-            subject += f" ({panic})"
+    if finding.failure:
+        objection = f"{step_text(run, len(run) - 1)} failed: {finding.failure.what}"
+    elif panic := panic_in(system, run[-1][1]):
+        subject += f" ({panic})"
     first_line, _, _ = objection.partition("\n")
-    return f"{subject}: {first_line}"
+    settings = {parameter: plain(value) for parameter, value in finding.settings.items()}
+    inputs = system.subject.exported_inputs(system.from_start(run))
+    return Unrepeated(name, f"{subject}: {first_line}", settings, inputs)

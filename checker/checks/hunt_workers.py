@@ -13,15 +13,19 @@ from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.checks.hunt_findings import describe_unrepeated
+from splitbrain.checks.hunt_findings import unrepeated_finding
+from splitbrain.errors import ModelError
 from splitbrain.host.pipes import open_pipes
 from splitbrain.host.processes import child
 from splitbrain.loading.transfer import interpreter, pickled, prepare_process
 from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
-from splitbrain.search.hunt.hunter import Finding, Hunter
+from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.outcome import Unrepeated
 from splitbrain.search.hunt.settings import Options
-from splitbrain.search.hunt.statistics import UNREPEATED, Statistics
+from splitbrain.search.hunt.statistics import Statistics
+from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.sources import model_files
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.system import System
@@ -33,7 +37,8 @@ from splitbrain.spec.subject import subject_of
 #: The longest time between two reports of a worker, unless one walk takes longer.
 REPORT_INTERVAL_SECONDS = 0.1
 #: How often a worker reports one finding. The main process takes the walk again, which may diverge.
-REPORTS_PER_FINDING = 3
+REPORTS_PER_FINDING = 2
+OTHER_PROCESS = "its walk took other steps in another process"
 
 
 class Job(NamedTuple):
@@ -46,6 +51,7 @@ class Job(NamedTuple):
     properties: tuple[Property, ...]
     wanted: list[str]
     options: Options
+    baseline: Baseline
     seed: int
     depth: int | None
     is_live: bool
@@ -55,11 +61,12 @@ class WorkerReport(NamedTuple):
     """The walks of a worker since its previous report."""
 
     last_walk: int
-    #: The names of the findings of the last walk.
-    found: list[str]
-    #: The message of a failure in that walk, and the description of a finding that did not repeat.
+    #: The findings of the last walk, as they are reported if the main process cannot repeat them.
+    found: list[Unrepeated]
+    #: The message of a failure among them.
     failure: str
-    unrepeated: str
+    #: The findings that did not even repeat in the worker.
+    unrepeated: list[Unrepeated]
     statistics: Statistics
 
     def encode(self) -> str:
@@ -74,6 +81,8 @@ class WorkerReport(NamedTuple):
         statistics = Statistics()
         # Adding converts JSON's arrays and objects to sets and counters.
         statistics.add(Statistics(**fields.pop("statistics")))
+        for key in ("found", "unrepeated"):
+            fields[key] = [Unrepeated(*values) for values in fields[key]]
         return cls(**fields, statistics=statistics)
 
 
@@ -122,11 +131,15 @@ def serve() -> None:
     for number in count(first_walk, stride):
         known = {name for name, times in times_reported.items() if times >= REPORTS_PER_FINDING}
         found = hunter.walk(number, names - known, known)
-        unrepeated = _discard_unrepeated(hunter, found, names)
-        times_reported.update(found.keys())
-        if found or unrepeated or monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
-            failure = "".join(each.failure.message for each in found.values() if each.failure)
-            report = WorkerReport(number, list(found), failure, unrepeated, hunter.statistics)
+        confirmed, unrepeated = _split_by_confirmation(hunter, found)
+        for each in confirmed:
+            # The main process may discard a finding that resembles an accepted one.
+            if all(accepted.name != each.name for accepted in job.baseline.signatures):
+                times_reported[each.name] += 1
+        if found or monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
+            failures = [found[each.name].failure for each in confirmed]
+            message = "".join(failure.message for failure in failures if failure)
+            report = WorkerReport(number, confirmed, message, unrepeated, hunter.statistics)
             print(report.encode(), file=output, flush=True)
             hunter.statistics = Statistics(evaluated=hunter.statistics.evaluated)
             reported_at = monotonic()
@@ -140,19 +153,28 @@ def _hunter_for(job: Job) -> Hunter:
         return System.checking(model, job.environment, job.properties)
 
     wanted = [prop for prop in job.properties if prop.name in job.wanted]
-    return Hunter(new_system, wanted, job.seed, job.depth, options=job.options)
+    hunter = Hunter(new_system, wanted, job.seed, job.depth, options=job.options)
+    hunter.baseline = job.baseline
+    return hunter
 
 
-def _discard_unrepeated(hunter: Hunter, found: dict[str, Finding], names: set[str]) -> str:
-    """Remove the named findings that do not repeat, and describe one of them."""
-    description = ""
-    for name in sorted(found.keys() & names):
+def _split_by_confirmation(
+    hunter: Hunter, found: dict[str, Finding]
+) -> tuple[list[Unrepeated], list[Unrepeated]]:
+    """The findings that repeat in this process, and the others."""
+    confirmed = []
+    unrepeated = []
+    for name, finding in found.items():
         try:
-            Investigation(hunter, name, found[name]).confirm()
+            Investigation(hunter, name, finding).confirm()
         except UnrepeatedError as error:
-            description = describe_unrepeated(hunter, name, found.pop(name), str(error))
-            hunter.statistics.tallies[UNREPEATED] += 1
-    if description:
+            unrepeated.append(unrepeated_finding(hunter, name, finding, str(error)))
+            continue
+        except ModelError:
+            # The main process meets the error again, and reports it.
+            pass
+        confirmed.append(unrepeated_finding(hunter, name, finding, OTHER_PROCESS))
+    if unrepeated:
         # Later walks would otherwise reuse the results that did not repeat.
         hunter.renew()
-    return description
+    return confirmed, unrepeated

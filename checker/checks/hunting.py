@@ -7,8 +7,9 @@ are done, and this process then takes its walk again, so no result depends on th
 import os
 import sys
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import ExitStack
+from functools import partial
 from math import inf
 from time import monotonic
 from typing import Any
@@ -16,37 +17,37 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.engines import SearchResult
-from splitbrain.checks.hunt_findings import Findings, describe_unrepeated
+from splitbrain.checks.hunt_findings import Findings, unrepeated_finding
+from splitbrain.checks.hunt_summary import HuntSummary
 from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, Job, Worker
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
+from splitbrain.checks.verdicts import unevaluated
 from splitbrain.errors import ModelError
 from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import HUNTING, Counts, Exploration
 from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.findings import UnrepeatedError
-from splitbrain.search.hunt.hunter import Finding, Hunter
-from splitbrain.search.hunt.statistics import OPERATIONS, PHASES, RECOVERED, UNREPEATED
+from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.outcome import SavedRun, Unrepeated
+from splitbrain.search.hunt.self_test import SelfTest
+from splitbrain.search.hunt.statistics import UNREPEATED
+from splitbrain.search.hunt.trial import Finding, Testbed
 from splitbrain.search.portfolio import with_findings
 from splitbrain.search.repeating import TRIES
+from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import run_until_stopped
-from splitbrain.spec.knobs import value_text
-from splitbrain.spec.panics import no_panic
+from splitbrain.spec.panics import is_panic_group, is_panic_name, no_panic
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, is_stall_group
-from splitbrain.traces.scope import amount
+from splitbrain.spec.recovery import RECOVERS, is_recovers_name, is_stall_group
 
 #: This process hunts alone at first, because many hunts end before a worker has started.
 ALONE_SECONDS = 1.0
 #: The share of the time limit that a hunt in real code may spend on shortening.
 SHORTENING_SHARE = 0.2
-#: The note that follows the count of findings that did not repeat.
-CAUSES = (
-    "the usual causes are garbage collection, global state, uncontrolled clocks and random numbers,"
-    " and threads"
-)
 
 
 def hunt(
@@ -61,10 +62,17 @@ def hunt(
 
     own_names = {prop.name for prop in plan.protocol.properties}
     properties, findings = coordinator.findings.for_report(tuple(task.properties), own_names)
-    notes = tuple(coordinator.notes(findings))
-    exploration = Exploration(coordinator.counts(), stopped, monotonic() - begun, {}, notes=notes)
     monitor = task._replace(properties=properties).monitor()
     monitor.non_vacuous |= coordinator.statistics.evaluated
+    summary = coordinator.summary()
+    exploration = Exploration(
+        coordinator.counts(),
+        stopped,
+        seconds=monotonic() - begun,
+        runs={},
+        notes=tuple(summary.notes(findings)),
+        hunt=summary.outcome(list(unevaluated(monitor))),
+    )
     exploration = with_findings(exploration, monitor, findings)
     return SearchResult(exploration, monitor, "reference", 1 + len(coordinator.workers))
 
@@ -93,11 +101,14 @@ class _Coordinator:
         #: The next walk of each remainder that this process takes.
         self._own_walks = [0]
         self._stride = 1
-        #: The names of the findings that wait for earlier walks, by the number of their walk.
-        self._pending: dict[int, set[str]] = defaultdict(set)
+        #: The findings that wait for earlier walks, by the number of their walk and their name. Each
+        #: has the form in which it is reported if its walk does not repeat.
+        self._pending: dict[int, dict[str, Unrepeated]] = defaultdict(dict)
         #: The message of a failure in a worker, which may not recur in this process.
         self._worker_failure = ""
-        self._unrepeated_example = ""
+        self._unrepeated: dict[str, Unrepeated] = {}
+        self._self_test = SelfTest()
+        self._notes_on_saved_runs: list[str] = []
 
     def _new_system(self, **settings: Any) -> System:
         plan = self._plan
@@ -114,6 +125,13 @@ class _Coordinator:
 
     def run(self) -> StopReason:
         """Hunt, and return the reason for stopping."""
+        if self._is_live_hunt:
+            self._self_test.run_without_faults(self._hunter.testbed({}).system)
+            self._hunter.after_walk = self._examine_walk
+        for saved in self._plan.saved_runs:
+            self._replay(saved)
+        if self.findings:
+            return StopReason("violated")
         with ExitStack() as stack:
             stopped = self._walk_until_stopped(stack)
         if stopped.kind == "time":
@@ -154,9 +172,51 @@ class _Coordinator:
         if number >= min([self._request.limits.walks, *final_walks]):
             return False
         names = {prop.name for prop in (*self._wanted, NO_FAILURE)}.difference(self.findings)
-        self._note(number, self._hunter.walk(number, names, known=self.findings))
+        for name, finding in self._hunter.walk(number, names, known=self.findings).items():
+            objection = "its walk took other steps when it was repeated"
+            self._pending[number][name] = unrepeated_finding(self._hunter, name, finding, objection)
         self._own_walks[self._own_walks.index(number)] += self._stride
         return True
+
+    def _examine_walk(self, testbed: Testbed, run: Run) -> None:
+        new_system = partial(self._new_system, **testbed.settings)
+        self._self_test.examine_walk(testbed.system, run, new_system)
+
+    # -- saved runs ------------------------------------------------------------------------
+
+    def _replay(self, saved: SavedRun) -> None:
+        hunter = self._hunter
+        found = self._findings_of(saved)
+        if saved.is_accepted and not found:
+            self._notes_on_saved_runs.append(
+                f"{saved.file} does not fail now, so it accepts nothing"
+            )
+        for name, finding in found.items():
+            if saved.is_accepted:
+                signature = hunter.signature(name, finding)
+                hunter.baseline = Baseline((*hunter.baseline.signatures, signature))
+            elif name not in self.findings and not hunter.is_accepted(name, finding, strictly=True):
+                self._confirm(name, finding)
+                if name in self.findings:
+                    self._notes_on_saved_runs.append(f"the saved run {saved.file} still fails")
+
+    def _findings_of(self, saved: SavedRun) -> dict[str, Finding]:
+        """The findings of a saved run that are of the kind which it claims."""
+        names = [saved.property]
+        if is_recovers_name(saved.property):
+            names = self._recovery_names()
+        # Threaded code may diverge now and then.
+        for _ in range(TRIES):
+            testbed = self._hunter.testbed(saved.settings)
+            if run := saved.follow(testbed.system):
+                found = self._hunter.replay(testbed, run, names)
+                claims_panic = is_panic_name(saved.property)
+                return {n: each for n, each in found.items() if is_panic_group(n) == claims_panic}
+            self._hunter.renew()
+        return {}
+
+    def _recovery_names(self) -> list[str]:
+        return [prop.name for prop in self._wanted if prop.kind == RECOVERS.kind]
 
     # -- workers ---------------------------------------------------------------------------
 
@@ -177,6 +237,7 @@ class _Coordinator:
             properties=plan.properties,
             wanted=[prop.name for prop in self._wanted],
             options=plan.options,
+            baseline=self._hunter.baseline,
             seed=self._request.seed,
             depth=self._depth,
             is_live=self._is_live,
@@ -195,19 +256,17 @@ class _Coordinator:
         if worker.has_ended:
             return
         for report in worker.reports(wait_seconds):
-            self._note(report.last_walk, report.found)
+            for found in report.found:
+                self._pending[report.last_walk][found.name] = found
             self.statistics.add(report.statistics)
             self._worker_failure = report.failure or self._worker_failure
-            self._unrepeated_example = self._unrepeated_example or report.unrepeated
+            for unrepeated in report.unrepeated:
+                self._count_unrepeated(unrepeated)
         if worker.has_ended:
             print("warning: a worker has ended; this process takes its walks", file=sys.stderr)
             self._own_walks.append(worker.next_walk)
 
     # -- findings --------------------------------------------------------------------------
-
-    def _note(self, number: int, names: Iterable[str]) -> None:
-        for name in names:
-            self._pending[number].add(name)
 
     def _is_final(self, name: str) -> bool:
         """Whether this finding ends the hunt."""
@@ -226,33 +285,44 @@ class _Coordinator:
         for number in sorted(self._pending):
             if number >= first_unfinished:
                 break
-            for name in sorted(self._pending.pop(number)):
+            for name, fallback in sorted(self._pending.pop(number).items()):
                 if name not in self.findings:
-                    self._accept(number, name)
+                    self._accept(number, name, fallback)
             if any(map(self._is_final, self.findings)):
                 return StopReason("violated")
             if may_end_early and all(map(self._is_decided, self._wanted)):
                 return StopReason("decided" if self._witness_names else "violated")
         return None
 
-    def _accept(self, number: int, name: str) -> None:
-        """A hunt on live nodes continues if the finding does not repeat."""
-        finding = None
+    def _accept(self, number: int, name: str, fallback: Unrepeated) -> None:
         try:
             finding = self._found_again(number, name)
+        except UnrepeatedError:
+            if not self._is_live_hunt:
+                raise
+            self._count_unrepeated(fallback)
+            return
+        self._confirm(name, finding)
+
+    def _confirm(self, name: str, finding: Finding) -> None:
+        """A hunt on live nodes continues if the finding does not repeat."""
+        try:
             self.findings.add(self._hunter, name, finding)
         except UnrepeatedError as error:
             if not self._is_live_hunt:
                 raise
-            self.statistics.tallies[UNREPEATED] += 1
-            self._unrepeated_example = describe_unrepeated(self._hunter, name, finding, str(error))
+            self._count_unrepeated(unrepeated_finding(self._hunter, name, finding, str(error)))
             # Later walks would otherwise reuse the results that did not repeat.
             self._hunter.renew()
+
+    def _count_unrepeated(self, unrepeated: Unrepeated) -> None:
+        self.statistics.tallies[UNREPEATED] += 1
+        self._unrepeated.setdefault(unrepeated.name, unrepeated)
 
     def _found_again(self, number: int, name: str) -> Finding:
         names = [name]
         if is_stall_group(name):
-            names = [prop.name for prop in self._wanted if prop.kind == RECOVERS.kind]
+            names = self._recovery_names()
         tries = TRIES if self._is_live else 1
         for _ in range(tries):
             if finding := self._hunter.walk(number, names, counts=False).get(name):
@@ -283,39 +353,18 @@ class _Coordinator:
             violated=bool(self.findings),
         )
 
-    def notes(self, findings: Mapping[str, Finding]) -> Iterator[str]:
-        """The statistics in words."""
-        tallies = self.statistics.tallies
-        if any(finding.system and not finding.failure for finding in findings.values()):
-            yield "traces were confirmed on long-lived nodes"
-        if self.findings.lacked_time:
-            yield "shortening ended early: it gets a fifth of --time-limit"
-        if self._is_live_hunt:
-            yield from self._notes_on_settings(findings)
-        if tallies[PHASES]:
-            yield f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
-        if self._plan.subject.clients:
-            answered = tallies[OPERATIONS["done"]]
-            refused = tallies[OPERATIONS["refused"]]
-            unknown = tallies[OPERATIONS["called"]] - answered - refused
-            yield f"client operations: {answered:,} answered, {refused:,} refused, {unknown:,} unknown"
-        if tallies[UNREPEATED]:
-            note = f"{amount(tallies[UNREPEATED], 'findings')} did not repeat on fresh nodes"
-            if self._unrepeated_example:
-                note += f", such as {self._unrepeated_example}"
-            yield note
-            yield CAUSES
-
-    def _notes_on_settings(self, findings: Mapping[str, Finding]) -> Iterator[str]:
-        for name, finding in findings.items():
-            if finding.settings:
-                # Shortening may have had no time to try the defaults.
-                verb = "uses" if self.findings.lacked_time else "needs"
-                values = [f"{key}={value_text(value)}" for key, value in finding.settings.items()]
-                yield f"the run of {name} {verb} {', '.join(values)}"
-        knobs = self._plan.model.knobs()
-        parameters = [knob.name for knob in knobs if knob.name == "nodes" or not knob.bounds]
-        if varied := [name for name in parameters if name in self.statistics.varied]:
-            yield f"parameters that varied: {', '.join(varied)}"
-        if fixed := [name for name in parameters if name not in self.statistics.varied]:
-            yield f"parameters that never varied: {', '.join(fixed)}"
+    def summary(self) -> HuntSummary:
+        """The source of the report's notes."""
+        accepted = {signature.name for signature in self._hunter.baseline.signatures}
+        settled = accepted.union(self.findings)
+        return HuntSummary(
+            plan=self._plan,
+            statistics=self.statistics,
+            self_test=self._self_test,
+            is_live_hunt=self._is_live_hunt,
+            lacked_time=self.findings.lacked_time,
+            unrepeated=list(self._unrepeated.values()),
+            settled_names=settled,
+            accepted=len(self._hunter.baseline.signatures),
+            notes_on_saved_runs=self._notes_on_saved_runs,
+        )

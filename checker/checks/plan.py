@@ -9,6 +9,7 @@ import attrs
 from splitbrain.errors import ModelError, UsageError, did_you_mean
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
+from splitbrain.search.hunt.outcome import SavedRun
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.reductions import Observes, observed_by
@@ -36,6 +37,8 @@ class Plan:
     notes: tuple[str, ...] = ()
     #: The values that a hunt may choose for each parameter; see `Subject.hunt_options`.
     options: Mapping[str, tuple[Any, ...]] = attrs.field(factory=dict, hash=False)
+    #: The findings of earlier hunts.
+    saved_runs: tuple[SavedRun, ...] = ()
 
     def searched(self, **changes: Any) -> "Plan":
         """Return the plan with other options of the search, by their names in `SearchRequest`."""

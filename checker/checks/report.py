@@ -25,6 +25,8 @@ from splitbrain.spec.properties import Property
 EXIT = {Verdict.HOLDS: 0, Verdict.VACUOUS: 21, Verdict.UNDETERMINED: 20, Verdict.VIOLATED: 12}
 #: The exit code if only recoverable or liveness properties are violated.
 STUCK = 13
+#: The exit code if a hunt saw only violations that did not repeat.
+UNREPEATED = 14
 _NAMES = (*REDUCTIONS, EPOCH_SHIFT)
 
 
@@ -202,6 +204,8 @@ class Report:
         if self.exploration.interrupted:
             return 130
         failed = [r.property for r in self.results if r.verdict is Verdict.VIOLATED]
+        if not failed and self.exploration.hunt.unrepeated:
+            return UNREPEATED
         violated = {prop.is_progress or prop.kind == "recovery" for prop in failed}
         return STUCK if violated == {True} else EXIT[self.verdict]
 

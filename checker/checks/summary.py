@@ -80,6 +80,10 @@ def _outcome(report: Report) -> str:
     worst = [result for result in report.results if result.verdict is report.verdict]
     if report.exploration.failure:
         return "An error in the checked code ended the search of"
+    hunt = report.exploration.hunt
+    if hunt.unrepeated and report.verdict is not Verdict.VIOLATED:
+        names = listed(list(dict.fromkeys(each.property_name for each in hunt.unrepeated)))
+        return f"A walk violated {names}, but that did not repeat on fresh nodes. The hunt sampled"
     if not worst:
         return "No property was checked for"
     if report.verdict is Verdict.VIOLATED:
@@ -92,6 +96,8 @@ def _outcome(report: Report) -> str:
             worst, "describes a situation that never arises", "describe situations that never arise"
         )
         return f"Nothing fails, but {subject} for"
+    if hunt.accepted:
+        return "Only accepted violations were found. A hunt only samples the runs of"
     if not report.kind.counts_states:
         return "No violation was found, which proves nothing: a hunt only samples the runs of"
     why = "; ".join(dict.fromkeys(result.reason for result in worst))

@@ -14,12 +14,14 @@ import click
 
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
+from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, is_allowed, options_of, refuse
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
 from splitbrain.cli.commands import WORDS, Command
+from splitbrain.cli.hunt_options import HuntOptions, hunt_options
 from splitbrain.cli.json_report import summary
 from splitbrain.cli.options import (
     GROUPS,
@@ -70,6 +72,7 @@ class _Storage(NamedTuple):
 )
 @table_options
 @search_options
+@hunt_options
 @click.option(
     "--checkpoint",
     type=click.Path(file_okay=False, path_type=Path),
@@ -146,6 +149,8 @@ def check_command(
     _refuse_unwritable(out)
     loaded_at = time()
     storage = _Storage(*map(options.pop, _Storage._fields))
+    hunting = HuntOptions(*map(options.pop, HuntOptions._fields))
+    hunting.refuse_conflicts(request, start, options["config"])
     given = {"--from": start, "--quiescent-faults": quiescent_faults}
     named |= storage.options | {name for name, value in given.items() if value}
     if start:
@@ -204,7 +209,8 @@ def check_command(
             names = hosts(selected, sweep.shown)
             selected = selected._replace(plan=sweep.shown.case.plan)
         else:
-            report = search(plan, ticker.tick, begun)
+            report = hunting.search(search)(plan, ticker.tick, begun)
+            report = hunting.with_unrepeated_saved(report, out)
             names = {}
         if quiescent_faults:
             report = _without_races(report)
@@ -212,18 +218,23 @@ def check_command(
             report.exploration.counts.phase = "writing"
             ticker.tick(report.exploration.counts)
         pictures = write_pictures(report, out, with_traces, names)
-    code = pictures.exit_code(sweep.exit_code if sweep else report.exit_code)
+    gated = gate(report) if hunting.ci else None
+    code = pictures.exit_code((gated or sweep or report).exit_code)
     if as_json or with_traces:
         facts = summary(report, selected, pictures) | (answer(selected, sweep) if sweep else {})
+        if gated:
+            facts["ci"] = {"passed": not gated.reasons, "reasons": list(gated.reasons)}
         print_json(code, {"command": "check", **facts})
         _print_advice(plan, named, report, pictures)
     else:
         # Importing Rich takes longer than many searches.
-        from splitbrain.cli.text_report import print_report, print_verdict
+        from splitbrain.cli.text_report import print_gate, print_report, print_verdict
 
         print_report(report, selected, pictures.files, sweep, verbose)
         _suggest_hunt(plan, named, report)
         _print_advice(plan, named, report, pictures)
+        if gated:
+            print_gate(gated.reasons)
         print_verdict(report, selected, sweep)
     return code
 

@@ -33,6 +33,7 @@ GROUPS = {
     "Environment": ("timing", "detector", "network", "storage", "cuts", "heal", "gate"),
     "Properties": ("properties", "all_properties"),
     **SEARCH_GROUPS,
+    "Hunts in CI": ("ci", "findings", "accept"),
     "Long searches": ("checkpoint", "checkpoint_every", "resume", "spill", "cluster"),
     "Output": ("out", "quiescent_faults", "as_json", "with_traces", "verbose"),
 }

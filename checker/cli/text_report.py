@@ -1,5 +1,6 @@
 """The text output of `check`."""
 
+import os
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
@@ -75,11 +76,20 @@ def print_report(
         _print_figures(console, report)
     _print_reductions(console, report)
     for remark in remarks(report):
-        console.print(escape(remark))
+        # A path must stay on one line, so that it can be copied from a log.
+        console.print(escape(remark), soft_wrap=not console.is_terminal and os.sep in remark)
     values = {knob.name: text(getattr(plan.protocol, knob.name)) for knob in bounding_knobs(plan)}
     bounds = ", ".join(f"{name}={value}" for name, value in values.items() if value)
     if bounds and report.verdict is not Verdict.VIOLATED:
         console.print(f"bounds that --set can change: {escape(bounds)}")
+
+
+def print_gate(reasons: tuple[str, ...]) -> None:
+    """Print whether a hunt passes --ci, given the reasons why it does not."""
+    result = "passed: the hunt exercised the code, and found nothing new"
+    if reasons:
+        result = f"failed: {'; '.join(reasons)}"
+    open_console().print(Text(f"--ci {printable(result)}"), soft_wrap=True)
 
 
 def print_verdict(report: Report, selected: Selection, sweep: "Sweep | None") -> None:

@@ -6,6 +6,7 @@ from typing import Any, Literal, Protocol
 import attrs
 
 from splitbrain.search.failure import Failure
+from splitbrain.search.hunt.outcome import HuntOutcome
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
@@ -120,6 +121,7 @@ class Exploration:
     #: For the runs that the search has confirmed itself, the systems that have them.
     systems: Mapping[str, Any] = attrs.field(factory=dict)
     notes: tuple[str, ...] = ()
+    hunt: HuntOutcome = attrs.field(factory=HuntOutcome)
 
     @property
     def complete(self) -> bool:

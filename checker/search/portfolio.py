@@ -24,7 +24,8 @@ from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.properties import Property
 
 if TYPE_CHECKING:
-    from splitbrain.search.hunt.hunter import Finding, Hunter
+    from splitbrain.search.hunt.hunter import Hunter
+    from splitbrain.search.hunt.trial import Finding
 
 #: A search hunts once it has this many states, if it is projected to grow by more than MIN_GROWTH.
 MIN_STATES = 1 << 19

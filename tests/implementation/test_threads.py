@@ -72,8 +72,8 @@ def last_line(file):
 
 
 @pytest.mark.parametrize("lapse", ["fall", "panic", "answer"])
-def test_a_finding_that_does_not_repeat_is_only_counted(hunt, command, lapse):
-    assert hunt("--json", lapse=lapse) == 20
+def test_a_finding_that_does_not_repeat_has_its_own_exit_code(hunt, command, lapse):
+    assert hunt("--json", lapse=lapse) == 14
     report = json.loads(command.out)
     assert (report["walks"], report["tallies"]) == (12, {"unrepeated_findings": 1})
 
@@ -95,7 +95,7 @@ def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
     monkeypatch.setenv("STEADY_PARENT", str(os.getpid()))
     options = "--search=hunt", "--workers=2", "--time-limit=3600", "--walks=40", "--json"
     assert (
-        command("check", adapter, *options, f"--set=lapse={lapse}", f"--set=period={period}") == 20
+        command("check", adapter, *options, f"--set=lapse={lapse}", f"--set=period={period}") == 14
     )
     assert json.loads(command.out)["tallies"]["unrepeated_findings"] >= least
 
@@ -106,7 +106,7 @@ def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, mon
     monkeypatch.delenv(hunting.MARK)
     monkeypatch.setenv("STEADY_PARENT", str(os.getpid()))
     options = "--search=hunt", "--workers=2", "--time-limit=3600", "--walks=12"
-    assert command("check", adapter, *options, "--set=lapse=fall") == 20
+    assert command("check", adapter, *options, "--set=lapse=fall") == 14
     example = " ".join(command.out.split()).partition("such as terms_never_fall: ")[2]
     assert " receives " in example
 

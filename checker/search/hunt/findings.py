@@ -9,11 +9,12 @@ from random import Random
 from splitbrain.errors import CallError, ModelError
 from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import find_failure
-from splitbrain.search.hunt.hunter import Finding, Hunter, Testbed
+from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.recovery.endings import endings
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.scale import Scale
+from splitbrain.search.hunt.trial import Finding, Testbed
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import TRIES, repeated
 from splitbrain.search.shortening import Shortener, Symptom, transplanted
@@ -88,6 +89,9 @@ class Investigation:
         """Whether `try_other_walks` has work left."""
         draft = self._draft
         if not self._is_live or draft.failure:
+            return False
+        if self._hunter.baseline.signatures:
+            # Another walk might replace a new finding by an accepted one.
             return False
         if len(draft.run) - 1 <= SHORT_RUN_STEPS and not draft.settings:
             return False

@@ -3,60 +3,33 @@
 A walk depends only on the seed and its number, so any process can take it again.
 """
 
-from collections.abc import Callable, Collection, Container, Sequence
+from collections.abc import Callable, Collection, Sequence
 from random import Random
-from typing import Any, NamedTuple
-from zlib import adler32, crc32
+from typing import Any
 
-from splitbrain.errors import CallError
-from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
+from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.recovery.endings import draw_ending
-from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Options, Settings, draw_settings
-from splitbrain.search.hunt.statistics import OPERATIONS, PHASES, RECOVERED, Statistics
+from splitbrain.search.hunt.statistics import ACCEPTED, Statistics
 from splitbrain.search.hunt.strategies.mix import StrategyMix
-from splitbrain.search.hunt.walk import Walk
+from splitbrain.search.hunt.trial import Finding, Testbed, Trial
 from splitbrain.search.hunt.watching import Watcher
+from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
-from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
-from splitbrain.spec.panics import Panicked, panic_group
+from splitbrain.spec.clients import Linearizability
+from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS, stall_group
-from splitbrain.spec.values import order_key
+from splitbrain.spec.recovery import RECOVERS
 
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
 RENEWAL_STEPS = 200_000
 #: The most combinations of settings whose systems are kept.
 MAX_CACHED_SYSTEMS = 32
-
-
-class Finding(NamedTuple):
-    """A run that decides a property, or in which the model fails."""
-
-    run: Run
-    #: The number of steps before the run was shortened.
-    original_length: int
-    settings: Settings
-    failure: Failure | None = None
-    #: Whether each repetition of the failure waits for a timeout.
-    is_hang: bool = False
-    #: The recovery phase that fails after the run.
-    stall: Stall | None = None
-    #: If the run has been confirmed on fresh nodes, their system.
-    system: System | None = None
-
-
-class Testbed(NamedTuple):
-    """The system for one combination of settings, with the caches that its walks share."""
-
-    settings: Settings
-    system: System
-    table: EventTable
-    watcher: Watcher
-    starts: list[ClusterState]
+#: In this many walks, a finding that differs from an accepted one only by further faults is returned,
+#: so that shortening can show whether it needs them.
+SCRUTINISED_WALKS = 300
 
 
 class Hunter:
@@ -79,6 +52,10 @@ class Hunter:
         self.properties = properties
         self.is_hunt = is_hunt
         self.statistics = Statistics()
+        #: The accepted findings, which walks do not return.
+        self.baseline = Baseline()
+        #: Called after each counted walk, with its testbed and its run.
+        self.after_walk: Callable[[Testbed, Run], None] = lambda testbed, run: None
         self._seed = seed
         self._options = options or {}
         must_rest = any(prop.kind == "at_rest" for prop in properties)
@@ -102,7 +79,7 @@ class Hunter:
         return testbed
 
     def walk(
-        self, number: int, names: Collection[str], known: Container[str] = (), counts: bool = True
+        self, number: int, names: Collection[str], known: Collection[str] = (), counts: bool = True
     ) -> dict[str, Finding]:
         """Take a walk. Returns its findings for the named properties, which may include NO_FAILURE.
 
@@ -118,17 +95,53 @@ class Hunter:
             scale = Scale.draw(random, testbed.table, number)
         statistics = self.statistics if counts else Statistics()
         steps_before = statistics.steps
-        trial = _Trial(testbed, self.properties, names, random, statistics)
-        found = trial.run(self._mix, scale, known)
+        trial = Trial(testbed, self.properties, names, random, statistics)
+        found = trial.run(self._mix, scale, known, self.baseline)
         self._steps_since_renewal += statistics.steps - steps_before
-        return {name: finding for name, finding in found.items() if name not in known}
+        if counts:
+            self.after_walk(testbed, tuple(trial.walk.run))
+        new = {}
+        for name, finding in found.items():
+            if self.is_accepted(name, finding, strictly=number < SCRUTINISED_WALKS):
+                statistics.tallies[ACCEPTED] += 1
+            elif name not in known:
+                new[name] = finding
+        return new
+
+    def replay(self, testbed: Testbed, run: Run, names: Collection[str]) -> dict[str, Finding]:
+        """Like `walk`, for a given run of a testbed's system. Accepted findings are included."""
+        return Trial(testbed, self.properties, names, Random(0), Statistics()).replay(run)
+
+    def signature(self, name: str, finding: Finding) -> Signature:
+        """The signature of a finding that is confirmed, or from the latest walk."""
+        if is_panic_group(name):
+            # The text of a panic identifies it.
+            return Signature(name, "", frozenset(), frozenset())
+        testbed = self.testbed(finding.settings)
+        reason = ""
+        for prop in self.properties:
+            # The explanation of a history lists its operations, which differ in every run.
+            if prop.name == name and not isinstance(prop, Linearizability):
+                reason = _explanation(finding.system or testbed.system, prop, finding.run)
+        group = finding.stall.group if finding.stall else name
+        return Signature.of(group, reason, finding.run, finding.settings, testbed.table)
+
+    def is_accepted(self, name: str, finding: Finding, strictly: bool = False) -> bool:
+        """Whether the baseline has a finding. strictly: further kinds of faults make it another."""
+        if not self.baseline.signatures or finding.failure:
+            return False
+        signature = self.signature(name, finding)
+        # The symptom of a stall says more than that of a property, and is costly to shorten.
+        if strictly and not finding.stall:
+            return self.baseline.explains(signature)
+        return self.baseline.may_explain(signature)
 
     def extra_walk(
         self, random: Random, names: Collection[str], testbed: Testbed, scale: Scale
     ) -> dict[str, Finding]:
         """Take an uncounted walk with given settings and scale. Its stalls are unconfirmed."""
-        trial = _Trial(testbed, self.properties, names, random, Statistics())
-        return trial.run(self._mix, scale, is_brief=True)
+        trial = Trial(testbed, self.properties, names, random, Statistics())
+        return trial.run(self._mix, scale, (), Baseline(), is_brief=True)
 
     def _new_testbed(self, settings: Settings) -> Testbed:
         system = self.new_system(**settings)
@@ -136,119 +149,7 @@ class Hunter:
         return Testbed(settings, system, EventTable(system), watcher, [*system.initial_states()])
 
 
-class _NodePanickedError(Exception):
-    """Ends a walk."""
-
-
-class _Trial:
-    """One walk with its recovery phase."""
-
-    def __init__(
-        self,
-        testbed: Testbed,
-        properties: Sequence[Property],
-        names: Collection[str],
-        random: Random,
-        statistics: Statistics,
-    ) -> None:
-        self._testbed = testbed
-        self._system = testbed.system
-        self._names = names
-        self._properties = [prop for prop in properties if prop.name in names]
-        self._statistics = statistics
-        self._found: dict[str, Finding] = {}
-        self._walk = Walk(self._system, random.choice(testbed.starts), random, 0, self._check_step)
-
-    def run(
-        self, mix: StrategyMix, scale: Scale, known: Container[str] = (), is_brief: bool = False
-    ) -> dict[str, Finding]:
-        try:
-            self._check_start()
-            mix.drive(self._walk, self._testbed.table, scale)
-            self._check_recovery(known, is_brief)
-        except _NodePanickedError:
-            pass
-        except CallError as error:
-            if NO_FAILURE.name in self._names:
-                self._found[NO_FAILURE.name] = self._failure(error)
-        self._count()
-        return self._found
-
-    def _finding(self) -> Finding:
-        run = tuple(self._walk.run)
-        return Finding(run, len(run) - 1, self._testbed.settings)
-
-    def _failure(self, error: CallError) -> Finding:
-        state = self._walk.state
-        run = (*self._walk.run, (failed_action(error, self._system, state), state))
-        failure = Failure(run, error.place, error.what, str(error))
-        return Finding(run, len(run) - 1, self._testbed.settings, failure, error.is_hang)
-
-    def _check_start(self) -> None:
-        monitor = self._testbed.watcher.monitor.sharing(self._properties)
-        for name in monitor.on_state(self._walk.state):
-            self._found[name] = self._finding()
-        self._statistics.evaluated |= monitor.non_vacuous
-
-    def _check_step(self, before: ClusterState, action: Action, after: ClusterState) -> None:
-        watcher = self._testbed.watcher
-        statistics = self._statistics
-        statistics.coverage[self._system.event_names.key(action.kind, action.name)] += 1
-        affected = watcher.affected(before, after)
-        if self._testbed.table.is_live:
-            view = watcher.views[self._walk.last_actor]
-            if isinstance(view, Panicked):
-                self._found[panic_group(view.panic)] = self._finding()
-                raise _NodePanickedError
-        for prop in affected:
-            if prop.name not in self._names:
-                continue
-            if prop.name not in self._found and watcher.decides(prop, before, action, after):
-                self._found[prop.name] = self._finding()
-            if prop.name not in statistics.evaluated and watcher.applies(prop, after):
-                statistics.evaluated.add(prop.name)
-
-    def _check_recovery(self, known: Container[str], is_brief: bool) -> None:
-        names = [prop.name for prop in self._properties if prop.kind == RECOVERS.kind]
-        if not names:
-            return
-        ending = draw_ending(self._system, self._walk.state, self._walk.random)
-        if ending is None:
-            return
-        phase = Phase(self._system, self._walk.state, ending)
-        try:
-            stall = phase.run(known, is_brief)
-        except CallError:
-            # No trace has the steps of a phase. Confirming this finding raises the error again.
-            self._found[stall_group("error")] = self._finding()
-            return
-        statistics = self._statistics
-        statistics.steps += phase.walk.steps_taken
-        if stall:
-            self._found[stall.group] = self._finding()._replace(stall=stall)
-        if stall or phase.has_recovered:
-            statistics.tallies[PHASES] += 1
-            statistics.tallies.setdefault(RECOVERED, 0)
-            statistics.evaluated.update(names)
-        if phase.has_recovered:
-            statistics.tallies[RECOVERED] += 1
-
-    def _count(self) -> None:
-        walk = self._walk
-        statistics = self._statistics
-        statistics.walks += 1
-        statistics.steps += walk.steps_taken
-        statistics.longest_run = max(statistics.longest_run, len(walk.run) - 1)
-        statistics.varied.update(self._testbed.settings)
-        for local in walk.state.locals:
-            for event in self._system.subject.client_events(local):
-                statistics.tallies[OPERATIONS[event.outcome]] += 1
-        new_states = self._testbed.table.reached_states
-        statistics.local_states.update(map(_digest, new_states))
-        new_states.clear()
-
-
-def _digest(local: Any) -> int:
-    """Unlike `hash`, this is the same in every process."""
-    text = repr(order_key(local)).encode(errors="replace")
-    return crc32(text) << 32 | adler32(text)
+def _explanation(system: System, prop: Property, run: Run) -> str:
+    action, state = run[-1]
+    before = run[-2][1] if len(run) > 1 else None
+    return str(Monitor(system, (), system.folds).value(prop, state, before, action))

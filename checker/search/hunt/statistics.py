@@ -8,6 +8,7 @@ import attrs
 PHASES = "recovery_phases"
 RECOVERED = "recovered"
 UNREPEATED = "unrepeated_findings"
+ACCEPTED = "accepted_findings"
 #: The key for each outcome of a client's operation.
 OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
 
@@ -25,6 +26,8 @@ class Statistics:
     tallies: Counter[str] = attrs.field(factory=Counter)
     #: The properties whose precondition was met.
     evaluated: set[str] = attrs.field(factory=set)
+    #: Whether some node has led.
+    has_seen_leader: bool = False
     #: The parameters that differed from their default in some walk.
     varied: set[str] = attrs.field(factory=set)
     #: Digests of the local states that were reached. They are the same in every process.
@@ -38,5 +41,6 @@ class Statistics:
         self.coverage.update(other.coverage)
         self.tallies.update(other.tallies)
         self.evaluated.update(other.evaluated)
+        self.has_seen_leader |= other.has_seen_leader
         self.varied.update(other.varied)
         self.local_states.update(other.local_states)

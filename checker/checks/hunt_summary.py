@@ -1,0 +1,113 @@
+"""Puts the statistics of a hunt into words."""
+
+from collections.abc import Iterator, Mapping
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.search.hunt.outcome import HuntOutcome, Unrepeated
+from splitbrain.search.hunt.self_test import SelfTest
+from splitbrain.search.hunt.statistics import (
+    ACCEPTED,
+    OPERATIONS,
+    PHASES,
+    RECOVERED,
+    UNREPEATED,
+    Statistics,
+)
+from splitbrain.search.hunt.trial import Finding
+from splitbrain.spec.knobs import value_text
+from splitbrain.traces.scope import amount
+
+#: The note that follows the count of findings that did not repeat.
+CAUSES = (
+    "the usual causes are garbage collection, global state, uncontrolled clocks and random numbers,"
+    " and threads"
+)
+
+
+@attrs.frozen(kw_only=True)
+class HuntSummary:
+    """The state of a hunt that has ended."""
+
+    plan: Plan
+    statistics: Statistics
+    self_test: SelfTest
+    is_live_hunt: bool
+    #: Whether shortening ran out of time.
+    lacked_time: bool
+    #: One example for each name.
+    unrepeated: list[Unrepeated]
+    #: The names that have a confirmed or an accepted finding.
+    settled_names: set[str]
+    accepted: int
+    notes_on_saved_runs: list[str]
+
+    def outcome(self, unevaluated: list[str]) -> HuntOutcome:
+        """The facts for a gate. unevaluated: a note for each property that never applied."""
+        unrepeated = [each for each in self.unrepeated if each.name not in self.settled_names]
+        return HuntOutcome(tuple(unrepeated), (*self._gaps(), *unevaluated), self.accepted)
+
+    def _gaps(self) -> Iterator[str]:
+        statistics = self.statistics
+        properties = self.plan.properties
+        if not statistics.coverage:
+            yield "no walk took a step"
+        if not properties:
+            yield "no property was checked"
+        for prop in properties:
+            if prop.is_progress:
+                yield f"a hunt cannot check {prop.name}"
+        recovery = self.plan.subject.recovery
+        elects = recovery is not None and bool(recovery.election)
+        reads_leader = any("leads" in (prop.fields or ()) for prop in properties)
+        if (elects or reads_leader) and not statistics.has_seen_leader:
+            yield "no walk elected a leader"
+        if self.plan.subject.clients and not statistics.tallies[OPERATIONS["done"]]:
+            yield "no operation of a client was answered"
+        if self.self_test.is_stuck:
+            yield "a cluster without faults made no progress"
+        if self.self_test.mostly_diverges:
+            yield "most runs do not repeat, so a finding could not be confirmed"
+
+    def notes(self, findings: Mapping[str, Finding]) -> Iterator[str]:
+        """The statistics in words."""
+        tallies = self.statistics.tallies
+        yield from self.self_test.warnings.values()
+        yield from self.notes_on_saved_runs
+        if self.accepted:
+            yield (
+                f"accepted findings that still occur: {self.accepted}; walks met them"
+                f" {amount(tallies[ACCEPTED], 'times')}"
+            )
+        if any(finding.system and not finding.failure for finding in findings.values()):
+            yield "traces were confirmed on long-lived nodes"
+        if self.lacked_time:
+            yield "shortening ended early: it gets a fifth of --time-limit"
+        if self.is_live_hunt:
+            yield from self._notes_on_settings(findings)
+        if tallies[PHASES]:
+            yield f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
+        if self.plan.subject.clients:
+            answered = tallies[OPERATIONS["done"]]
+            refused = tallies[OPERATIONS["refused"]]
+            unknown = tallies[OPERATIONS["called"]] - answered - refused
+            yield f"client operations: {answered:,} answered, {refused:,} refused, {unknown:,} unknown"
+        if tallies[UNREPEATED]:
+            note = f"{amount(tallies[UNREPEATED], 'findings')} did not repeat on fresh nodes"
+            yield f"{note}, such as {self.unrepeated[0].description}"
+            yield CAUSES
+
+    def _notes_on_settings(self, findings: Mapping[str, Finding]) -> Iterator[str]:
+        for name, finding in findings.items():
+            if finding.settings:
+                # Shortening may have had no time to try the defaults.
+                verb = "uses" if self.lacked_time else "needs"
+                values = [f"{key}={value_text(value)}" for key, value in finding.settings.items()]
+                yield f"the run of {name} {verb} {', '.join(values)}"
+        knobs = self.plan.model.knobs()
+        parameters = [knob.name for knob in knobs if knob.name == "nodes" or not knob.bounds]
+        if varied := [name for name in parameters if name in self.statistics.varied]:
+            yield f"parameters that varied: {', '.join(varied)}"
+        if fixed := [name for name in parameters if name not in self.statistics.varied]:
+            yield f"parameters that never varied: {', '.join(fixed)}"

@@ -1,0 +1,145 @@
+"""The folder of `--findings`: a `.trace` file for each finding, and the accepted ones in `accepted/`.
+
+A saved run is replayed with the parameters and the scope of the present hunt. Only the settings that
+a hunt chooses come from its file.
+"""
+
+from collections.abc import Iterator
+from functools import partial
+from hashlib import sha256
+from pathlib import Path
+
+import attrs
+
+from splitbrain.checks.check import Report, check
+from splitbrain.checks.plan import Plan
+from splitbrain.errors import UsageError
+from splitbrain.runs.library_log import save_log
+from splitbrain.runs.recording import record
+from splitbrain.runs.simulation import Simulation
+from splitbrain.search.api import Progress
+from splitbrain.search.hunt.outcome import SavedRun, Unrepeated
+from splitbrain.search.runs import Run
+from splitbrain.semantics.system import System
+from splitbrain.spec.knobs import value_text
+from splitbrain.traces import jsonl
+from splitbrain.traces.files import read_text
+from splitbrain.traces.render import render
+from splitbrain.traces.schedule import Schedule, dump, load
+from splitbrain.traces.trace import Trace
+
+ACCEPTED = "accepted"
+#: The most hunts of `--accept`. One bug can have several signatures, and each hunt shows one of them.
+MAX_ACCEPTING_HUNTS = 12
+
+
+def hunt_with_findings(
+    plan: Plan,
+    progress: Progress | None = None,
+    begun: float | None = None,
+    *,
+    folder: Path,
+    accept: bool = False,
+) -> Report:
+    """Replay the saved runs, hunt, and save the new findings. Raises UsageError or TraceError.
+
+    accept: accept them instead, and hunt again until nothing is new.
+    """
+    if plan.request.search != "hunt" or not plan.subject.can_export:
+        raise UsageError("--findings needs --search hunt, and an Implementation or Subprocess")
+    target = folder / ACCEPTED if accept else folder
+    _create(target)
+    notes = []
+    for _ in range(MAX_ACCEPTING_HUNTS):
+        report = check(attrs.evolve(plan, saved_runs=_read_all(folder, plan)), progress, begun)
+        # Each further hunt gets the whole time limit.
+        begun = None
+        paths = list(_save_findings(report, target))
+        notes += [f"{'accepted' if accept else 'saved'}: {path}" for path in paths]
+        if not (accept and paths) or report.exploration.interrupted or report.exploration.failure:
+            break
+    report = attrs.evolve(report, notes=(*report.notes, *dict.fromkeys(notes)))
+    return save_unrepeated(report, folder)
+
+
+def save_unrepeated(report: Report, folder: Path, prefix: str = "") -> Report:
+    """Export the runs of the violations that did not repeat, and name the files in the report."""
+    notes = []
+    for number, unrepeated in enumerate(report.exploration.hunt.unrepeated, 1):
+        path = folder / f"{prefix}unrepeated-{number}{jsonl.SUFFIX}"
+        render(_inputs_only(report, unrepeated), path)
+        notes.append(f"the run that violated {unrepeated.property_name} is saved as {path}")
+    return attrs.evolve(report, notes=(*report.notes, *notes))
+
+
+def _inputs_only(report: Report, unrepeated: Unrepeated) -> Trace:
+    """A trace without steps. They would not replay, but the inputs have the original messages."""
+    knobs = {**report.plan.knobs(), **unrepeated.settings}
+    nodes = knobs.pop("nodes", report.plan.protocol.nodes)
+    return Trace(
+        model=report.plan.model.name,
+        knobs=knobs,
+        scope={"nodes": nodes},
+        property=unrepeated.property_name,
+        sentence="",
+        reason=unrepeated.description,
+        culprits=(),
+        lanes=(),
+        steps=(),
+        inputs=tuple(unrepeated.inputs),
+        harness=report.system.subject.harness.stored(),
+    )
+
+
+def _create(folder: Path) -> None:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise UsageError(f"{folder}: cannot create this folder: {error.strerror}") from error
+
+
+def _save_findings(report: Report, folder: Path) -> Iterator[Path]:
+    for result in report.decisive:
+        # An error in the adapter is not a finding.
+        if result.property.kind == "error":
+            continue
+        trace = record(report, result)
+        # The same run always gets the same name, whichever command has found it.
+        digest = sha256(dump(attrs.evolve(trace, model="")).encode()).hexdigest()
+        path = folder / f"{result.property.name}-{digest[:8]}.trace"
+        render(trace, path)
+        save_log(report, result, path)
+        yield path
+
+
+def _read_all(folder: Path, plan: Plan) -> tuple[SavedRun, ...]:
+    accepted = [_read(path, plan, is_accepted=True) for path in _traces_in(folder / ACCEPTED)]
+    others = [_read(path, plan, is_accepted=False) for path in _traces_in(folder)]
+    return (*accepted, *others)
+
+
+def _traces_in(folder: Path) -> list[Path]:
+    try:
+        return sorted(path for path in folder.iterdir() if path.suffix == ".trace")
+    except FileNotFoundError:
+        return []
+    except OSError as error:
+        raise UsageError(f"{folder}: cannot list this folder: {error.strerror}") from error
+
+
+def _read(path: Path, plan: Plan, is_accepted: bool) -> SavedRun:
+    schedule = load(read_text(path), str(path))
+    settings = {}
+    for name, (default, *others) in plan.options.items():
+        stored = value_text(schedule.knobs.get(name, default))
+        for value in others:
+            if value != default and value_text(value) == stored:
+                settings[name] = value
+    follow = partial(_follow, schedule, plan)
+    return SavedRun(str(path), schedule.property, settings, follow, is_accepted)
+
+
+def _follow(schedule: Schedule, plan: Plan, system: System) -> Run | None:
+    start = Simulation.from_plan(attrs.evolve(plan, protocol=system.protocol), system)
+    simulations, objection = start.follow(schedule)
+    return None if objection else simulations[0].run

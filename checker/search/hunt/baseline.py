@@ -1,0 +1,64 @@
+"""Recognises findings that a user has accepted, in runs that may be longer and name other nodes.
+
+No signature can tell all causes apart. This one has the symptom, and the ingredients that a typical run
+lacks. Walks omit ingredients at random, so another bug with the same symptom also appears without them.
+"""
+
+import re
+from typing import NamedTuple
+
+from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.settings import Settings
+from splitbrain.search.runs import Run
+
+#: Faults that a delay can replace, or that only end another fault.
+_INTERCHANGEABLE_FAULTS = frozenset({"drop", "cut", "heal", "pause", "resume", "restart"})
+
+
+class Signature(NamedTuple):
+    """The facts by which findings are compared."""
+
+    #: The name of the property or group.
+    name: str
+    #: The property's explanation, without numbers and the names of nodes.
+    reason: str
+    #: The kinds of faults in the run.
+    faults: frozenset[str]
+    #: The kinds of admin events in the run, and the parameters that are not at their defaults.
+    features: frozenset[str]
+
+    @classmethod
+    def of(
+        cls, name: str, reason: str, run: Run, settings: Settings, table: EventTable
+    ) -> "Signature":
+        """The signature of a finding."""
+        steps = {(action.kind, action.name) for action, _ in run[1:]}
+        used = [event for event in table.events if (event.kind, event.name) in steps]
+        faults = frozenset(event.kind for event in used if event.is_fault)
+        admin_families = [event.family for event in used if event in table.admin_events]
+        reason = re.sub(r"\bn\d+((, | and )n\d+)*|\d+", "#", reason)
+        features = frozenset((*admin_families, *settings))
+        return cls(name, reason, faults - _INTERCHANGEABLE_FAULTS, features)
+
+    def may_explain(self, other: "Signature") -> bool:
+        """Whether another finding has this symptom and all these ingredients."""
+        if (self.name, self.reason) != (other.name, other.reason):
+            return False
+        return self.faults <= other.faults and self.features <= other.features
+
+
+class Baseline(NamedTuple):
+    """The signatures of the accepted findings that still occur."""
+
+    signatures: tuple[Signature, ...] = ()
+
+    def may_explain(self, signature: Signature) -> bool:
+        """Whether a finding is accepted, provided that its further faults are irrelevant."""
+        return any(accepted.may_explain(signature) for accepted in self.signatures)
+
+    def explains(self, signature: Signature) -> bool:
+        """Whether a finding is accepted, and has no further kind of fault."""
+        return any(
+            accepted.may_explain(signature) and accepted.faults == signature.faults
+            for accepted in self.signatures
+        )

@@ -1,0 +1,46 @@
+"""The inputs and results of a hunt that other searches do not have."""
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.search.runs import Run
+from splitbrain.semantics.system import System
+
+
+class SavedRun(NamedTuple):
+    """A finding of an earlier hunt, which is replayed before the first walk."""
+
+    file: str
+    property: str
+    settings: Mapping[str, Any]
+    #: Returns its run in a system with those settings, or None if some step is not possible.
+    follow: Callable[[System], Run | None]
+    is_accepted: bool
+
+
+class Unrepeated(NamedTuple):
+    """A violation that did not occur again on fresh nodes. Its fields are JSON data."""
+
+    #: The name of its property or group.
+    name: str
+    #: The property, and the first step at which the repetition differed.
+    description: str
+    settings: Mapping[str, Any]
+    #: The inputs of the nodes, as in an exported run.
+    inputs: Sequence[Mapping[str, Any]]
+
+    @property
+    def property_name(self) -> str:
+        """The name without the symptom of a group."""
+        return self.name.partition(" ")[0]
+
+
+class HuntOutcome(NamedTuple):
+    """The facts, besides its verdicts, that decide whether a hunt may pass a build."""
+
+    #: One for each name without a confirmed or accepted finding.
+    unrepeated: tuple[Unrepeated, ...] = ()
+    #: The reasons to doubt that the hunt has exercised the code.
+    gaps: tuple[str, ...] = ()
+    #: The number of accepted findings that still occur.
+    accepted: int = 0
