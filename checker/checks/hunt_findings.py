@@ -122,7 +122,7 @@ class Findings:
                 name = next(panic_names)
                 reported[no_panic(name)] = None
             elif is_stall_group(name) and finding.stall:
-                # A report shows the first ending that fails, in which two groups may coincide.
+                # On fresh nodes, a stall may have turned out to be that of another group.
                 if finding.stall.group in shown_stalls:
                     continue
                 shown_stalls.add(finding.stall.group)

@@ -207,12 +207,13 @@ class _Coordinator:
             names = self._recovery_names()
         # Threaded code may diverge now and then.
         for _ in range(TRIES):
+            # Two saved runs may end in one state, and a system remembers only one stall for it.
+            self._hunter.renew()
             testbed = self._hunter.testbed(saved.settings)
             if run := saved.follow(testbed.system):
                 found = self._hunter.replay(testbed, run, names)
                 claims_panic = is_panic_name(saved.property)
                 return {n: each for n, each in found.items() if is_panic_group(n) == claims_panic}
-            self._hunter.renew()
         return {}
 
     def _recovery_names(self) -> list[str]:

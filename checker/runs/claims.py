@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from splitbrain.search.failure import NO_FAILURE, Failure, find_failure
 from splitbrain.search.fair_lassos import objection
 from splitbrain.search.graphs import Path, breadth_first
-from splitbrain.search.hunt.recovery.stalls import first_stall
+from splitbrain.search.hunt.recovery.stalls import described_by, first_stall
 from splitbrain.search.livelock import COMING_TO_REST, may_escape
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.recovery import BeyondBounds, Goal
@@ -26,10 +26,12 @@ def supported_claim(
     trap: Trap | None,
     run: Sequence[ClusterState],
     action: Action | None = None,
+    stored_reason: str = "",
 ) -> Claim | str:
     """The claim about `prop` that a run supports, or a message explaining why it supports none.
 
     trap: the claimed trap at the end of the run. action: the last action, for a step property.
+    stored_reason: that of a trace, which selects among several failed recovery phases.
     """
     # Use a monitor, so that replay and search evaluate properties identically.
     monitor = Monitor(system, [prop], system.folds)
@@ -55,7 +57,8 @@ def supported_claim(
             " state"
         )
     elif prop.kind == "recovery":
-        if not (stall := first_stall(system, run[-1])):
+        is_preferred = described_by(stored_reason) if stored_reason else None
+        if not (stall := first_stall(system, run[-1], is_preferred)):
             return "the cluster recovers after the last step"
         reason = stall.text
     else:

@@ -214,7 +214,9 @@ def _replay_on(system: System, trace: Trace, plan: Plan) -> Replay:
                 if last and prop.kind == "step"
                 else [None]
             )
-            yield from (supported_claim(system, prop, trace.trap, states, a) for a in actions)
+            yield from (
+                supported_claim(system, prop, trace.trap, states, a, trace.reason) for a in actions
+            )
         elif not (
             failure := next_failure(system, plan.properties, tuple((None, s) for s in states))
         ):

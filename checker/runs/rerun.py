@@ -84,7 +84,9 @@ def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
                 run, result = _fail(recorder, plan.properties, run, schedule.steps[-1])
             else:
                 states = [state for _, state in run]
-                result = supported_claim(system, prop, schedule.trap, states, run[-1][0])
+                result = supported_claim(
+                    system, prop, schedule.trap, states, run[-1][0], schedule.reason
+                )
             if isinstance(result, Claim):
                 trace = trace_of(plan, system, prop, result.reason, run, schedule.trap)
                 return Rerun(trace, Replay(assumed=_assumed(schedule, plan), claim=result))

@@ -14,14 +14,15 @@ import attrs
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
-from splitbrain.runs.library_log import save_log
 from splitbrain.runs.recording import record
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Progress
 from splitbrain.search.hunt.outcome import SavedRun, Unrepeated
+from splitbrain.search.hunt.recovery.stalls import described_by, first_stall
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.spec.knobs import value_text
+from splitbrain.spec.recovery import is_recovers_name
 from splitbrain.traces import jsonl
 from splitbrain.traces.files import read_text
 from splitbrain.traces.render import render
@@ -108,7 +109,6 @@ def _save_findings(report: Report, folder: Path) -> Iterator[Path]:
         digest = sha256(dump(attrs.evolve(trace, model="")).encode()).hexdigest()
         path = folder / f"{result.property.name}-{digest[:8]}.trace"
         render(trace, path)
-        save_log(report, result, path)
         yield path
 
 
@@ -142,4 +142,9 @@ def _read(path: Path, plan: Plan, is_accepted: bool) -> SavedRun:
 def _follow(schedule: Schedule, plan: Plan, system: System) -> Run | None:
     start = Simulation.from_plan(attrs.evolve(plan, protocol=system.protocol), system)
     simulations, objection = start.follow(schedule)
-    return None if objection else simulations[0].run
+    if objection:
+        return None
+    if system.subject.recovery and is_recovers_name(schedule.property):
+        # This selects the stall that the hunt will see after the run.
+        first_stall(system, simulations[0].state, described_by(schedule.reason))
+    return simulations[0].run

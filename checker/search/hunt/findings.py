@@ -240,7 +240,7 @@ class Investigation:
             if not is_stall_group(self._name):
                 return finding._replace(run=run, system=system)
             try:
-                stall = first_stall(system, run[-1][1])
+                stall = first_stall(system, run[-1][1], lambda stall: stall.group == self._name)
             except ModelError as error:
                 errors.append(error)
                 continue

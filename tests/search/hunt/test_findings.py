@@ -10,9 +10,10 @@ from splitbrain.checks import hunt_findings, hunting
 from splitbrain.errors import UsageError
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.views.logs import LogView
+from splitbrain.runs.rerun import rerun
 from splitbrain.search.hunt import findings
 from splitbrain.search.hunt.view_types import view_mistakes
-from splitbrain.traces.schedule import read
+from splitbrain.traces.schedule import dump, load, read
 from tests.implementation import stores
 from tests.search.hunt import ballots
 from tests.support.clock import Clock
@@ -24,9 +25,9 @@ def hunt(command, monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(findings, "EXTRA_WALKS", 40)
 
-    def hunt(bugs, *options, walks=40, adapter=ballots.__file__):
+    def hunt(bugs, *options, walks=40, workers=1, seconds=3600, adapter=ballots.__file__):
         monkeypatch.setenv("BUGS", bugs)
-        limits = "--workers=1", "--time-limit=3600", f"--walks={walks}"
+        limits = f"--workers={workers}", f"--time-limit={seconds}", f"--walks={walks}"
         code = command("check", adapter, "--search=hunt", *limits, *options)
         hunt.text = " ".join(command.out.split())
         return code
@@ -58,10 +59,10 @@ def test_workers_draw_the_same_settings_and_know_the_baseline(hunt, monkeypatch)
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
     for workers in 1, 2:
-        assert hunt("hasty", f"--workers={workers}", f"--out={workers}.trace") == 12
+        assert hunt("hasty", f"--out={workers}.trace", workers=workers) == 12
     assert Path("1.trace").read_text() == Path("2.trace").read_text()
     assert hunt("hasty", "--findings=found", "--accept") == 20
-    assert hunt("hasty", "--findings=found", "--ci", "--workers=2") == 0
+    assert hunt("hasty", "--findings=found", "--ci", workers=2) == 0
 
 
 class TwoStalls(stores.Store):
@@ -73,6 +74,9 @@ def test_a_stuck_cluster_does_not_hide_another_and_no_walk_counts_twice():
     stages = {name: trace.recovery.stage.split()[0] for name, trace in report.traces.items()}
     assert (set(stages), set(stages.values())) == ({"recovers", "recovers_2"}, {"catch", "reach"})
     assert report.report.exploration.counts.tallies["recovery_phases"] == 12
+    for trace in report.traces.values():
+        replayed, _ = rerun(load(dump(trace)), report.report.plan.model)
+        assert replayed.reason == trace.reason
 
 
 def test_shortening_gets_a_fifth_of_the_time(hunt, monkeypatch):
@@ -84,7 +88,7 @@ def test_shortening_gets_a_fifth_of_the_time(hunt, monkeypatch):
             clock.now += 1
 
     monkeypatch.setattr(hunt_findings.Investigation, "shorten", shorten_forever)
-    assert hunt("twice", "--time-limit=100") == 12
+    assert hunt("twice", seconds=100) == 12
     assert clock.now - begun == 20
     assert "shortening ended early" in hunt.text
 
@@ -171,7 +175,7 @@ def test_wrong_options_and_files_are_errors(hunt, command):
     assert hunt("", "--findings=.", "--ci") == 2
     assert "empty.trace" in command.err
     with pytest.raises(UsageError, match="assert_holds"):
-        check(stores.Store.model()).assert_passes()
+        check(stores.Store.model(), depth=1).assert_passes()
 
 
 def test_the_self_test_warns_and_the_hunt_still_runs(hunt, command):

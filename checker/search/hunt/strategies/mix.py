@@ -31,7 +31,7 @@ RANDOM_STRATEGIES: tuple[type[Strategy], ...] = (Interleaving, Phases)
 STEPS_PER_NODE = 40
 MIN_STEPS = 200
 #: The share of a hunt's walks that `Clients` continues, if the subject has clients.
-CLIENTS_PROBABILITY = 0.25
+CLIENTS_PROBABILITY = 0.2
 #: Such a walk draws one of these as the most steps of its first strategy.
 STEPS_BEFORE_CLIENTS = (0, 10, 30, 60)
 
