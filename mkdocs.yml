@@ -78,6 +78,7 @@ nav:
   - For library authors:
       - Python adapters: authors/implementations.md
       - Recovery and clients: authors/recovery-and-clients.md
+      - Hunts in CI: authors/hunts-in-ci.md
       - Threaded Go code: authors/threads.md
       - Drivers for other languages: authors/drivers.md
       - Checked libraries: authors/libraries.md

@@ -138,8 +138,8 @@ def test_a_repetition_that_diverges_is_tried_again(hunt, command):
 @pytest.mark.parametrize(
     ("faults", "code", "text"),
     [
-        ({"lapse": "answer"}, 20, "1 finding did not repeat"),
-        ({"lapse": "panic"}, 20, "1 finding did not repeat"),
+        ({"lapse": "answer"}, 14, "1 finding did not repeat"),
+        ({"lapse": "panic"}, 14, "1 finding did not repeat"),
         ({"bug": "panic"}, 13, "panics during recovery"),
         ({"bug": "panic", "lapse": "answer", "launch": 2}, 13, "panics during recovery"),
         ({"bug": "answer"}, 75, "in a recovery phase"),

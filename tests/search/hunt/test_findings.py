@@ -79,7 +79,7 @@ def test_a_stuck_cluster_does_not_hide_another_and_no_walk_counts_twice():
         assert replayed.reason == trace.reason
 
 
-def test_shortening_gets_a_fifth_of_the_time(hunt, monkeypatch):
+def test_shortening_gets_a_fifth_of_the_time(monkeypatch):
     clock = Clock(monkeypatch)
     begun = clock.now
 
@@ -88,9 +88,10 @@ def test_shortening_gets_a_fifth_of_the_time(hunt, monkeypatch):
             clock.now += 1
 
     monkeypatch.setattr(hunt_findings.Investigation, "shorten", shorten_forever)
-    assert hunt("twice", seconds=100) == 12
+    monkeypatch.setenv("BUGS", "twice")
+    report = check(ballots.Ballot.model(), search="hunt", time_limit=100)
     assert clock.now - begun == 20
-    assert "shortening ended early" in hunt.text
+    assert any("shortening ended early" in note for note in report.report.notes)
 
 
 def test_a_clean_hunt_passes_only_with_the_option(hunt, command):
