@@ -217,7 +217,8 @@ def find_row(
 ) -> tuple[Catalogue, AnyRow]:
     """Find a row by full name, or by a unique name or id. Raises UsageError, whose message uses the
     noun `what` and may suggest one of `others`."""
-    found, known = [], [*others]
+    found = []
+    known = [*others]
     for catalogue, row in rows:
         names = (catalogue.full_name(row), row.name, *row.ids, *catalogue.references(row))
         known += names

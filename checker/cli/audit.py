@@ -172,7 +172,8 @@ def audit(
 
 def _urgency(judgement: Judgement) -> tuple[object, ...]:
     """Order by verdict. A split brain that exists now comes first, and then an outage."""
-    health, place = judgement.health, judgement.place
+    health = judgement.health
+    place = judgement.place
     order = list(EXIT).index(judgement.verdict)
     return order, not health.is_split, not health.outages, place.file, place.line
 
@@ -230,7 +231,8 @@ def _exit_code(judgements: Sequence[Judgement], fail_on: str) -> int:
 
     A cluster that the settings file declares must have a verdict, unless `fail_on` is "never".
     """
-    order, mildest = list(EXIT), FAIL_ON[fail_on]
+    order = list(EXIT)
+    mildest = FAIL_ON[fail_on]
     failing = order[: order.index(mildest) + 1] if mildest else []
     gravest = worst(judgements)
     if gravest is None:

@@ -19,8 +19,10 @@ from splitbrain.configuration.discovery.logs import BROKEN_CLUSTER
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.failures.preparation import Prepared
 
-#: With more clusters than the first number, only the second number of them get details.
-_MANY, _WORST = 5, 3
+#: With more clusters than this, only the worst get details.
+_MANY = 5
+#: The number of clusters that get details in a long report.
+_WORST = 3
 #: How many unread files are printed in full, and how many of one cause are named.
 _FEW = 3
 #: Each format's file in `--out`, and its writer: (exit code, audit) -> text.
@@ -118,11 +120,11 @@ def _print_footnotes(
     titles = Counter(judgement.title for judgement in clusters)
     for (label, text), own in sorted(owners.items(), key=lambda item: item[0][0]):
         names = [j.title if titles[j.title] == 1 else str(j.place) for j in own]
-        more = f" and {len(names) - _FEW} more" * (len(names) > _FEW)
-        which = f" [{', '.join(names[:_FEW])}{more}]" * (len(own) < len(clusters))
+        more = f" and {len(names) - _FEW} more" if len(names) > _FEW else ""
+        which = f" [{', '.join(names[:_FEW])}{more}]" if len(own) < len(clusters) else ""
         # A remedy may contain a command to copy.
         is_note = label != "to resolve"
-        printer.line((f"{label}: {text}{which}", "dim" * is_note), indent=0, wrap=is_note)
+        printer.line((f"{label}: {text}{which}", "dim" if is_note else ""), indent=0, wrap=is_note)
 
 
 def _is_single(judgement: Judgement) -> bool:
@@ -132,11 +134,13 @@ def _is_single(judgement: Judgement) -> bool:
 
 
 def _row(judgement: Judgement) -> tuple[str, ...]:
-    name, nodes = judgement.cluster or "(no name)", judgement.nodes
+    name = judgement.cluster or "(no name)"
+    nodes = judgement.nodes
     remark = judgement.headline.partition("; ")[2] if judgement.verdict == "holds" else ""
     remark = "single node: no failover" if _is_single(judgement) else remark
     remark = next((d.message for d in judgement.health.doubts), common_reason(judgement) or remark)
-    remark = "; ".join(filter(None, (remark, "uses declarations" * bool(judgement.declared))))
+    if judgement.declared:
+        remark = f"{remark}; uses declarations" if remark else "uses declarations"
     return (
         name if len(name) <= 40 else f"{name[:37]}...",
         f"{judgement.system} {judgement.version}".strip(),
@@ -163,14 +167,17 @@ def _print_unread(audit: Audit, rows: Sequence[Judgement], printer: TablePrinter
             _print_problem(judgement, printer)
     else:
         _print_causes([*rows, *files], printer)
-    for sentence in audit.omissions(None) if printer.verbose else audit.omissions():
+    omissions = audit.omissions(None) if printer.verbose else audit.omissions()
+    for sentence in omissions:
         printer.line((sentence, "dim"), indent=0)
     for label, reasons in (("skipped", audit.skipped), ("no row", audit.without_row)):
-        for reason in reasons if printer.verbose else ():
-            printer.line((f"{label}: {reason}", "dim"), indent=0)
+        if printer.verbose:
+            for reason in reasons:
+                printer.line((f"{label}: {reason}", "dim"), indent=0)
     hints = [problem for problem in audit.skipped if problem.cause is Cause.OTHER_CHECK]
-    for hint in () if printer.verbose else hints[:_FEW]:
-        printer.line(f"not audited: {hint}", indent=0, wrap=False)
+    if not printer.verbose:
+        for hint in hints[:_FEW]:
+            printer.line(f"not audited: {hint}", indent=0, wrap=False)
     if (skipped := [p for p in audit.skipped if p not in hints[:_FEW]]) and not printer.verbose:
         count = counted(len({problem.location.file for problem in skipped}), "unrelated file")
         printer.line((f"skipped {count}; --verbose lists them", "dim"), indent=0)
@@ -179,7 +186,8 @@ def _print_unread(audit: Audit, rows: Sequence[Judgement], printer: TablePrinter
 
 
 def _print_problem(judgement: Judgement, printer: TablePrinter) -> None:
-    problem, remedy = judgement.diagnostics[0], judgement.remedy
+    problem = judgement.diagnostics[0]
+    remedy = judgement.remedy
     accepted = f" (accepted: {judgement.accepted})" if judgement.accepted else ""
     repeated = remedy and remedy.text == problem.fix and not accepted
     text = f"{problem.location}: {problem.message if repeated else problem.text}"
@@ -200,7 +208,7 @@ def _print_causes(judgements: Sequence[Judgement], printer: TablePrinter) -> Non
             _print_problem(first, printer)
             continue
         places = [str(judgement.place) for judgement, _ in causes[cause]]
-        more = f" and {len(places) - _FEW} more" * (len(places) > _FEW)
+        more = f" and {len(places) - _FEW} more" if len(places) > _FEW else ""
         where = f"{', '.join(places[:_FEW])}{more}"
         printer.line((NO_VERDICT, "yellow"), f"  {CAUSES[cause]}: {where}", indent=0)
         for judgement, _ in causes[cause]:
@@ -208,7 +216,7 @@ def _print_causes(judgements: Sequence[Judgement], printer: TablePrinter) -> Non
         patterns = _folders([pattern for _, own in causes[cause] for pattern in own.exclude])
         printer.line(f"to resolve: {Remedy(cause, remedy.text, patterns)}", wrap=False)
     accepted = sum(bool(judgement.accepted) for judgement in judgements)
-    also = f", of which {accepted} accepted" * bool(accepted)
+    also = f", of which {accepted} accepted" if accepted else ""
     total = f"{counted(len(judgements), 'input')} without a verdict{also}"
     printer.line((f"{total}; --verbose gives the reason for each", "dim"), indent=0)
 
@@ -217,7 +225,7 @@ def _folders(patterns: Sequence[str]) -> tuple[str, ...]:
     """Shorten paths to their folders until there are few, or none can be shortened."""
     for depth in range(max((path.count("/") for path in patterns), default=0) + 1, 0, -1):
         parts = (pattern.split("/") for pattern in patterns)
-        short = dict.fromkeys("/".join(p[:depth]) + "/" * (len(p) > depth) for p in parts)
+        short = dict.fromkeys("/".join(p[:depth]) + ("/" if len(p) > depth else "") for p in parts)
         if len(short) <= _FEW:
             break
     return tuple(short)

@@ -43,7 +43,8 @@ _MAX_TERMS = 5
 
 def is_fixed(fixes: Sequence[str], release: Release) -> bool:
     """Whether a release has a fix: that of its own minor version, or the newest one."""
-    releases, padded = [*map(release_of, fixes)], (*release, 0, 0, 0)
+    releases = [*map(release_of, fixes)]
+    padded = (*release, 0, 0, 0)
     own = [fix for fix in releases if fix[:2] == padded[:2]]
     return bool(releases) and padded >= max(own or releases)
 

@@ -106,9 +106,11 @@ def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: 
     message or line of a log. A release omits the bugs that are recorded as fixed in it, and textbook
     mutations.
     """
-    model, as_json = inherited[0], as_json or inherited[1]
+    model = inherited[0]
+    as_json = as_json or inherited[1]
     if model and _is_system(model):
-        terms, model = (model, *terms), None
+        terms = (model, *terms)
+        model = None
     known = catalogues(model)
     query = Query.parse(terms, known)
     answer = query.answer(known, installed_guides() if query.words else ())
@@ -138,15 +140,16 @@ def _print_answer(answer: Answer, query: Query) -> None:
         fixes = [f"fixed in {' and '.join(bug.fixed_in)}"] if bug.fixed_in else []
         tags = ", ".join(filter(None, (*catalogue.references(bug), *fixes))) or bug.kind
         click.echo(
-            printable(f"{catalogue.full_name(bug)}  {bug.title}" + f" ({tags})" * bool(tags))
+            printable(f"{catalogue.full_name(bug)}  {bug.title}" + (f" ({tags})" if tags else ""))
         )
     for id, meaning in answer.rules.items():
         click.echo(f"{id}  {meaning} (rule)")
     if rows:
-        doubt = " that the release may have" * bool(query.release)
+        doubt = " that the release may have" if query.release else ""
         click.echo(f"{counted(len(rows), 'bug')}{doubt}; `splitbrain bugs show NAME` describes one")
     elif not (answer.rules or answer.messages):
-        click.echo("0 bugs; try fewer words" + ", or name the system" * (not query.system))
+        hint = "" if query.system else ", or name the system"
+        click.echo(f"0 bugs; try fewer words{hint}")
     if answer.rules:
         click.echo(f"{counted(len(answer.rules), 'rule')}; `splitbrain audit` checks your settings")
     for system in (guide.system for guide in answer.helpful if guide.system.state_commands):
@@ -169,7 +172,8 @@ def show_bug(
     """
     if model and inherited[0]:
         raise UsageError(f"--model is given twice: {inherited[0]}, and after show {model}")
-    model, as_json = model or inherited[0], as_json or inherited[1]
+    model = model or inherited[0]
+    as_json = as_json or inherited[1]
     rows = [(catalogue, bug) for catalogue in catalogues(model) for bug in catalogue.bugs]
     catalogue, bug = find_row(name, rows, "bug")
     if as_json:
@@ -198,13 +202,14 @@ def show_bug(
     if ".py" in catalogue.model.name:
         # A model file is executed only if the command names it.
         replay += f" --model {shlex.quote(catalogue.model.name)}"
-    staged = ("on real servers", f"splitbrain reproduce {catalogue.full_name(bug)}")
-    for title, line in (
+    commands = [
         ("the bug", f"{command(catalogue, bug)} --out {bug.name}.svg"),
         ("the control", command(catalogue, bug, control=True)),
         ("the stored counterexample", replay),
-        *([staged] if bug.reproduced_on else []),
-    ):
+    ]
+    if bug.reproduced_on:
+        commands.append(("on real servers", f"splitbrain reproduce {catalogue.full_name(bug)}"))
+    for title, line in commands:
         console.print(f"\n[dim]{title}[/]\n  {escape(line)}", soft_wrap=True)
     return 0
 

@@ -72,7 +72,8 @@ def installed_guides() -> list[Guide]:
     for entry in sorted(metadata.entry_points(group=GROUP), key=lambda entry: entry.name):
         if not entry.module.startswith("splitbrain."):
             continue
-        system, folder = entry.load(), resources.files(entry.module.rpartition(".")[0])
+        system = entry.load()
+        folder = resources.files(entry.module.rpartition(".")[0])
         data = tomllib.loads((folder / "messages.toml").read_text(encoding="utf-8"))
         symptoms = data["symptoms"]
         apart = [id for id in SHARED if id.startswith(APART) and id not in system.exempt]

@@ -82,12 +82,14 @@ class TablePrinter:
         styled = ((part, "") if isinstance(part, str) else part for part in parts)
         text = Text.assemble(*((printable(part), style) for part, style in styled))
         starts = [0]
-        for word in re.finditer(words, text.plain) if wrap else ():
-            margin = indent + hang * (len(starts) > 1)
-            if word.start() >= hang and margin + word.end() - starts[-1] > self.console.width:
-                starts.append(word.start())
+        if wrap:
+            for word in re.finditer(words, text.plain):
+                margin = indent + hang if len(starts) > 1 else indent
+                if word.start() >= hang and margin + word.end() - starts[-1] > self.console.width:
+                    starts.append(word.start())
         for number, piece in enumerate(text.divide(starts[1:])):
-            self.console.print(Text(" " * (indent + hang * bool(number))) + piece, soft_wrap=True)
+            margin = indent + hang if number else indent
+            self.console.print(Text(" " * margin) + piece, soft_wrap=True)
 
     def grid(self, table: Sequence[Sequence[str]], indent: int = 2) -> None:
         """Print aligned columns, with verdicts in colour."""
@@ -126,8 +128,9 @@ class TablePrinter:
             self.diagnostic(diagnostic)
         if more := len(judgement.diagnostics) - len(shown):
             self.line(f"and {more} more; --verbose shows all")
-        for note in () if self.quiet else judgement.notes:
-            self._remark("assumed", note, stated)
+        if not self.quiet:
+            for note in judgement.notes:
+                self._remark("assumed", note, stated)
         self.known_messages(judgement)
         if judgement.remedy and not judgement.accepted:
             self.line(f"to resolve: {judgement.remedy}", wrap=False)
@@ -189,9 +192,10 @@ class TablePrinter:
         for label, text in table.remarks():
             if not (uniform or (self.quiet and label in _FOOTNOTES)):
                 self._remark(label, text, stated)
-        for cell in table.cells if self.verbose else ():
-            if cell.job:
-                self.line(f"{cell.scenario}, {cell.question}: {cell.job.command}", wrap=False)
+        if self.verbose:
+            for cell in table.cells:
+                if cell.job:
+                    self.line(f"{cell.scenario}, {cell.question}: {cell.job.command}", wrap=False)
 
     def _procedures(self, procedures: Sequence[Procedure], stated: set[str]) -> None:
         """Print the steps for a running cluster. A repeated procedure gets only its summary."""
@@ -239,7 +243,8 @@ class TablePrinter:
 
     def counterexample(self, finding: Finding, command: str, whole: bool) -> None:
         """Print all steps of a finding or the decisive ones, and the command that finds them."""
-        trace, cell = finding.trace, finding.cells[0]
+        trace = finding.trace
+        cell = finding.cells[0]
         assert trace is not None
         self.console.print()
         steps = counted(trace.length, "step")
