@@ -14,6 +14,7 @@ from benchmarks.recall.launcher import CpuClock
 from benchmarks.recall.rows import TUNED_ROWS, plan_of, rows_of
 from splitbrain.checks.check import check
 from splitbrain.runs.recording import record
+from splitbrain.search.chance import noticed
 
 ROW = "paxos/own-value-beats-accepted"
 
@@ -54,6 +55,12 @@ def test_the_clock_includes_drivers_that_have_ended(monkeypatch):
     program = "import time\nwhile time.process_time() < 0.1: pass"
     subprocess.run([sys.executable, "-c", program], check=True)
     assert CpuClock()() > before + 0.05
+
+
+def test_a_model_is_not_blamed_for_the_clock():
+    with noticed() as calls:
+        CpuClock()()
+    assert not calls
 
 
 def test_only_a_stored_result_of_the_same_job_is_reused(tmp_path):

@@ -25,8 +25,13 @@ class CpuClock:
     def __init__(self) -> None:
         self._driver_seconds = 0.0
         self._refreshed_at = 0.0
+        self._seconds = 0.0
 
     def __call__(self) -> float:
+        # The checker profiles a model to see whether it reads a clock. If the watchdog's timer fired
+        # then, the model would be blamed for the calls below.
+        if sys.getprofile():
+            return self._seconds
         if wall_clock() - self._refreshed_at >= REFRESH_SECONDS:
             self._refreshed_at = wall_clock()
             ended = os.times()
@@ -36,7 +41,8 @@ class CpuClock:
                     times = child.cpu_times()
                     seconds += times.user + times.system
             self._driver_seconds = max(self._driver_seconds, seconds)
-        return process_time() + self._driver_seconds
+        self._seconds = process_time() + self._driver_seconds
+        return self._seconds
 
 
 def main() -> None:
