@@ -48,6 +48,8 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     """
     schedule = plan_searches(plan)
     begun = monotonic() if begun is None else begun
+    # A build does not count against the time limit.
+    begun += plan.subject.prepare(since=begun)
     waiting = schedule.searches
     dropped = schedule.dropped
     reports = list[Report]()

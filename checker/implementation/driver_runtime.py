@@ -1,19 +1,19 @@
 """Runs the nodes of a `Subprocess` adapter, all in one driver process."""
 
-import inspect
 import json
 import marshal
 import os
 import shlex
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any
 
 from splitbrain.errors import CallError, ModelError, SplitbrainError, UnsoundError
+from splitbrain.implementation.builds import build_seconds, ensure_built
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver import Driver, DriverError, ExitError, HangError
+from splitbrain.implementation.locations import member_folder
 from splitbrain.implementation.node import Input, InputHistory, Node, Observation, PanicError
 from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.runtime import Runtime
@@ -28,7 +28,7 @@ class _MissingKeyError(UnsoundError, ModelError):
     """As a ModelError, it passes through the call of a handler unchanged."""
 
 
-class _DriverNode:
+class DriverNode:
     """The checker's record of a node. The driver can rebuild the real one from its history."""
 
     def __init__(
@@ -65,17 +65,21 @@ class DriverRuntime(Runtime):
             self.key_advice += " In the run of a hunt, both must cover the random generator too."
         self._adapter = declarations.adapter
         self._command = [os.fspath(word) for word in self._adapter.command]
-        self._folder = _command_folder(self._adapter)
+        self._folder = member_folder(self._adapter, "command")
         self._decoder = ReplyDecoder(declarations)
         self._headers = BoundedCache[str]()
         self._driver: Driver | None = None
         #: The nodes that the driver keeps alive: at most one for each id.
-        self._alive: dict[Id, _DriverNode] = {}
+        self._alive: dict[Id, DriverNode] = {}
 
     def node(
         self, setup: ClusterSetup, id: Id, *, needs_key: bool = True, may_stay_alive: bool = False
     ) -> Node:
-        return _DriverNode(self, setup, id, needs_key, may_stay_alive)
+        return DriverNode(self, setup, id, needs_key, may_stay_alive)
+
+    def prepare(self, since: float) -> float:
+        ensure_built(self._adapter, self.declarations.location)
+        return build_seconds(self._adapter, since)
 
     def missing_key_error(self) -> SplitbrainError:
         self.close()
@@ -106,7 +110,7 @@ class DriverRuntime(Runtime):
         self._driver = None
         self._alive.clear()
 
-    def observe(self, node: _DriverNode, new_inputs: Sequence[Input]) -> Observation:
+    def observe(self, node: DriverNode, new_inputs: Sequence[Input]) -> Observation:
         """A node after its history, which ends with the new inputs. Raises CallError."""
         try:
             reply = self._decode(node, self._exchange(node, new_inputs))
@@ -124,11 +128,11 @@ class DriverRuntime(Runtime):
             self._alive[node.id] = node
         return self._decoder.apply_guards(node.setup, node.id, reply.observation)
 
-    def _exchange(self, node: _DriverNode, new_inputs: Sequence[Input]) -> bytes:
+    def _exchange(self, node: DriverNode, new_inputs: Sequence[Input]) -> bytes:
         """Send the shortest request that brings a node up to date, and return the reply."""
         if self._driver is None or self._driver.owner_pid != os.getpid():
             self._alive.clear()
-            self._driver = Driver(self._command, self._folder, self.varies_draws)
+            self._driver = self._start_driver()
         # A driver that has never replied with `continue` may reject both of these members.
         flags = ""
         if self._alive and not node.needs_key:
@@ -141,6 +145,10 @@ class DriverRuntime(Runtime):
         request = self._request(node.setup, node.id, inputs, flags)
         return self._driver.ask(request.encode(), self._adapter.reply_timeout)
 
+    def _start_driver(self) -> Driver:
+        ensure_built(self._adapter, self.declarations.location)
+        return Driver(self._command, self._folder, self.varies_draws)
+
     def _request(
         self, setup: ClusterSetup, id: Id, inputs: Sequence[Input], flags: str = ""
     ) -> str:
@@ -152,7 +160,7 @@ class DriverRuntime(Runtime):
         inputs_text = ", ".join([input.json_text for input in inputs])
         return f'{header}{flags}, "inputs": [{inputs_text}]}}'
 
-    def _decode(self, node: _DriverNode, line: bytes) -> Reply:
+    def _decode(self, node: DriverNode, line: bytes) -> Reply:
         try:
             return self._decoder.decode(node.setup, node.id, line)
         except (ValueError, TypeError, RecursionError, ModelError) as error:
@@ -160,13 +168,13 @@ class DriverRuntime(Runtime):
             quoted = line.decode(errors="replace").strip()[:QUOTED_REPLY_CHARACTERS]
             raise DriverError(f"gave an invalid reply: {problem}\n  reply: {quoted}") from error
 
-    def _panic_error(self, node: _DriverNode, panic: str) -> PanicError:
+    def _panic_error(self, node: DriverNode, panic: str) -> PanicError:
         problem, *other_lines = f"the code panicked: {panic.strip()}".splitlines()
         details = "".join(f"\n  {line}" for line in other_lines)
         details += self.request_text(node.setup, node.id, node.history)
         return PanicError(self.declarations.location, problem, panic, details)
 
-    def _driver_failure(self, node: _DriverNode, error: DriverError) -> CallError:
+    def _driver_failure(self, node: DriverNode, error: DriverError) -> CallError:
         """A panic if one has ended the driver, or else an error with a request that repeats it."""
         if self._driver and isinstance(error, ExitError):
             panic = self._driver.panic(self._adapter.panic_pattern)
@@ -188,12 +196,3 @@ def _request_header(setup: ClusterSetup, id: Id) -> str:
     }
     header = {"id": str(id), "nodes": list(setup.ids), "parameters": parameters}
     return json.dumps(header).removesuffix("}")
-
-
-def _command_folder(adapter: type) -> Path:
-    """The folder of the file that sets `command`; the current one in an interactive session."""
-    owner = next(cls for cls in adapter.__mro__ if "command" in vars(cls))
-    file = getattr(inspect.getmodule(owner), "__file__", None)
-    if file is None:
-        return Path.cwd()
-    return Path(file).absolute().parent

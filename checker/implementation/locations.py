@@ -4,6 +4,7 @@ import inspect
 import os
 import traceback
 from functools import cache
+from pathlib import Path
 from typing import Any
 
 _CHECKER_FOLDER = os.path.dirname(os.path.dirname(__file__)) + os.sep
@@ -30,3 +31,12 @@ def raise_site(error: BaseException) -> str:
         if os.path.dirname(frame.filename) != _STANDARD_LIBRARY_FOLDER:
             return f"{frame.filename}:{frame.lineno}"
     return ""
+
+
+def member_folder(adapter: type, name: str) -> Path:
+    """The folder of the file that sets a member; the current one in an interactive session."""
+    owner = next(cls for cls in adapter.__mro__ if name in vars(cls))
+    file = getattr(inspect.getmodule(owner), "__file__", None)
+    if file is None:
+        return Path.cwd()
+    return Path(file).absolute().parent

@@ -57,6 +57,10 @@ class Runtime(ABC):
     def exported_view(self, observation: Observation) -> Any:
         """A view as JSON data."""
 
+    def prepare(self, since: float) -> float:
+        """See `Subject.prepare`."""
+        return 0.0
+
     def request_text(self, setup: ClusterSetup, id: Id, history: InputHistory) -> str:
         """A line for an error message, with the request that repeats these inputs on a driver."""
         return ""

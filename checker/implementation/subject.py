@@ -59,6 +59,9 @@ class RealCode(Subject):
         steps: Steps = self.model.__steps__
         return steps
 
+    def prepare(self, since: float) -> float:
+        return self._steps.runtime.prepare(since)
+
     def handlers(self) -> tuple[Handler, ...]:
         return tuple(self.model.__handlers__)
 

@@ -9,9 +9,12 @@ import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.implementation.adapter import Adapter
+from splitbrain.implementation.builds import forget_build
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
+from splitbrain.implementation.node_processes import NodeProcessRuntime
 from splitbrain.implementation.runtime import Runtime
+from splitbrain.spec.protocol import Protocol
 
 
 class Subprocess(Adapter):
@@ -23,6 +26,10 @@ class Subprocess(Adapter):
 
     #: The driver and its arguments. It runs in the folder of the file that sets this.
     command: ClassVar[Sequence[str]] = ()
+    #: The command that builds the driver, once and without a time limit. It runs like `command`.
+    build_command: ClassVar[Sequence[str]] = ()
+    #: Whether each node of each run gets a new driver process, and so shares no global state.
+    process_per_node: ClassVar[bool] = False
     #: The class whose fields the driver reports as its view, such as `LeaderView`.
     view_class: ClassVar[Any] = None
     #: The seconds that the driver may take for one reply. The first includes its start.
@@ -33,12 +40,20 @@ class Subprocess(Adapter):
     view: Any
 
     @classmethod
+    def model(cls, **parameters: Any) -> Protocol:
+        """The model with these parameters. Its first use runs `build_command`."""
+        forget_build(cls)
+        return super().model(**parameters)
+
+    @classmethod
     def __incomplete__(cls) -> bool:
         return super().__incomplete__() or not (cls.command and cls.view_class)
 
     @classmethod
     def __runtime__(cls, declarations: Declarations, varies_draws: bool) -> Runtime:
         _check_members(cls, declarations.location)
+        if cls.process_per_node:
+            return NodeProcessRuntime(declarations, varies_draws)
         return DriverRuntime(declarations, varies_draws)
 
 
@@ -46,6 +61,11 @@ def _check_members(adapter: Any, location: str) -> None:
     if not _is_command(adapter.command):
         raise ModelError(
             f'{location}: command is {adapter.command!r}: write command = ["./driver"]'
+        )
+    if adapter.build_command and not _is_command(adapter.build_command):
+        raise ModelError(
+            f"{location}: build_command is {adapter.build_command!r}: write a list of words, as in"
+            ' build_command = ["cargo", "build"]'
         )
     if not (isinstance(adapter.view_class, type) and attrs.has(adapter.view_class)):
         raise ModelError(

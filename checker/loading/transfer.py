@@ -11,6 +11,7 @@ from types import ModuleType
 from typing import Any, TextIO
 
 from splitbrain.loading.source_import import SourceLoader, install_finder
+from splitbrain.spec.subject import SKIP_BUILD_VARIABLE
 
 #: Set in those processes, so that a module that runs a check at import starts no further ones.
 MARK = "SPLITBRAIN_REPEATING"
@@ -23,7 +24,8 @@ class TransferError(Exception):
 def interpreter(code: str) -> tuple[list[str], dict[str, str]]:
     """The command and environment of a process that runs this code with our module path."""
     path = os.pathsep.join(map(os.path.abspath, sys.path))
-    return [sys.executable, "-P", "-c", code], os.environ | {"PYTHONPATH": path, MARK: "1"}
+    variables = {"PYTHONPATH": path, MARK: "1", SKIP_BUILD_VARIABLE: "1"}
+    return [sys.executable, "-P", "-c", code], os.environ | variables
 
 
 def pickled(job: object) -> bytes:

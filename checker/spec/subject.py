@@ -14,6 +14,8 @@ from splitbrain.spec.recovery import Recovery
 
 #: A hunt in real code adds this to the default of each `bound` parameter.
 HEADROOM = 4
+#: If this environment variable is set, no driver is built. The workers of a search have it.
+SKIP_BUILD_VARIABLE = "SPLITBRAIN_SKIP_BUILD"
 
 
 class Subject:
@@ -43,6 +45,10 @@ class Subject:
 
     def __init__(self, model: Protocol[Any]) -> None:
         self.model = model
+
+    def prepare(self, since: float) -> float:
+        """Build the code if needed. Returns the seconds spent on that after this monotonic time."""
+        return 0.0
 
     def handlers(self) -> tuple[Handler, ...]:
         """The handlers. One that takes an argument appears once for each value, as in `put(x)`."""

@@ -1,0 +1,37 @@
+"""Gives each node of a `Subprocess` adapter its own driver, for libraries with global state."""
+
+import os
+from collections.abc import Sequence
+
+from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.driver import Driver
+from splitbrain.implementation.driver_runtime import DriverNode, DriverRuntime
+from splitbrain.implementation.node import Input
+from splitbrain.spec.values import Id
+
+
+class NodeProcessRuntime(DriverRuntime):
+    """Starts a new process for every request that begins with an empty disk."""
+
+    def __init__(self, declarations: Declarations, varies_draws: bool) -> None:
+        super().__init__(declarations, varies_draws)
+        self._drivers: dict[Id, Driver] = {}
+
+    def close(self) -> None:
+        super().close()
+        while self._drivers:
+            _, driver = self._drivers.popitem()
+            driver.close()
+
+    def _exchange(self, node: DriverNode, new_inputs: Sequence[Input]) -> bytes:
+        if self._driver and self._driver.owner_pid != os.getpid():
+            self.close()
+        continues = self._alive.get(node.id) is node and node.may_stay_alive
+        if not continues:
+            # If the start fails, the error must not quote the stderr of another process.
+            self._driver = None
+            if node.id in self._drivers:
+                self._drivers.pop(node.id).close()
+            self._drivers[node.id] = self._start_driver()
+        self._driver = self._drivers[node.id]
+        return super()._exchange(node, new_inputs)
