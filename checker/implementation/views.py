@@ -54,6 +54,10 @@ class ViewBuilder:
             if type(data) in _UNCHANGED_TYPES or name not in field_types:
                 continue
             field_type = field_types[name]
+            if field_type.scalar == "int" and isinstance(data, float) and data.is_integer():
+                # Some JSON libraries write every number as a float.
+                values[name] = int(data)
+                continue
             if field_type.scalar:
                 _check_scalar(name, data, field_type.scalar)
             known_ids = ids if field_type.has_ids else {}
@@ -90,7 +94,7 @@ class ViewBuilder:
 
 
 def _check_scalar(name: str, data: Any, declared: str) -> None:
-    """Refuse data that properties would misread: "false" is true, and "10.0" is less than "9.0"."""
+    """Refuse data that properties would misread: "false" is true, and "10.5" is less than "9.5"."""
     if isinstance(data, float) or (declared == "bool" and data in ("false", "False")):
         raise TypeError(f"`{name}` of the view is {data!r}, but its type is {declared}")
 

@@ -50,8 +50,8 @@ class Pinger(Implementation):
         (["panic"], "no_panic (test_reports.py:", "had a different result on replay"),
         (["fall"], "terms_never_fall: Pinger", "had a different result on replay"),
         (["send panic"], "no_panic (test_reports.py:", "did not occur on replay"),
-        (["send fall", *["panic"] * 4], "terms_never_fall: Pinger", "KeyError: 'row 17'"),
-        (["fall", *["panic"] * 4], "terms_never_fall: Pinger", "KeyError: 'row 17'"),
+        (["send fall", *["panic"] * 5], "terms_never_fall: Pinger", "KeyError: 'row 17'"),
+        (["fall", *["panic"] * 5], "terms_never_fall: Pinger", "KeyError: 'row 17'"),
     ],
 )
 def test_a_finding_that_does_not_repeat_has_its_event_and_panic(

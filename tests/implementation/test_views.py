@@ -43,7 +43,11 @@ def test_equal_data_of_different_types_is_not_shared(build):
     assert repr(logs) == "[((1,),), ((True,),), (('1.0',),)]"
 
 
-@pytest.mark.parametrize("fields", [{"term": 10.0}, {"leads": "false"}], ids=str)
+def test_a_whole_float_in_an_integer_field_is_converted(build):
+    assert repr(build(term=10.0).term) == "10"
+
+
+@pytest.mark.parametrize("fields", [{"term": 10.5}, {"leads": "false"}], ids=str)
 def test_data_that_properties_would_misread_is_refused(build, fields):
     with pytest.raises(TypeError, match="but its type is"):
         build(**fields)
