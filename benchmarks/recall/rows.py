@@ -1,7 +1,8 @@
 """The catalogue rows of the consensus models, in a larger cluster."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from hashlib import sha256
+from typing import Any
 
 import attrs
 
@@ -11,6 +12,7 @@ from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import find
 
 NODES = 7
+QUORUM_SIZES = frozenset({"phase1_quorums", "phase2_quorums"})
 MODELS = """
     raft raft-election raft-membership raft-reads raft-snapshots raft-vote-record kraft
     paxos paxos-election multi-paxos multi-paxos-leases zab
@@ -59,5 +61,15 @@ def plan_of(row: str, nodes: int, control: bool = False) -> tuple[Plan, int]:
     """The check of a row with more nodes, and the length of its catalogued trace."""
     bug = bug_of(row)
     larger = attrs.evolve(bug, set={**bug.set, "nodes": nodes}, reduce=False)
+    # Quorum sizes that intersect in the row's cluster do not in a larger one. Unless they are the
+    # fault, majorities replace them.
+    if control or QUORUM_SIZES.isdisjoint(bug.control):
+        larger = attrs.evolve(
+            larger, set=_without_quorums(larger.set), control=_without_quorums(bug.control)
+        )
     plan = plan_of_bug(find(row.partition("/")[0]), larger, control)
     return plan.searched(until="violated"), bug.depth
+
+
+def _without_quorums(parameters: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in parameters.items() if name not in QUORUM_SIZES}
