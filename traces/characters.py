@@ -1,5 +1,9 @@
 """Characters that a terminal, a text file or an XML document can hold."""
 
+import re
+
+_COLOR_CODE = re.compile(r"\x1b\[[0-9;]*m")
+
 
 def printable(text: str) -> str:
     r"""Write `text` on one line, its control characters as escapes such as `\x1b`.
@@ -10,6 +14,11 @@ def printable(text: str) -> str:
     if text.isprintable():
         return text
     return "".join(map(_printable, text))
+
+
+def log_line(text: str) -> str:
+    """A line of another program's log as printable text, without its colours."""
+    return printable(_COLOR_CODE.sub("", text).expandtabs(4))
 
 
 def _printable(letter: str) -> str:

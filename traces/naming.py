@@ -6,6 +6,7 @@ from typing import Any, TypeVar
 
 import attrs
 
+from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Trace
 
 T = TypeVar("T")
@@ -33,7 +34,9 @@ def rename(trace: Trace, names: Mapping[str, str]) -> Trace:
 
 def with_roles(trace: Trace) -> Trace:
     """The trace as people see it: without auxiliary fields, and with lanes named by role and number
-    unless they have names already."""
+    unless they have names already. Deliveries in real code have their titles."""
+    steps = [attrs.evolve(step, action=step.action and titled(step.action)) for step in trace.steps]
+    trace = attrs.evolve(trace, steps=tuple(steps))
     if trace.auxiliary:
         trace = attrs.evolve(trace, steps=_without(trace.steps, trace.auxiliary), auxiliary=())
     return trace if trace.renamed else rename(trace, role_names(trace.lanes))

@@ -29,11 +29,13 @@ def steps_list(told: Story, trace: Trace, width: int) -> Text:
     digits = len(str(told.rows - 1))
     deciding = told.deciding()
     repeated = told.repeated()
+    log = {entry.step: entry.lines for entry in trace.log}
     result = Text()
     for row in range(told.rows):
         lines = list(_step(told, row) if row else _start(told, trace))
         # A trace of another program may have an action without a name.
         head, *details = lines or [_Line("")]
+        details += [_Line(line, "dim") for line in log.get(row, ())]
         mark = ">" if row in deciding else "↻" if row in repeated else " "
         number = f"{mark}{row:>{digits}}. "
         margin = " " * len(number)

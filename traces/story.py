@@ -442,14 +442,14 @@ def _received(action: Action) -> tuple[str, bool]:
     shortened = known(text) != text
     said = _said(action, f"{text.partition('(')[0]}…" if shortened else text)
     source = f"{action.envelope.src or 'the initial network'} "
-    received = f"{source}{said.removeprefix('…')}".strip()
+    received = f"{source}{said.removeprefix('…').lstrip(': ')}".strip()
     return f"← {received}", shortened
 
 
 def _said(action: Action, message: str) -> str:
     """A message without its name where its handler, which is named already, is called alike."""
-    name = re.match(r"\w*", message)
-    return message[len(action.name) :] if name and name[0] == action.name else message
+    name = re.match(rf"{re.escape(action.name)}\b", message)
+    return message[name.end() :] if name else message
 
 
 def action_text(action: Action, lanes: tuple[str, ...], blocked: Sized = ()) -> str:

@@ -40,11 +40,13 @@ class Steps:
             if told.reason:
                 yield Text(f"\n{told.property} is {told.ends}: {told.reason}", style="red")
             return
-        if width - _ACTION >= _LEAST_COLUMN * len(told.lanes):
+        # The lines of a log need the whole width.
+        if width - _ACTION >= _LEAST_COLUMN * len(told.lanes) and not self._trace.log:
             yield steps_table(told, self._trace)
         else:
             yield steps_list(told, self._trace, width)
         yield Text()
+        yield from _recovery_log(self._trace)
         yield from _operations(told)
         yield from _end(told)
         yield from _recovery(told)
@@ -78,6 +80,16 @@ def _operations(told: Story) -> Iterator[Text]:
         else:
             bar = "[" + "-" * (3 * steps.index(operation.returned) - start) + "]"
         yield Text(f"  {' ' * start + bar:{width}} {operation_text(operation)}")
+
+
+def _recovery_log(trace: Trace) -> Iterator[Text]:
+    entries = [entry for entry in trace.log if entry.step > trace.length]
+    for entry in entries:
+        yield Text(entry.heading)
+        for line in entry.lines:
+            yield Text(f"      {line}", style="dim")
+    if entries:
+        yield Text()
 
 
 def _recovery(told: Story) -> Iterator[RenderableType]:

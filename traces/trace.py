@@ -186,6 +186,18 @@ class RecoveryPhase:
 
 
 @frozen
+class StepLog:
+    """The lines that real code has logged in one step, which `heading` describes.
+
+    The steps of a recovery phase continue the numbers of the run.
+    """
+
+    step: int
+    heading: str
+    lines: tuple[str, ...]
+
+
+@frozen
 class TableCell:
     """A value in the final table. marked: it takes part in the violation."""
 
@@ -279,6 +291,8 @@ class Trace:
     timeline: Timeline | None = field(default=None, eq=False, repr=False)
     #: For real code, the fields of the `Harness` under which it ran; empty for the defaults.
     harness: Mapping[str, Any] = field(factory=dict)
+    #: For real code, the log that text shows under the steps. No trace file stores it.
+    log: tuple[StepLog, ...] = field(default=(), eq=False, repr=False)
 
     @builtins.property
     def claim(self) -> Claim:

@@ -1,21 +1,26 @@
 """The other processes of a hunt. A worker reports the numbers of its walks with findings."""
 
 import json
+import os
 import pickle
+import signal
 import sys
+from _thread import interrupt_main
 from collections import Counter
-from collections.abc import Iterator
-from contextlib import ExitStack
+from collections.abc import Iterable, Iterator
+from contextlib import ExitStack, suppress
 from itertools import count
 from subprocess import DEVNULL, PIPE
+from threading import Thread
 from time import monotonic
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TextIO
 
 import attrs
 
 from splitbrain.checks.hunt_findings import unrepeated_finding
 from splitbrain.errors import ModelError
-from splitbrain.host.pipes import open_pipes
+from splitbrain.host.exiting import exit_quickly
+from splitbrain.host.pipes import await_exits, open_pipes
 from splitbrain.host.processes import child
 from splitbrain.loading.transfer import interpreter, pickled, prepare_process
 from splitbrain.search.failure import NO_FAILURE
@@ -38,6 +43,8 @@ from splitbrain.spec.subject import subject_of
 REPORT_INTERVAL_SECONDS = 0.1
 #: How often a worker reports one finding. The main process takes the walk again, which may diverge.
 REPORTS_PER_FINDING = 2
+#: How long the workers may take to exit, which includes the time that their drivers get.
+EXIT_SECONDS = 3.0
 OTHER_PROCESS = "its walk took other steps in another process"
 
 
@@ -99,6 +106,9 @@ class Worker:
         self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
         stack.callback(self._pipes.close)
         self._pipes.send(pickle.dumps(message))
+        self._process = process
+        self._runs_real_code = not subject_of(job.protocol).is_pure
+        self._first_walk = first_walk
         self._unread = b""
         self._stride = stride
         #: The first of its walks that it has not reported.
@@ -118,12 +128,38 @@ class Worker:
             self.next_walk = report.last_walk + self._stride
             yield report
 
+    @staticmethod
+    def stop_all(workers: Iterable["Worker"]) -> None:
+        """Let the workers end their drivers normally, before the stack kills them."""
+        children = []
+        for worker in workers:
+            # A worker without a report may still be starting, and the result has none of its walks.
+            if worker._runs_real_code and worker.next_walk != worker._first_walk:
+                children.append((worker._process, worker._pipes))
+        await_exits(children, EXIT_SECONDS)
+
 
 def serve() -> None:
-    """In a worker: read a job from stdin, and hunt until the process is killed."""
+    """In a worker: read a job from stdin, and hunt until the end of stdin."""
     files, payload, first_walk, stride = pickle.load(sys.stdin.buffer)
     output = prepare_process(files)
     job: Job = pickle.loads(payload)
+    # A process that a shell has started in the background ignores this signal.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    # If the system refuses a thread, the worker hunts until it is killed.
+    with suppress(RuntimeError):
+        Thread(target=_interrupt_at_end_of_input, daemon=True).start()
+    with suppress(KeyboardInterrupt):
+        _take_walks(job, first_walk, stride, output)
+    exit_quickly(0)
+
+
+def _interrupt_at_end_of_input() -> None:
+    os.read(sys.stdin.fileno(), 1)
+    interrupt_main()
+
+
+def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
     hunter = _hunter_for(job)
     names = {*job.wanted, NO_FAILURE.name}
     times_reported = Counter[str]()

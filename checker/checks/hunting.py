@@ -251,6 +251,7 @@ class _Coordinator:
                 self.workers.append(Worker(stack, job, first_walk, self._stride))
         except (TransferError, OSError) as error:
             print(f"warning: the hunt has fewer workers than requested: {error}", file=sys.stderr)
+        stack.callback(Worker.stop_all, self.workers)
         self._own_walks += first_walks[len(self.workers) :]
 
     def _receive(self, worker: Worker, wait_seconds: float) -> None:

@@ -1,7 +1,6 @@
 """The `splitbrain` command, and its error handling."""
 
 import gc
-import os
 import sys
 from contextlib import redirect_stderr
 from itertools import pairwise
@@ -13,6 +12,7 @@ from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.failure import Failure, failure_of
 from splitbrain.cli.output import failure, guard_streams, masked, print_json, reader_left
 from splitbrain.errors import UsageError
+from splitbrain.host.exiting import exit_quickly
 from splitbrain.loading.registry import blamed
 
 #: The exit code if stdout is closed early, as after SIGPIPE.
@@ -76,8 +76,7 @@ def main() -> None:
         Failure(UsageError.exit_code, f"the result cannot be written to stdout: {why}").tell()
         code = code or UsageError.exit_code
     sys.stderr.flush()
-    # Skip the interpreter's shutdown: freeing millions of objects takes seconds.
-    os._exit(code)
+    exit_quickly(code)
 
 
 def run(args: list[str]) -> int:

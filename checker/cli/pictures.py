@@ -71,6 +71,9 @@ def write_pictures(
                     pictures.failures.append(failure_of(error))
                 else:
                     pictures.files.setdefault(name, []).append(str(path))
+        # The traces come first, because collecting a log runs the library again.
+        for result in runs:
+            _add_logs(report, result, pictures.files.get(result.property.name, []))
     except BaseException as error:
         # Do not lose the search's result to an internal error or Ctrl-C while drawing.
         pictures.failures.append(failure_of(error))
@@ -81,6 +84,16 @@ def write_pictures(
         options = " or ".join(f"--property {name}" for name in goals)
         pictures.notes.append(f"to write a witness, check only its goal: {options}")
     return pictures
+
+
+def _add_logs(report: Report, result: Result, files: list[str]) -> None:
+    """Save the library's log beside each `.trace` file, and add it to the list."""
+    from splitbrain.runs.library_log import save_log
+
+    traces = [file for file in files if Path(file).suffix == ".trace"]
+    for trace in traces:
+        if path := save_log(report, result, trace):
+            files.append(str(path))
 
 
 def _shown(report: Report) -> list[Result]:
@@ -123,9 +136,13 @@ def _notes(report: Report, file: str, pictures: Pictures) -> list[str]:
 
 
 def _removed(path: Path) -> bool:
-    """Try to remove a file, and return whether that succeeded."""
+    """Try to remove a file with its log, and return whether that succeeded."""
+    from splitbrain.runs.library_log import remove_log
+
     try:
         path.unlink()
     except OSError:
         return False
+    if path.suffix == ".trace":
+        remove_log(path)
     return True

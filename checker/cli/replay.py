@@ -54,15 +54,16 @@ def replay(
         writable_place(name)
     stored = read(trace)
     found = find(model) if model else find_named_by_trace(trace, stored.model)
+    with_log = not (quiet or as_json)
     if isinstance(stored, Schedule):
-        run, outcome = rerun(stored, found)
+        run, outcome = rerun(stored, found, with_log)
     else:
         run = stored
         outcome = replayed(stored, found)
         if outcome.claim:
             run, found = upgraded(run, found)
             run = evolve(run, reason=outcome.claim.reason, culprits=outcome.claim.culprits)
-            run = explained(run, found)
+            run = explained(run, found, with_log)
     written = []
     if run is None or not (outcome.ok or run is stored):
         for name in out:
@@ -70,7 +71,7 @@ def replay(
                 f"{name} is not written: the trace departs, so there is no such run", err=True
             )
     else:
-        draw = partial(render, run, all_fields=all_fields)
+        draw = partial(render, evolve(run, log=()), all_fields=all_fields)
         written = [name for name in out if attempt(partial(draw, name)) == 0]
     code = 0 if len(written) == len(out) else UsageError.exit_code
     if not outcome.ok:

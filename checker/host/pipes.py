@@ -2,11 +2,15 @@
 
 import os
 import select
+from collections.abc import Sequence
 from contextlib import suppress
 from queue import Empty, Queue, SimpleQueue
+from subprocess import Popen
 from threading import Thread
+from time import monotonic, sleep
 
 _CHUNK = 1 << 16
+_EXIT_POLL_SECONDS = 0.002
 
 
 class _PolledPipes:
@@ -35,6 +39,7 @@ class _PolledPipes:
 
     def close(self) -> None:
         """Release all but the descriptors, which belong to the caller."""
+        self._unsent = b""
 
 
 class _ThreadedPipes:
@@ -76,6 +81,26 @@ class _ThreadedPipes:
         self._received.put(b"")
 
 
-def open_pipes(input: int, output: int) -> _PolledPipes | _ThreadedPipes:
+Pipes = _PolledPipes | _ThreadedPipes
+
+
+def open_pipes(input: int, output: int) -> Pipes:
     """Connect to the descriptors of a child's stdin and stdout."""
     return (_PolledPipes if hasattr(select, "poll") else _ThreadedPipes)(input, output)
+
+
+def await_exits(children: "Sequence[tuple[Popen[bytes], Pipes]]", seconds: float) -> None:
+    """End the input of child processes, and wait at most this long until all have exited."""
+    for process, pipes in children:
+        assert process.stdin
+        pipes.close()
+        process.stdin.close()
+    deadline = monotonic() + seconds
+    while monotonic() < deadline:
+        running = [pipes for process, pipes in children if process.poll() is None]
+        if not running:
+            return
+        for pipes in running:
+            # A child cannot exit while it waits to write to a full pipe.
+            pipes.receive(0)
+        sleep(_EXIT_POLL_SECONDS)

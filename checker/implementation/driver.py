@@ -6,11 +6,13 @@ import weakref
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from subprocess import PIPE, TimeoutExpired
+from subprocess import PIPE, Popen, TimeoutExpired
 from time import monotonic
 
-from splitbrain.host.pipes import open_pipes
+from splitbrain.host.exiting import closed_at_exit
+from splitbrain.host.pipes import Pipes, await_exits, open_pipes
 from splitbrain.host.processes import child
+from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.stderr_log import EXCERPT_BYTES, MAX_REQUEST_BYTES, StderrLog
 
 #: The longest reply.
@@ -19,6 +21,8 @@ MAX_REPLY_BYTES = 16 << 20
 POLL_SECONDS = 0.1
 #: How long a driver may take to exit after it has closed its stdout.
 EXIT_SECONDS = 5
+#: How long a driver may take to exit at the end of its input, for example to write its coverage.
+GRACE_SECONDS = 2.0
 #: Before each of this many first requests, stdout is tested for output that nobody requested.
 STRAY_OUTPUT_FIRST_REQUESTS = 1_000
 #: The test costs a system call, so later it precedes only one request in this many. A stray line
@@ -26,6 +30,10 @@ STRAY_OUTPUT_FIRST_REQUESTS = 1_000
 STRAY_OUTPUT_PERIOD = 16
 #: The environment variable that tells a driver the value of `Harness.random`.
 RANDOM_VARIABLE = "SPLITBRAIN_RANDOM"
+
+#: The folders and commands of drivers that did not exit in time. A hunt may start thousands of
+#: processes, and must not wait for each.
+_lingering_programs: set[tuple[str, ...]] = set()
 
 
 class DriverError(Exception):
@@ -67,14 +75,32 @@ class Driver:
             self._process = process
             self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
             stack.callback(self._pipes.close)
+            stack.callback(_let_exit, process, self._pipes, (str(folder), *command))
             self._finalizer = weakref.finalize(self, _release, stack.pop_all(), self.owner_pid)
+        closed_at_exit.add(self)
 
     def close(self) -> None:
         """End the driver and all processes that it has started. Garbage collection does so too."""
         self._finalizer()
 
-    def ask(self, line: bytes, timeout_seconds: float) -> bytes:
-        """The reply to a line. Raises DriverError, after which the driver must be closed."""
+    def ask(self, line: bytes, timeout_seconds: float, log: LogBuffer | None = None) -> bytes:
+        """The reply to a line. Raises DriverError, after which the driver must be closed.
+
+        log: receives the driver's stderr since its previous reply.
+        """
+        try:
+            return self._exchange(line, timeout_seconds, log)
+        except DriverError:
+            # A driver that hangs or floods its output would only use up its time to exit.
+            self._process.kill()
+            self._copy_stderr(log)
+            raise
+
+    def _copy_stderr(self, log: LogBuffer | None) -> None:
+        if log is not None:
+            log.write(f"{self._log.since_last_reply()}\n".encode())
+
+    def _exchange(self, line: bytes, timeout_seconds: float, log: LogBuffer | None) -> bytes:
         deadline = monotonic() + timeout_seconds
         self._refuse_stray_output()
         self._pipes.send(line + b"\n")
@@ -87,6 +113,7 @@ class Driver:
             if len(reply) > MAX_REPLY_BYTES:
                 raise DriverError(f"wrote more than {MAX_REPLY_BYTES >> 20} MiB in one reply")
             if reply.endswith(b"\n"):
+                self._copy_stderr(log)
                 self._log.mark_reply()
             else:
                 self._log.enforce_limit()
@@ -133,6 +160,14 @@ class Driver:
     def stderr(self) -> str:
         """The end of the driver's stderr."""
         return self._log.excerpt()
+
+
+def _let_exit(process: "Popen[bytes]", pipes: Pipes, program: tuple[str, ...]) -> None:
+    if program in _lingering_programs:
+        return
+    await_exits([(process, pipes)], GRACE_SECONDS)
+    if process.poll() is None:
+        _lingering_programs.add(program)
 
 
 def _release(resources: ExitStack, owner_pid: int) -> None:

@@ -14,6 +14,7 @@ from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver import Driver, DriverError, ExitError, HangError
 from splitbrain.implementation.locations import member_folder
+from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import Input, InputHistory, Node, Observation, PanicError
 from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.runtime import Runtime
@@ -49,6 +50,17 @@ class DriverNode:
     def run(self, inputs: Sequence[Input]) -> Observation:
         self.history += inputs
         return self._runtime.observe(self, inputs)
+
+    def run_logged(self, input: Input, log: LogBuffer) -> Observation:
+        if self.history and not self._runtime.is_alive(self):
+            # The driver will repeat the history, and with it the log. Timestamps may differ, so
+            # those lines are counted instead of compared.
+            repeated = LogBuffer()
+            self._runtime.observe(self, (), repeated)
+            if not self._runtime.is_alive(self):
+                log.lines_to_skip = repeated.line_count
+        self.history.append(input)
+        return self._runtime.observe(self, (input,), log)
 
 
 class DriverRuntime(Runtime):
@@ -110,10 +122,16 @@ class DriverRuntime(Runtime):
         self._driver = None
         self._alive.clear()
 
-    def observe(self, node: DriverNode, new_inputs: Sequence[Input]) -> Observation:
+    def is_alive(self, node: DriverNode) -> bool:
+        """Whether the next request for a node needs only its new inputs."""
+        return self._alive.get(node.id) is node and node.may_stay_alive
+
+    def observe(
+        self, node: DriverNode, new_inputs: Sequence[Input], log: LogBuffer | None = None
+    ) -> Observation:
         """A node after its history, which ends with the new inputs. Raises CallError."""
         try:
-            reply = self._decode(node, self._exchange(node, new_inputs))
+            reply = self._decode(node, self._exchange(node, new_inputs, log))
         except ReportedPanicError as panic:
             raise self._panic_error(node, str(panic)) from None
         except DriverError as error:
@@ -128,7 +146,9 @@ class DriverRuntime(Runtime):
             self._alive[node.id] = node
         return self._decoder.apply_guards(node.setup, node.id, reply.observation)
 
-    def _exchange(self, node: DriverNode, new_inputs: Sequence[Input]) -> bytes:
+    def _exchange(
+        self, node: DriverNode, new_inputs: Sequence[Input], log: LogBuffer | None
+    ) -> bytes:
         """Send the shortest request that brings a node up to date, and return the reply."""
         if self._driver is None or self._driver.owner_pid != os.getpid():
             self._alive.clear()
@@ -143,7 +163,7 @@ class DriverRuntime(Runtime):
             flags += ', "continue": true'
             inputs = new_inputs
         request = self._request(node.setup, node.id, inputs, flags)
-        return self._driver.ask(request.encode(), self._adapter.reply_timeout)
+        return self._driver.ask(request.encode(), self._adapter.reply_timeout, log)
 
     def _start_driver(self) -> Driver:
         ensure_built(self._adapter, self.declarations.location)

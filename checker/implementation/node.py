@@ -10,6 +10,7 @@ from typing import Any, Literal, NamedTuple
 import attrs
 
 from splitbrain.errors import CallError
+from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.spec.protocol import Send
 from splitbrain.spec.values import Id
 
@@ -160,6 +161,9 @@ class Node(typing.Protocol):
 
     def run(self, inputs: Sequence[Input]) -> Observation:
         """Apply at least one more input. Raises CallError if the code fails."""
+
+    def run_logged(self, input: Input, log: LogBuffer) -> Observation:
+        """Like `run`, and write the library's log of this input, also if the code fails."""
 
 
 _destination = attrgetter("dst")

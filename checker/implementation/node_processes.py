@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver import Driver
 from splitbrain.implementation.driver_runtime import DriverNode, DriverRuntime
+from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import Input
 from splitbrain.spec.values import Id
 
@@ -23,15 +24,16 @@ class NodeProcessRuntime(DriverRuntime):
             _, driver = self._drivers.popitem()
             driver.close()
 
-    def _exchange(self, node: DriverNode, new_inputs: Sequence[Input]) -> bytes:
+    def _exchange(
+        self, node: DriverNode, new_inputs: Sequence[Input], log: LogBuffer | None
+    ) -> bytes:
         if self._driver and self._driver.owner_pid != os.getpid():
             self.close()
-        continues = self._alive.get(node.id) is node and node.may_stay_alive
-        if not continues:
+        if not self.is_alive(node):
             # If the start fails, the error must not quote the stderr of another process.
             self._driver = None
             if node.id in self._drivers:
                 self._drivers.pop(node.id).close()
             self._drivers[node.id] = self._start_driver()
         self._driver = self._drivers[node.id]
-        return super()._exchange(node, new_inputs)
+        return super()._exchange(node, new_inputs, log)

@@ -23,6 +23,7 @@ from splitbrain.implementation.guards import evaluate_guards
 from splitbrain.implementation.isolation import Isolation
 from splitbrain.implementation.labels import label_of
 from splitbrain.implementation.locations import raise_site
+from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.implementation.node import (
     Input,
     InputHistory,
@@ -34,7 +35,7 @@ from splitbrain.implementation.node import (
 )
 from splitbrain.implementation.outbox import Outbox, Snapshot
 from splitbrain.implementation.runtime import Runtime
-from splitbrain.implementation.views import ViewBuilder, json_fields, view_fields
+from splitbrain.implementation.views import NEW_FIELD_ADVICE, ViewBuilder, json_fields, view_fields
 from splitbrain.spec.values import Id
 
 #: How many levels of attributes are searched for the one that is not deterministic.
@@ -199,6 +200,10 @@ class _ObjectNode:
             self._runtime.has_drawn = True
         return observation
 
+    def run_logged(self, input: Input, log: LogBuffer) -> Observation:
+        with capturing_python_log(log):
+            return self.run((input,))
+
     def _apply(self, input: Input) -> None:
         self._outbox.clear()
         self._isolation.next_event()
@@ -285,6 +290,8 @@ class _ObjectNode:
         problem = f"{declarations.adapter.__name__} raised {exception}"
         if is_in_event and _raising_module(error) not in _CALLBACK_MODULES:
             return PanicError(location, problem, f"{os.path.basename(location)}: {exception}")
+        if isinstance(error, TypeError) and "View.__init__() got an unexpected" in exception:
+            problem += f": {NEW_FIELD_ADVICE}"
         return CallError(location, problem)
 
 

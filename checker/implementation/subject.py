@@ -15,6 +15,7 @@ from splitbrain.implementation.inputs import exported_lines
 from splitbrain.implementation.key_test import check_keys
 from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.live_run import LiveRun
+from splitbrain.implementation.logged_run import collect_log
 from splitbrain.implementation.parameters import default_bounds
 from splitbrain.implementation.steps import Local, Steps
 from splitbrain.spec.harness import Harness
@@ -157,6 +158,9 @@ class RealCode(Subject):
     def exported_inputs(self, run: Any) -> tuple[dict[str, Any], ...]:
         """Each has its step, its node and the view after it."""
         return tuple(exported_lines(self._steps, run))
+
+    def library_log(self, run: Any) -> Mapping[int, Sequence[str]]:
+        return collect_log(self._steps, run)
 
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
         """Repeat the runs on long-lived nodes, and test the keys."""

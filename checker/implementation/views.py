@@ -18,6 +18,8 @@ from splitbrain.spec.values import Id, inspect, order_key, value_type
 MAX_DEPTH = 100
 #: Later versions of `marshal` write references, so that equal data can give different bytes.
 MARSHAL_VERSION = 2
+#: Without the decorator, an annotation in a subclass of a view does not make a field.
+NEW_FIELD_ADVICE = "to add a field, declare it in a subclass that has the decorator @attrs.frozen"
 
 _UNCHANGED_TYPES = frozenset({int, bool, type(None)})
 _SEQUENCE_TYPES = (list, deque)
@@ -62,7 +64,12 @@ class ViewBuilder:
                 _check_scalar(name, data, field_type.scalar)
             known_ids = ids if field_type.has_ids else {}
             values[name] = self._part(data, known_ids, field_type.is_set, depth=0)
-        view = cls(**values)
+        try:
+            view = cls(**values)
+        except TypeError as error:
+            if values.keys() - field_types.keys():
+                raise TypeError(f"{error}: {NEW_FIELD_ADVICE}") from error
+            raise
         _check_computed_fields(view, values)
         return view
 

@@ -38,6 +38,7 @@ from splitbrain.traces.plain import MODEL_ERROR, NOTHING, plain
 from splitbrain.traces.replay import Replay, replay, same_action
 from splitbrain.traces.schedule import choices, differences, event_line
 from splitbrain.traces.story import envelope_text
+from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Claim, Ending, Trace, Trap
 
 
@@ -76,7 +77,7 @@ def trace_of(
     if timeline := system.subject.timeline(run):
         return attrs.evolve(trace, timeline=timeline)
     if prop and prop.kind == "recovery" and reason:
-        trace = with_recovery(trace, system, run, recorder.line, recorder.state)
+        trace = with_recovery(trace, system, run, recorder.shown_line, recorder.state)
     if prop is NO_FAILURE and run[-1][0]:
         # The arguments of a failed call may name uninvolved processes.
         return attrs.evolve(trace, culprits=culprits(str(run[-1][0].process), trace.lanes))
@@ -313,6 +314,10 @@ class Recorder:
     def line(self, action: Action, blocked: Sized = ()) -> str:
         """The event of an action, as a schedule writes it. blocked: the pairs blocked after it."""
         return event_line(self.action(action), self.lanes, blocked)
+
+    def shown_line(self, action: Action) -> str:
+        """The event of an action, with the title that text and diagrams give it."""
+        return event_line(titled(self.action(action)), self.lanes)
 
     def outcomes(self, moves: Iterable[Move]) -> list[tuple[str, Move]]:
         """The outcomes of one event, each with a distinguishing label; "" if there is only one."""

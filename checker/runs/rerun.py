@@ -9,6 +9,7 @@ from splitbrain.checks.plan import Plan, stored_knobs
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.claims import failure_claim, next_failure, supported_claim
+from splitbrain.runs.library_log import log_of
 from splitbrain.runs.recording import Recorder, claimed, for_replay, progress, trace_of
 from splitbrain.runs.simulation import Simulation
 from splitbrain.runs.stored import plan_of
@@ -32,13 +33,29 @@ class Rerun(NamedTuple):
     outcome: Replay
 
 
-def rerun(schedule: Schedule, model: Model) -> Rerun:
-    """Follow a schedule on a model, and check what it claims."""
+class _Attempt(NamedTuple):
+    """The fields of a `Rerun`, with the run from which its trace was recorded."""
+
+    trace: Trace | None
+    outcome: Replay
+    system: System
+    run: Run
+
+
+def rerun(schedule: Schedule, model: Model, with_log: bool = False) -> Rerun:
+    """Follow a schedule on a model, and check its claim. with_log: collect `Trace.log` too."""
     try:
         plan = for_replay(plan_of(schedule, model), schedule.property, schedule.trap)
         systems = list(plan.replay_systems())
     except UsageError as error:
         return Rerun(None, Replay(0, f"the model has changed: {error}"))
+    trace, outcome, system, run = _best_attempt(systems, schedule, plan)
+    if with_log and trace:
+        trace = attrs.evolve(trace, log=log_of(system, run, trace.recovery is not None))
+    return Rerun(trace, outcome)
+
+
+def _best_attempt(systems: Sequence[System], schedule: Schedule, plan: Plan) -> _Attempt:
     attempts = []
     for system in systems:
         attempts.append(_rerun_on(system, schedule, plan))
@@ -54,17 +71,21 @@ def rerun(schedule: Schedule, model: Model) -> Rerun:
     return max(attempts, key=lambda attempt: progress(attempt.outcome))
 
 
-def explained(trace: Trace, model: Model) -> Trace:
+def explained(trace: Trace, model: Model, with_log: bool = False) -> Trace:
     """A trace from an ITF file, with the parts of its diagram that only the model can supply."""
-    again, outcome = rerun(load(dump(trace)), model)
+    again, outcome = rerun(load(dump(trace)), model, with_log)
     if again is None or not outcome.ok:
         return trace
     return attrs.evolve(
-        trace, explanation=again.explanation, auxiliary=again.auxiliary, timeline=again.timeline
+        trace,
+        explanation=again.explanation,
+        auxiliary=again.auxiliary,
+        timeline=again.timeline,
+        log=again.log,
     )
 
 
-def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
+def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> _Attempt:
     recorder = Recorder(system, ())
     fails = schedule.property == MODEL_ERROR
     prop = None
@@ -78,7 +99,8 @@ def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
     departs = len(runs[0])
     if not why:
         if prop is None:
-            return Rerun(simulations[0].trace(), Replay(assumed=_assumed(schedule, plan)))
+            outcome = Replay(assumed=_assumed(schedule, plan))
+            return _Attempt(simulations[0].trace(), outcome, system, run)
         for run in runs:
             if fails:
                 run, result = _fail(recorder, plan.properties, run, schedule.steps[-1])
@@ -89,12 +111,13 @@ def _rerun_on(system: System, schedule: Schedule, plan: Plan) -> Rerun:
                 )
             if isinstance(result, Claim):
                 trace = trace_of(plan, system, prop, result.reason, run, schedule.trap)
-                return Rerun(trace, Replay(assumed=_assumed(schedule, plan), claim=result))
+                outcome = Replay(assumed=_assumed(schedule, plan), claim=result)
+                return _Attempt(trace, outcome, system, run)
             departs = schedule.length
             why = result
     partial = attrs.evolve(trace_of(plan, system, prop, "", run), ending="open") if run else None
     why += _first_change(recorder, run[: departs + 1], schedule.steps)
-    return Rerun(partial, Replay(departs, why, _assumed(schedule, plan)))
+    return _Attempt(partial, Replay(departs, why, _assumed(schedule, plan)), system, run)
 
 
 def _assumed(schedule: Schedule, plan: Plan) -> tuple[str, ...]:

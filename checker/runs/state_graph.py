@@ -17,6 +17,7 @@ from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
 from splitbrain.traces.story import action_text
+from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Action, Envelope, State
 
 #: States are numbered in breadth-first order.
@@ -101,7 +102,7 @@ class _Builder:
         self._graph.add_edge(
             self._number(before),
             self._number(after),
-            label=action_text(written, self._recorder.lanes, after.state.world.blocked),
+            label=action_text(titled(written), self._recorder.lanes, after.state.world.blocked),
             **{name: v for name, v in fields.items() if v not in (None, (), [], "")},
             violates=self._broken(self._steps, after.state, before.state, after.action),
         )

@@ -106,6 +106,10 @@ class Subject:
         """The inputs of the nodes in a run, as JSON data."""
         return ()
 
+    def library_log(self, run: Any) -> Mapping[int, Sequence[str]]:
+        """The printable lines that the code logs when a run is repeated, by step."""
+        return {}
+
     def with_faults(self, rules: Mapping[str, Any]) -> tuple[Protocol[Any], Mapping[str, Any]]:
         """The model with the faults that it injects itself, and the rules left for the engine."""
         return self.model, rules

@@ -1,0 +1,97 @@
+"""The log that real code writes during a run, and the file beside a trace that holds it."""
+
+import os
+import sys
+from bisect import bisect_right
+from contextlib import suppress
+from pathlib import Path
+
+from splitbrain.checks.check import Report, Result
+from splitbrain.runs.recording import Recorder
+from splitbrain.search.hunt.recovery.stalls import first_stall
+from splitbrain.search.runs import Run
+from splitbrain.semantics.system import System
+from splitbrain.traces.characters import printable
+from splitbrain.traces.errors import TraceError
+from splitbrain.traces.files import write_whole
+from splitbrain.traces.trace import StepLog
+
+#: The first line of a saved log. Only a file that begins with it is replaced or removed.
+HEADER = "# splitbrain: the library's log of a run\n"
+#: The log covers this many steps of a recovery phase, which can have thousands.
+RECOVERY_STEPS = 200
+
+
+def log_of(system: System, run: Run, with_recovery: bool) -> tuple[StepLog, ...]:
+    """The steps that log anything. with_recovery: continue into the phase that fails after the run."""
+    stall = first_stall(system, run[-1][1]) if with_recovery else None
+    whole_run = run
+    if stall:
+        whole_run = (*run, *stall.run[1 : RECOVERY_STEPS + 1])
+    recorder = Recorder(system, ())
+    log = []
+    for step, lines in system.subject.library_log(whole_run).items():
+        event = recorder.shown_line(whole_run[step][0]) if step else "start"
+        heading = f"step {step}: {event}"
+        if stall and step >= len(run):
+            round_number = bisect_right(stall.round_starts, step - len(run) + 1)
+            heading = f"recovery round {round_number}, {heading}"
+        log.append(StepLog(step, printable(heading), tuple(lines)))
+    if log and stall and len(stall.run) > RECOVERY_STEPS + 1:
+        remark = (
+            f"[splitbrain: the log omits all after {RECOVERY_STEPS} steps of the recovery phase]"
+        )
+        log.append(StepLog(len(whole_run), remark, ()))
+    return tuple(log)
+
+
+def save_log(report: Report, result: Result, trace_path: Path | str) -> Path | None:
+    """Write the log of a finding beside its trace, as `run.log` for `run.trace`.
+
+    Returns None if nothing was logged, or after a warning on stderr if it cannot be written.
+    """
+    assert result.run is not None
+    log = log_of(result.system or report.system, result.run, result.property.kind == "recovery")
+    if not log:
+        remove_log(trace_path)
+        return None
+    path = log_path(trace_path)
+    if os.path.lexists(path) and not _is_saved_log(path):
+        _warn(f"{path} exists, and splitbrain did not write it")
+        return None
+    text = HEADER
+    for step in log:
+        text += "\n".join(["", step.heading, *step.lines, ""])
+    try:
+        write_whole(path, text.encode())
+    except TraceError as error:
+        _warn(str(error))
+        return None
+    return path
+
+
+def remove_log(trace_path: Path | str) -> None:
+    """Remove the log that was saved for an earlier trace at this path."""
+    path = log_path(trace_path)
+    if _is_saved_log(path):
+        with suppress(OSError):
+            path.unlink()
+
+
+def log_path(trace_path: Path | str) -> Path:
+    """The path of the log that belongs to a trace."""
+    return Path(trace_path).with_suffix(".log")
+
+
+def _is_saved_log(path: Path) -> bool:
+    try:
+        if path.is_symlink() or not path.is_file():
+            return False
+        with path.open(encoding="utf-8", errors="replace") as file:
+            return file.read(len(HEADER)) == HEADER
+    except OSError:
+        return False
+
+
+def _warn(problem: str) -> None:
+    print(printable(f"warning: the library's log is not saved: {problem}"), file=sys.stderr)
