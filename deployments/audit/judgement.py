@@ -50,7 +50,8 @@ def toml_string(text: str) -> str:
 
 @frozen
 class Remedy:
-    """What would give a verdict. cause: a key of `CAUSES`. exclude: paths to leave out instead.
+    """An action that would lead to a verdict. cause: a key of `CAUSES`. exclude: paths to
+    leave out instead.
 
     text: empty if leaving them out is the remedy.
     """
@@ -76,7 +77,8 @@ class Remedy:
 class Judgement:
     """The verdict on a cluster or, if `system` is empty, on a file that could not be read.
 
-    place: the line to look at first. answer: what the verdict depends on, or why there is none.
+    place: the line to look at first. answer: the condition on which the verdict depends, or
+    why there is none.
     nodes, counted: the cluster's size, and how it was determined.
     diagnostics: problems and warnings that belong to no table.
     guesses: the id and the text of each guess on which the verdict rests.

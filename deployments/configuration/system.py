@@ -30,7 +30,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.vocabulary import Vocabulary
 from splitbrain.configuration.workspace import Workspace
 
-#: What may follow a product's name in the name of its server's chart, kind, package or role.
+#: Words that may follow a product's name in the name of its server's chart, kind, package or role.
 _SERVER_WORDS = (
     r"cluster|server|service|node|broker|ha|k8s|swarm|enterprise|sharded"
     r"|replicaset|statefulset|ensemble|domain|org|oss|starter|hvd|install|setup|role|db?"

@@ -8,7 +8,7 @@ from splitbrain.models.systems.kafka.fragments import CONNECT
 from splitbrain.models.systems.kafka.settings import INTERNAL_FACTORS, MIN_ISR, find, number
 from splitbrain.models.systems.kafka.topology import Topology
 
-#: Who needs each topic, and the setting for its minimum ISR with the default.
+#: The feature that needs each topic, and the setting for its minimum ISR with the default.
 _TOPICS = (("consumer groups", MIN_ISR, 1), ("transactions", "transaction.state.log.min.isr", 2))
 
 
