@@ -108,7 +108,7 @@ def main() -> int:
     results = [
         run(case, arguments.folder)
         for case in CASES
-        if any(word in f"{case.requirement} {case.program}" for word in arguments.words)
+        if any(word in f"{case.requirement} {case.program} " for word in arguments.words)
     ]
     return 0 if results and all(results) else 1
 

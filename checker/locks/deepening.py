@@ -25,7 +25,7 @@ SECONDS = 10.0
 SECONDS_AFTER_BUG = 4.0
 #: Without late starts "holds" is weak. If no bug is known, they are tried up to this total CPU time.
 LATE_START_SECONDS = 50.0
-#: The CPU time of each row at the lowest bounds, without which it has no verdict.
+#: The CPU time of each row at the lowest bounds, unless a bug has already decided the verdict.
 FIRST_LEVEL_SECONDS = 60.0
 
 #: A low level is worth more than a high one. This factor weighs that against its cost.
@@ -80,7 +80,8 @@ class _Deepening:
     def run(self) -> FaultTable:
         rows = self._table.rows
         for row in rows.values():
-            self._deepen(row, FIRST_LEVEL_SECONDS)
+            has_bug = any(self._table.graded(Grade.BUG))
+            self._deepen(row, SECONDS if has_bug else FIRST_LEVEL_SECONDS)
         # A race that needs no fault is the most likely bug, and the cheapest to look for.
         baseline = rows[FAULTS[0].name]
         while baseline.fault.name in self._costs and baseline.bounds["races"] == 0:

@@ -81,6 +81,7 @@ class LockModel(Protocol[RunState]):
 
     #: The stores, by the names under which `node` offers them.
     stores: ClassVar[Mapping[str, Store]] = {}
+    _auxiliary_fields = ("overlap", "unexcused", "overdue", "never_held", "can_be_overdue")
     properties = (exclusive, taken_over, no_error, strictly_exclusive)
 
     def main(self, node: Node) -> Any:

@@ -251,6 +251,9 @@ class Steps:
             duration_ms, empty_reply = self._block_timeout(flight)
             if duration_ms < flight.call.timeout_ms:
                 reply = empty_reply
+            if flight.reply is not None:
+                # The next failure of this retry loop takes time too.
+                world.calls_in_instant = MAX_IMMEDIATE_FAILURES
         else:
             world.vacant_ms = 0
             _mark_event(world)

@@ -23,6 +23,7 @@ import pytest
 
 from splitbrain.errors import ModelError
 from splitbrain.host.signals import Timer
+from splitbrain.locks.runtime.process import RunEndedError
 from splitbrain.stores import Plain, Redis, SQLite
 from tests.locks.support import program, run_alone, violations
 
@@ -107,6 +108,17 @@ def test_asyncio_runs_inside_blocking_code():
     assert run_alone(lambda node: asyncio.run(work(node)), {"redis": Redis()}) == (3, b"value")
 
 
+def test_async_code_may_block():
+    async def main(node):
+        task = asyncio.current_task()
+        node.db().get()
+        time.sleep(1)
+        assert asyncio.current_task() is task
+        await asyncio.sleep(1)
+
+    assert violations(program(main, crashes=1)) == {}
+
+
 def test_sets_of_clients_and_futures_iterate_in_one_order():
     def main(node):
         clients = {node.redis(db=number) for number in range(6)}
@@ -165,6 +177,12 @@ def test_a_connection_from_before_the_check_carries_nothing(listener):
         assert "real connection" in refusal(lambda node: near.sendall(b"during"))
         near.sendall(b"after")
         assert far.recv(100) == b"after"
+
+
+def test_a_client_that_outlives_its_run_does_not_look_up_its_host():
+    host = run_alone(lambda node: node.db.host)
+    with pytest.raises(RunEndedError):
+        sys.audit("socket.getaddrinfo", host, 6379, 0, 0, 0)
 
 
 def test_a_native_driver_is_refused(monkeypatch):

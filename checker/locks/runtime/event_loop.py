@@ -96,7 +96,7 @@ class EventLoop(asyncio.BaseEventLoop):
         """There are no descriptors to serve or close, and no signal ever arrives."""
 
     _process_events = _write_to_self = __del__ = _ignore
-    add_signal_handler = remove_signal_handler = _ignore
+    add_signal_handler = remove_signal_handler = _ignore  # type: ignore[assignment]
 
 
 class _Transport(asyncio.Transport):

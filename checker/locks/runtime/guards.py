@@ -13,8 +13,8 @@ from types import FrameType
 from typing import Any
 
 from splitbrain.implementation.isolation import current
-from splitbrain.locks.runtime.process import Process
-from splitbrain.locks.runtime.sockets import USE_A_STORE
+from splitbrain.locks.runtime.process import Process, RunEndedError
+from splitbrain.locks.runtime.sockets import STORE_DOMAIN, USE_A_STORE
 
 #: The CPU time after which one step counts as an endless loop.
 STEP_SECONDS = 5.0
@@ -46,7 +46,7 @@ _CLOCK_FUNCTIONS = frozenset(
 
 @cache
 def install_audit_hook() -> None:
-    """Python cannot remove an audit hook. This one does nothing unless a contender is running."""
+    """Python cannot remove an audit hook. Outside a run, this one refuses only the stores' hosts."""
     sys.addaudithook(_audit)
 
 
@@ -55,6 +55,8 @@ def _audit(event: str, arguments: tuple[Any, ...]) -> None:
         process = current()
         if isinstance(process, Process):
             raise process.reject(_REFUSED_EVENTS.get(event, REAL_CONNECTION))
+        if event == "socket.getaddrinfo" and str(arguments[0]).endswith(STORE_DOMAIN):
+            raise RunEndedError
 
 
 class StepWatch:

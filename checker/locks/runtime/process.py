@@ -30,6 +30,10 @@ DEFECTS = (AssertionError, AttributeError, ImportError, NameError, TypeError)
 _unfinished: list["Strand"] = []
 
 
+class RunEndedError(Exception):
+    """A finaliser has used a store after its run. This is no OSError, so that no client retries."""
+
+
 class Identity(NamedTuple):
     """The start conditions of a process. skew_ms: the error of its wall clock."""
 
@@ -262,14 +266,24 @@ class Process(Isolation):
         """Suspend the thread until a condition is true or a time has passed. Returns the condition."""
         if self._is_closed and not isinstance(getcurrent(), Strand):
             # The garbage collector is running a finaliser of a discarded process.
-            raise ConnectionAbortedError
+            raise RunEndedError
         strand = self.strand
         strand.condition = condition
         strand.deadline_ms = min(NEVER, self.now_ms + to_ms(seconds))
         assert strand.parent is not None
-        strand.parent.switch()
-        # In Python 3.11, a greenlet ignores a profile function that was set while it was suspended.
+        # From Python 3.14, the current task belongs to the real thread, which all greenlets share.
+        loop = asyncio._get_running_loop()
+        task = asyncio.current_task(loop) if loop else None
+        if task:
+            asyncio._leave_task(task.get_loop(), task)
+        try:
+            strand.parent.switch()
+        finally:
+            if task:
+                asyncio._enter_task(task.get_loop(), task)
+        # A greenlet ignores a profile function that was set while it was suspended.
         if callable(profile := sys.getprofile()):
+            sys.setprofile(None)
             sys.setprofile(profile)
         return bool(condition())
 

@@ -12,14 +12,14 @@ from splitbrain.locks.runtime.process import OpenCall, Process
 from splitbrain.locks.runtime.sites import Site
 
 #: No name server resolves a name under this reserved domain.
-_DOMAIN = ".invalid"
+STORE_DOMAIN = ".splitbrain.invalid"
 _PEEK = int(socket.MSG_PEEK)
 USE_A_STORE = "checked code must not reach a real server; use a client of one of its `stores`"
 
 
 def host_of(store: str) -> str:
     """The host name of a store."""
-    return store + _DOMAIN
+    return store + STORE_DOMAIN
 
 
 def _store_at(process: Process, host: object) -> str:

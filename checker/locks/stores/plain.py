@@ -126,7 +126,7 @@ class Plain(Store):
 
     def data_text(self, data: bytes) -> str:
         value = pickle.loads(data)
-        if type(value).__repr__ is object.__repr__ and type(value).__str__ is object.__str__:
+        if str(value) == object.__repr__(value):
             fields = getattr(value, "__dict__", {})
             return ", ".join(f"{name}={_text(field)}" for name, field in fields.items())
         return abbreviated(str(value), 120)
