@@ -175,7 +175,7 @@ def symptoms_of_row(catalogue: Catalogue, bug: Bug) -> set[str]:
 
 
 def _property_kind(catalogue: Catalogue, bug: Bug) -> str:
-    kinds = {prop.name: prop.kind for prop in catalogue.model.build({}).properties}
+    kinds: dict[str, str] = {prop.name: prop.kind for prop in catalogue.model.build({}).properties}
     return kinds.get(bug.property, "")
 
 

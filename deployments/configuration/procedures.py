@@ -95,11 +95,12 @@ class Runbook:
     def _filled(self, procedure: Procedure, changes: Mapping[str, Any]) -> Procedure:
         # The advice of a finding has its value only in words.
         values = defaultdict(lambda: "VALUE", {**self.terms, **changes})
+        steps: list[Any] = [Template(step).substitute(values) for step in procedure.steps]
         return evolve(
             procedure,
             summary=Template(procedure.summary).substitute(values),
             warning=Template(procedure.warning).substitute(values),
-            steps=tuple(Template(step).substitute(values) for step in procedure.steps),
+            steps=steps,
         )
 
 

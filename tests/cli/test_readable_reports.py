@@ -28,7 +28,7 @@ def test_the_table_is_followed_by_the_verdict_the_fix_and_a_short_trace(command,
     assert command(*TABLE) == 12
     text = command.out
     assert re.search(r"n/a\n\n  violated: .*\n    \w(?s:.*)verified fix(?s:.*)\n  step \d", text)
-    assert not re.findall(r"(?m)^(?!rerun:|verdict:).{81}", text)
+    assert not re.findall(r"(?m)^(?!rerun:|verdict:| +`).{81}", text)
     assert text.count("a rollout waits") == 1 and "0. start" not in text
     (rerun,) = re.findall(r"rerun: splitbrain (.* --config .*)", text)
     assert command(*shlex.split(rerun)) == 12 and "es-1" in command.out

@@ -6,7 +6,6 @@ from itertools import islice
 from attrs import evolve
 
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import UNAVAILABLE
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
 from splitbrain.configuration.scenarios import (
     PARTIAL_PARTITION,
@@ -94,9 +93,7 @@ def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
                 "no server id is set, so the image uses 1 unless the data volume has a myid file"
             )
             fix = "Set ZOO_MY_ID (Bitnami: ZOO_SERVER_ID)."
-            yield Diagnostic(
-                "zookeeper/myid", "warning", default.place, message, fix, denies=UNAVAILABLE
-            )
+            yield Diagnostic("zookeeper/myid", "warning", default.place, message, fix)
 
 
 def _stray(server: Server) -> Iterator[Diagnostic]:

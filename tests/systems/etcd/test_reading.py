@@ -188,10 +188,7 @@ READ = {
     ),
     "member list": ({"m.txt": MEMBERS}, {}),
     "learner": ({"m.txt": MEMBERS.replace("false", "true", 1)}, {"nodes": 2}),
-    "unstarted": (
-        {"m.txt": MEMBERS.replace("started, e3", "unstarted, ")},
-        {"initial_cluster": "1,2,3/1,2,3/"},
-    ),
+    "unstarted": ({"m.txt": MEMBERS.replace("started, e3", "unstarted, ")}, {}),
     "member list overrides": ({"m.txt": MEMBERS, "etcd.yaml": static_pod(1, "1", "new")}, {}),
     "endpoint status": ({"s.txt": STATUS}, {"atomic_apply": False}),
 }

@@ -1,3 +1,4 @@
 node.name: es1
 discovery.seed_hosts: [es1, es2, es3, es4, es5, es6, es7]
 cluster.initial_master_nodes: [es1, es2, es3, es4, es5, es6, es7]
+network.host: 0.0.0.0
