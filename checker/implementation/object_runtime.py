@@ -186,8 +186,8 @@ class _ObjectNode:
         is_in_event = True
         try:
             with self._isolation.active(), self._loops.collecting():
-                for input in inputs:
-                    self._apply(input)
+                for lifetime in _split_at_restarts(inputs):
+                    self._apply_all(lifetime)
                 is_in_event = False
                 observation = self._observe()
         except MemoryError:
@@ -204,14 +204,26 @@ class _ObjectNode:
         with capturing_python_log(log):
             return self.run((input,))
 
-    def _apply(self, input: Input) -> None:
-        self._outbox.clear()
-        self._isolation.next_event()
-        if input.kind == "start":
+    def _apply_all(self, inputs: Sequence[Input]) -> None:
+        """Apply the inputs of one instance. Watching each for coroutines would slow down replay."""
+        self._begin_event()
+        if inputs[0].kind == "start":
             # This precedes the block below, because a crash may drop coroutines that never started.
             self._replace_instance()
         with refusing_dropped_coroutines():
-            result = self._call_adapter(input)
+            self._apply(inputs[0])
+            for input in inputs[1:]:
+                self._begin_event()
+                self._apply(input)
+
+    def _begin_event(self) -> None:
+        self._outbox.clear()
+        self._isolation.next_event()
+
+    def _apply(self, input: Input) -> None:
+        result = self._call_adapter(input)
+        if result is None:
+            return
         # A future or task is awaitable too, but something else runs it.
         if iscoroutine(result) or isgenerator(result) or isasyncgen(result):
             if iscoroutine(result):
@@ -293,6 +305,15 @@ class _ObjectNode:
         if isinstance(error, TypeError) and "View.__init__() got an unexpected" in exception:
             problem += f": {NEW_FIELD_ADVICE}"
         return CallError(location, problem)
+
+
+def _split_at_restarts(inputs: Sequence[Input]) -> list[list[Input]]:
+    lifetimes: list[list[Input]] = []
+    for input in inputs:
+        if input.kind == "start" or not lifetimes:
+            lifetimes.append([])
+        lifetimes[-1].append(input)
+    return lifetimes
 
 
 def _survives_json(content: Any) -> bool:
