@@ -11,10 +11,9 @@ from splitbrain.implementation.node import (
     Observation,
     PanicError,
 )
-from splitbrain.implementation.runtime import Runtime
+from splitbrain.implementation.runtime import LiveNode, Runtime
 from splitbrain.implementation.steps import Local, NodeState, Steps, history_key
 from splitbrain.spec.panics import Panicked, with_panic
-from splitbrain.spec.values import Id
 
 
 class LiveNodes(Steps):
@@ -29,8 +28,8 @@ class LiveNodes(Steps):
         self._observations: dict[str, Observation] = {}
         #: For each key, the previous key and the input that leads from there.
         self._parents: dict[str, tuple[str, Input]] = {}
-        #: The live node of each id, and the key of its current state.
-        self._live: dict[Id, tuple[Node, str]] = {}
+        #: Marks the nodes of this table. Another table must start with fresh ones.
+        self._owner = object()
 
     def observed(self, local: Local) -> Observation:
         if local.key:
@@ -71,16 +70,16 @@ class LiveNodes(Steps):
             last_view = self._observations[state.disk].view
             view = with_panic(last_view, error.first_line, error.other_lines)
             return Observation(view, EventStatus())
-        self._live[state.id] = (node, next_key)
+        self.runtime.live_nodes[state.id] = LiveNode(node, self._owner, next_key)
         return result
 
     def _take_node(self, state: NodeState) -> tuple[Node, InputHistory]:
         """A node, and the inputs that bring it into a state. It is used again only if it succeeds."""
-        if state.id in self._live:
-            node, current_key = self._live.pop(state.id)
-            missing_inputs = self._inputs_between(current_key, state.disk)
+        live = self.runtime.live_nodes.pop(state.id, None)
+        if live and live.owner is self._owner:
+            missing_inputs = self._inputs_between(live.key, state.disk)
             if missing_inputs is not None:
-                return node, missing_inputs
+                return live.node, missing_inputs
         node = self.runtime.node(self.setup, state.id, needs_key=False, may_stay_alive=True)
         return node, self.history_of(state)
 

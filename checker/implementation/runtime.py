@@ -1,7 +1,7 @@
 """The interface behind which Python objects and drivers look alike."""
 
 from abc import ABC, abstractmethod
-from typing import Any
+from typing import Any, NamedTuple
 
 from splitbrain.errors import CallError, SplitbrainError
 from splitbrain.implementation.caches import BoundedCache
@@ -10,6 +10,16 @@ from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.node import Input, InputHistory, Node, Observation
 from splitbrain.spec.values import Id
+
+
+class LiveNode(NamedTuple):
+    """A node that waits for its next input."""
+
+    node: Node
+    #: Identifies the table of steps that created it.
+    owner: object
+    #: The key of its current state in that table.
+    key: str
 
 
 class Runtime(ABC):
@@ -30,6 +40,9 @@ class Runtime(ABC):
         #: The steps that have failed. The engine repeats a failed call to find its trace, and must
         #: not wait again for a driver that hangs.
         self.failures = BoundedCache[CallError]()
+        #: At most one for each id. If the tables held them, each table that a hunt discards would
+        #: keep its nodes' file descriptors open until the next garbage collection.
+        self.live_nodes: dict[Id, LiveNode] = {}
 
     @abstractmethod
     def node(

@@ -232,7 +232,7 @@ def test_a_counterexample_that_only_an_incomplete_key_allows_is_an_error():
 def test_a_real_counterexample_is_confirmed_and_shows_views_and_labels():
     report = check(Forgetful, crashes=1, restarts=1)
     assert report.report.notes == ("traces were confirmed on long-lived nodes",)
-    with pytest.raises(AssertionError, match=r"(?s)← n1 ask.*voted: none → n1.*n2 crash") as error:
+    with pytest.raises(AssertionError, match=r"(?s)ask ← n1.*voted: none → n1.*n2 crash") as error:
         report.assert_holds()
     assert report.traces["election_safety"].length == 8
     assert not {"key", "disk", "digest"} & set(str(error.value).replace(":", " ").split())
