@@ -5,6 +5,7 @@ import socket
 import sys
 from abc import abstractmethod
 from collections.abc import Callable, Hashable, Mapping, Sequence
+from dataclasses import astuple, replace
 from http import HTTPStatus
 from time import sleep
 from typing import Any, ClassVar
@@ -119,7 +120,7 @@ class EurekaServers(Driver[P]):
         """Renew a lease from the instance's own host, so that faults affect it."""
         if self.hosts.alive(lease.name):
             self.hosts.crash(lease.name)
-        arguments = json.dumps(lease), *map(self.endpoint, servers)
+        arguments = json.dumps(astuple(lease)), *map(self.endpoint, servers)
         self.hosts.start(lease.name, [sys.executable, "-IS", instance.__file__, *arguments])
 
     def lookup(self, node: str) -> list[str] | None:
@@ -214,7 +215,7 @@ class EurekaDriver(EurekaServers[Eureka]):
     parameters = frozenset(
         {"timestamps", "sticky", "peers", "peers_found", "enable_self_preservation", "preserving"}
         | {"max_threads_for_peer_replication", "sync_when_timestamp_differs"}
-        | {"registry_sync_retries", "above_threshold"}
+        | {"registry_sync_retries", "above_threshold", "reconnects"}
     )
     symptoms: ClassVar = {
         "quiet_registries_agree": different_listings,
@@ -243,7 +244,7 @@ class EurekaDriver(EurekaServers[Eureka]):
     def expected(self, local: Any) -> Expected:
         if not (isinstance(local, Registry) and local.entry):
             return Expected(False)
-        return Expected(False, frozenset({self.lease._replace(timestamp=local.entry.data).key}))
+        return Expected(False, frozenset({replace(self.lease, version=local.entry.data).key}))
 
     def expiry(self) -> float:
         """Return the seconds until an eviction. Eureka adds the duration of a lease twice."""
@@ -310,7 +311,7 @@ class EurekaDriver(EurekaServers[Eureka]):
 
     def _send(self, request: str, server: str) -> str:
         if request == "register":
-            self.lease = self.lease._replace(timestamp=self.lease.timestamp + 1)
+            self.lease.version += 1
         send = getattr(self.lease, request)
         status = until(f"{server} answers", lambda: send(self.endpoint(server)), self.patience)
         if request == "register" and status != HTTPStatus.NO_CONTENT:

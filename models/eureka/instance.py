@@ -4,15 +4,17 @@ It imports only the standard library, so that it starts quickly.
 """
 
 import json
+import random
 import sys
 from contextlib import closing
+from dataclasses import dataclass, field
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
-from itertools import cycle
-from time import monotonic, sleep
-from typing import NamedTuple
+from time import monotonic, sleep, time
 
 APPLICATION = "/eureka/apps/SERVICE"
+#: The mean time after which SessionedEurekaHttpClient chooses a server afresh.
+SESSION_SECONDS = 20 * 60
 _HEADERS = {"Content-Type": "application/json", "Accept": "application/json"}
 
 
@@ -27,26 +29,34 @@ def call(server: str, method: str, path: str, body: str | None = None) -> tuple[
         return 0, b""
 
 
-class Lease(NamedTuple):
+def _now_ms() -> int:
+    return int(1000 * time())
+
+
+@dataclass
+class Lease:
     """One version of an instance's data. Requests return their HTTP status; times are in seconds."""
 
     name: str
-    timestamp: int
+    version: int
     interval: int
     duration: int
+    #: The lastDirtyTimestamp of its last registration.
+    timestamp_ms: int = field(default_factory=_now_ms)
 
     @property
     def key(self) -> str:
         """The value in the instance's metadata that identifies this version."""
-        return f"{self.name} (version {self.timestamp})"
+        return f"{self.name} (version {self.version})"
 
     def register(self, server: str) -> int:
-        """Submit the data."""
+        """Submit the data with a new timestamp."""
+        self.timestamp_ms = max(_now_ms(), self.timestamp_ms + 1)
         info = {
             "app": "SERVICE",
             **dict.fromkeys(("instanceId", "hostName", "ipAddr"), self.name),
             "status": "UP",
-            "lastDirtyTimestamp": self.timestamp,
+            "lastDirtyTimestamp": self.timestamp_ms,
             "metadata": {"key": self.key},
             "leaseInfo": {"renewalIntervalInSecs": self.interval, "durationInSecs": self.duration},
             "dataCenterInfo": {"@class": "com.netflix.appinfo.MyDataCenterInfo", "name": "MyOwn"},
@@ -55,7 +65,7 @@ class Lease(NamedTuple):
 
     def renew(self, server: str) -> int:
         """Send a heartbeat. After a 404, register again, as DiscoveryClient does."""
-        query = f"status=UP&lastDirtyTimestamp={self.timestamp}"
+        query = f"status=UP&lastDirtyTimestamp={self.timestamp_ms}"
         status, _ = call(server, "PUT", f"{APPLICATION}/{self.name}?{query}")
         return self.register(server) if status == HTTPStatus.NOT_FOUND else status
 
@@ -65,13 +75,18 @@ class Lease(NamedTuple):
 
 
 def keep_renewing(lease: Lease, servers: list[str]) -> None:
-    """Renew at one server until it fails, and then at the next."""
+    """Renew at one server until it fails, and then at the next. Each session has its own order."""
     started = monotonic()
-    for server in cycle(servers):
-        while lease.renew(server) in (HTTPStatus.OK, HTTPStatus.NO_CONTENT):
-            sleep((started - monotonic()) % lease.interval)
-        sys.stderr.write(f"{server} does not answer\n")
-        sleep(0.2)
+    while True:
+        session_end = monotonic() + SESSION_SECONDS * random.uniform(0.5, 1.5)
+        while monotonic() < session_end:
+            if lease.renew(servers[0]) in (HTTPStatus.OK, HTTPStatus.NO_CONTENT):
+                sleep((started - monotonic()) % lease.interval)
+            else:
+                sys.stderr.write(f"{servers[0]} does not answer\n")
+                servers = [*servers[1:], servers[0]]
+                sleep(0.2)
+        servers = random.sample(servers, len(servers))
 
 
 if __name__ == "__main__":

@@ -54,6 +54,8 @@ class Instance:
     life: Life = Life.NEW
     #: The server that a sticky client uses.
     home: Id | None = field(default=None, kw_only=True)
+    #: How many of its sessions have ended.
+    reconnects: int = field(default=0, kw_only=True)
 
 
 @frozen

@@ -49,6 +49,26 @@ def test_a_renewal_of_an_unknown_instance_is_answered_404():
     assert model.renew(ONE, server(A, OLD)) == Outcome(ONE, server=renewed)
 
 
+@pytest.mark.parametrize(("timestamps", "entry"), [(2, NEW), (1, OLD)])
+def test_a_404_advances_the_timestamp_of_a_sticky_instance_within_the_bound(timestamps, entry):
+    outcome = Eureka(sticky=True, timestamps=timestamps).renew(ONE, server(A))
+    instance = evolve(ONE, timestamp=entry.timestamp, home=A)
+    assert outcome == Outcome(instance, server=server(A, entry, Task(REGISTER, entry)))
+
+
+@pytest.mark.parametrize(("reconnects", "verdict"), [(0, "holds"), (1, "violated")])
+def test_a_new_session_leaves_a_lease_to_expire_on_an_unreplicated_server(reconnects, verdict):
+    model = Eureka(
+        sticky=True, peers_found=False, enable_self_preservation=False, reconnects=reconnects
+    )
+    assert splitbrain.check(model, properties=("live_instances_stay",)).verdict == verdict
+
+
+def test_a_new_session_does_not_count_as_the_repair_of_a_missing_peer():
+    model = Eureka(peers="2/", timestamps=1, reconnects=1)
+    assert splitbrain.check(model, properties=("registries_converge",)).verdict == "violated"
+
+
 def test_only_a_server_that_lists_the_instance_replicates_a_cancellation():
     model = Eureka()
     assert model.cancelled(server(A), 1) == server(A)
