@@ -17,6 +17,7 @@ from splitbrain.properties.views.leaders import LeaderView
 EXCEPTIONS = {
     "elasticsearch": "Zen has no terms, so it offers a_working_leader_stays",
     "kafka": "it checks replication under arbitrary elections; kafka-failover offers it",
+    "mongodb-pv0-election": "it has no terms; mongodb-pv0 offers it",
     "raft-membership": "released checkpoints are tied to its text; etcd-membership offers it",
     "rocketmq": "the roles are fixed, and nothing is elected",
 }

@@ -1,0 +1,107 @@
+"""Eureka with three servers: the rules of `eureka`, with fewer interleavings of heartbeats.
+
+Sources: those of `eureka`, and PeerEurekaNode.heartbeat of Netflix Eureka 2.0.4. Most states of
+`eureka` differ only in the heartbeats that wait in its queues. This model makes three changes:
+
+1. The instance renews at another server only after its previous server has replicated the last
+   heartbeat to all reachable peers. Renewals are 30 seconds apart, and a heartbeat task expires after
+   that time. Registrations and cancellations still go to any server at any time.
+2. With several replication threads, a heartbeat that is answered 404 and the registration that follows
+   it are one step. That step can still be delayed beyond a cancellation or a change of the data.
+3. With several threads, the order of a queue has no effect and is not stored.
+
+Every run is a run of `eureka`, so a counterexample applies to both. The first two changes omit runs:
+those in which the replication of one heartbeat overlaps with that of a later one. The omissions of
+`eureka` apply too.
+"""
+
+from collections.abc import Mapping
+
+from attrs import evolve, frozen
+
+from splitbrain import Count, Id, Outcome, Outcomes, bound, poll
+from splitbrain.models.eureka.model import Eureka
+from splitbrain.models.eureka.state import (
+    HEARTBEAT,
+    REGISTER,
+    Instance,
+    Queue,
+    Server,
+    Task,
+    without,
+)
+
+
+@frozen
+class EurekaCluster(Eureka):
+    """`nodes` servers, and one instance."""
+
+    nodes: Count = bound(3)
+
+    def renew(self, s: Instance, server: Server) -> Outcomes:
+        """The instance renews its lease, and keeps using that server for renewals."""
+        if s.home not in (None, server.id) or self.is_recovering(s):
+            return ()
+        return super().renew(evolve(s, home=server.id), server)
+
+    def answers(self, s: Instance | Server) -> bool:
+        """Reply to `fail_over`, which applies to every client in this model."""
+        return True
+
+    def heartbeat_targets(self, s: Instance | Server) -> frozenset[Id]:
+        """Return the peers for which a server has queued a heartbeat."""
+        return frozenset(peer for peer, _ in self.view(s).heartbeats)
+
+    @poll(reply=heartbeat_targets, when=lambda self, s: s.home is not None and not self.sticks())
+    def renewal_interval_ends(self, s: Instance, replies: Mapping[Id, frozenset[Id]]) -> Outcomes:
+        """The last heartbeat is replicated, so the next renewal may go to any server."""
+        if s.home in replies and replies[s.home].isdisjoint(replies):
+            return Outcome(evolve(s, home=None))
+        return ()
+
+    def reorders_tasks(self) -> bool:
+        """Whether any task of a queue may arrive first."""
+        return self.max_threads_for_peer_replication > 1
+
+    def queued(self, queue: Queue, task: Task) -> Queue:
+        """Add a task, and sort the queue if its order has no effect."""
+        queue = super().queued(queue, task)
+        if self.reorders_tasks():
+            return tuple(sorted(queue, key=lambda queued: queued.kind.value))
+        return queue
+
+    def arrives(self, s: Server, peer: Server, task: Task) -> Outcome:
+        """Deliver a task, and also the registration that a 404 adds to the queue."""
+        outcome = super().arrives(s, peer, task)
+        if task.kind is not HEARTBEAT or not self.reorders_tasks():
+            return outcome
+        sender = outcome.state
+        if sender.queues == s.queues:
+            return outcome
+        registration = Task(REGISTER, task.entry)
+        sender = without(sender, peer.id, registration)
+        peer = dict(outcome.others).get("peer", peer)
+        registered = super().arrives(sender, peer, registration)
+        return evolve(registered, note=f"{outcome.note}, registers its copy")
+
+    # -- beyond the bounds -------------------------------------------------------------------
+
+    def is_recovering(self, s: Instance) -> bool:
+        """Whether the instance has registered beyond the bound, after which it makes no calls.
+
+        An instance that has cancelled at its last timestamp needs one more to be listed again. Random
+        walks look for that recovery, and rarely find it among further calls and lost tasks.
+        """
+        return s.timestamp > self.timestamps
+
+    def register(self, s: Instance, server: Server) -> Outcomes:
+        """The instance registers at each startup, and when its data have changed."""
+        return () if self.is_recovering(s) else super().register(s, server)
+
+    def cancel(self, s: Instance, server: Server) -> Outcomes:
+        """The instance cancels its lease at shutdown."""
+        return () if self.is_recovering(s) else super().cancel(s, server)
+
+    def task_expires(self, s: Server) -> Outcomes:
+        """A task that has waited for too long is dropped."""
+        return () if s.dropped >= self.drops else super().task_expires(s)

@@ -1,0 +1,37 @@
+"""Properties of an election with protocol version 0."""
+
+from collections.abc import Sequence
+
+from attrs import frozen
+
+from splitbrain import invariant
+from splitbrain.properties.election import a_leader_is_elected
+from splitbrain.properties.views.leaders import LeaderView
+
+
+@frozen(kw_only=True, cache_hash=True, slots=False)
+class ElectionView(LeaderView):
+    """A member. optime: the time of its last oplog entry. lost: it has lost its last election."""
+
+    optime: int = 0
+    lost: bool = False
+
+
+@invariant(about=a_leader_is_elected, fields=["leads", "optime"])
+def the_primary_is_fresh(views: Sequence[ElectionView]) -> bool | str:
+    """No primary lacks an oplog entry that a majority has."""
+    for primary in views:
+        fresher = [view for view in views if view.optime > primary.optime]
+        if primary.leads and 2 * len(fresher) > len(views):
+            return f"{primary.id} is primary, although a majority has a later optime"
+    return True
+
+
+@invariant(about=a_leader_is_elected, fields=["up", "lost"])
+def some_candidate_wins(views: Sequence[ElectionView]) -> bool | str:
+    """If all running members stand for election, one of them wins. MongoDB does not guarantee
+    this: the losers try again."""
+    running = [view for view in views if view.up]
+    if running and all(view.lost for view in running):
+        return "every running member has stood for election and lost"
+    return True

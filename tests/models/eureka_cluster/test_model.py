@@ -1,0 +1,74 @@
+"""`eureka-cluster` is compared with `eureka`, which has every interleaving."""
+
+import pytest
+from attrs import evolve, frozen
+
+import splitbrain
+from splitbrain.catalogue.catalogue import Scope, read
+from splitbrain.loading.registry import find
+from splitbrain.models.eureka import bugs
+from splitbrain.models.eureka.model import Eureka
+from splitbrain.models.eureka_cluster.model import EurekaCluster
+from splitbrain.semantics.system import System
+
+ROWS = read(find("eureka")).rows
+
+
+def verdict(variant, parameters, properties, world):
+    """Check a variant of `eureka` on two servers of `eureka-cluster`."""
+    model = EurekaCluster
+    if variant:
+        bases = (EurekaCluster, getattr(bugs, variant))
+        model = frozen(type(variant, bases, {"__module__": __name__}))
+    return splitbrain.check(model(nodes=2, **parameters), properties=properties, **world).verdict
+
+
+@pytest.mark.sampled(1, rest="slow")
+@pytest.mark.parametrize("row", ROWS, ids=lambda row: row.name)
+def test_two_servers_have_the_verdicts_of_the_catalogue(row):
+    if isinstance(row, Scope):
+        assert verdict(row.variant, row.set, row.properties, row.world) == row.verdict
+        return
+    assert verdict(row.variant, row.set, (row.property,), row.world) == "violated"
+    assert verdict(row.repair, {**row.set, **row.control}, (row.property,), row.world) == "holds"
+
+
+def reachable(model):
+    """Return the reachable states as (instance, registry entries, unordered tasks)."""
+    system = System(model, model.world())
+    waiting = list(system.initial_states())
+    visited = set(waiting)
+    found = set()
+    while waiting:
+        state = waiting.pop()
+        *servers, instance = state.locals
+        tasks = frozenset(
+            (server.id, peer, task)
+            for server in servers
+            for peer, queue in server.queues
+            for task in queue
+        )
+        found.add((evolve(instance, home=None), tuple(server.entry for server in servers), tasks))
+        new = {successor for _, successor in system.successors(state)} - visited
+        visited.update(new)
+        waiting.extend(new)
+    return found
+
+
+def observations(states):
+    return {(instance, entries, bool(tasks)) for instance, entries, tasks in states}
+
+
+@pytest.mark.parametrize(
+    "scope",
+    [
+        pytest.param({"nodes": 2}, marks=pytest.mark.extended),
+        pytest.param({"nodes": 2, "max_threads_for_peer_replication": 1}, marks=pytest.mark.slow),
+        pytest.param({"nodes": 3, "timestamps": 1}, marks=pytest.mark.slow),
+    ],
+)
+def test_fewer_states_show_the_same_registries(scope):
+    reduced = reachable(EurekaCluster(**scope))
+    full = reachable(Eureka(**scope))
+    assert reduced < full
+    assert observations(reduced) == observations(full)
