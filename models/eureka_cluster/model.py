@@ -11,8 +11,8 @@ Sources: those of `eureka`, and PeerEurekaNode.heartbeat of Netflix Eureka 2.0.4
 3. With several threads, the order of a queue has no effect and is not stored.
 
 Every run is a run of `eureka`, so a counterexample applies to both. The first two changes omit runs:
-those in which the replication of one heartbeat overlaps with that of a later one. The omissions of
-`eureka` apply too.
+those in which two servers replicate heartbeats at once, or a step falls between a 404 and its
+registration. The omissions of `eureka` apply too.
 """
 
 from collections.abc import Mapping
@@ -96,7 +96,12 @@ class EurekaCluster(Eureka):
 
     def register(self, s: Instance, server: Server) -> Outcomes:
         """The instance registers at each startup, and when its data have changed."""
-        return () if self.is_recovering(s) else super().register(s, server)
+        if self.is_recovering(s):
+            return ()
+        # A recovery first waits for the last heartbeat, and so meets far fewer new states.
+        if s.timestamp == self.timestamps and s.home is not None:
+            return ()
+        return super().register(s, server)
 
     def cancel(self, s: Instance, server: Server) -> Outcomes:
         """The instance cancels its lease at shutdown."""

@@ -80,6 +80,10 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
     """Yield the searches of all scenarios. Clusters above `largest` servers are reduced."""
     nodes, note = values["nodes"], ""
     instances = [{**_instance(values, 2), "timestamps": values["timestamps"]}]
+    lacks_peer = instances[0]["peers"] or not values["peers_found"]
+    if lacks_peer and not values["enable_self_preservation"]:
+        # A client that moves by itself leaves a lease behind, which no heartbeat renews.
+        instances[0]["reconnects"] = 1
     if nodes > 2:
         instances.insert(0, {**_instance(values, largest), "timestamps": 1})
         note = f"searched with {min(nodes, largest)} of {nodes} servers, and data changes with 2"

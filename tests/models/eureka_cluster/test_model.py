@@ -56,7 +56,7 @@ def reachable(model):
 
 
 def observations(states):
-    return {(instance, entries, bool(tasks)) for instance, entries, tasks in states}
+    return {(instance, entries) for instance, entries, _ in states}
 
 
 @pytest.mark.parametrize(

@@ -44,6 +44,11 @@ def violated(scenario, changes, largest=3):
             "split-brain data-loss availability",
         ),
         ("restart", {"enable_self_preservation": False}, ""),
+        (
+            "startup",
+            {"peers_found": False, "enable_self_preservation": False},
+            "split-brain data-loss availability",
+        ),
     ],
 )
 def test_each_fact_changes_its_cell(scenario, changes, expected):
