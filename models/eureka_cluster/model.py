@@ -1,4 +1,4 @@
-"""Eureka with three servers: the rules of `eureka`, with fewer interleavings of heartbeats.
+"""Eureka with three servers, and fewer interleavings of heartbeats.
 
 Sources: those of `eureka`, and PeerEurekaNode.heartbeat of Netflix Eureka 2.0.4. Most states of
 `eureka` differ only in the heartbeats that wait in its queues. This model makes three changes:
