@@ -34,6 +34,7 @@ _LIFETIMES: dict[str, tuple[Release, Release]] = {
     "kafka-controller": ((), (4,)),
     "kraft": ((2, 8), EVER),
     "mongodb-pv0": ((), (4,)),
+    "mongodb-pv0-election": ((), (4,)),
 }
 #: Only Kafka before 1.0 has four numbers, like an IP address.
 _RELEASE = re.compile(r"v?(?:\d\d?(?:\.(?:\d+|x)){0,2}|0\.(?:8|9|10|11)\.\d\.\d)")

@@ -55,6 +55,7 @@ class EurekaCluster(Eureka):
     @poll(reply=heartbeat_targets, when=lambda self, s: s.home is not None and not self.sticks())
     def renewal_interval_ends(self, s: Instance, replies: Mapping[Id, frozenset[Id]]) -> Outcomes:
         """The last heartbeat is replicated, so the next renewal may go to any server."""
+        assert s.home is not None
         if s.home in replies and replies[s.home].isdisjoint(replies):
             return Outcome(evolve(s, home=None))
         return ()

@@ -22,8 +22,8 @@ def names(command, *terms):
 @pytest.mark.parametrize(
     ("terms", "models"),
     [
-        (["ZooKeeper"], {"zab"}),
-        (["--model", "zookeeper"], {"zab"}),
+        (["ZooKeeper"], {"zab", "zab-reads"}),
+        (["--model", "zookeeper"], {"zab", "zab-reads"}),
         (["redis"], {"redis-cluster", "redis-sentinel"}),
         (["opensearch", "2.8"], {"elasticsearch-zen2", "elasticsearch-shards"}),
         (["search", "elasticsearch", "6.8"], {"elasticsearch", "elasticsearch-shards"}),

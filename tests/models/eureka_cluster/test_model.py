@@ -7,7 +7,7 @@ import splitbrain
 from splitbrain.catalogue.catalogue import Scope, read
 from splitbrain.loading.registry import find
 from splitbrain.models.eureka import bugs
-from splitbrain.models.eureka.model import Eureka
+from splitbrain.models.eureka.model import Entry, Eureka
 from splitbrain.models.eureka_cluster.model import EurekaCluster
 from splitbrain.semantics.system import System
 
@@ -60,15 +60,18 @@ def observations(states):
 
 
 @pytest.mark.parametrize(
-    "scope",
+    ("scope", "omitted"),
     [
-        pytest.param({"nodes": 2}, marks=pytest.mark.extended),
-        pytest.param({"nodes": 2, "max_threads_for_peer_replication": 1}, marks=pytest.mark.slow),
-        pytest.param({"nodes": 3, "timestamps": 1}, marks=pytest.mark.slow),
+        # Both servers fall back to the old data only if both have a heartbeat in flight.
+        pytest.param({"nodes": 2}, [(Entry(1, 1), Entry(1, 1))], marks=pytest.mark.extended),
+        pytest.param(
+            {"nodes": 2, "max_threads_for_peer_replication": 1}, [], marks=pytest.mark.slow
+        ),
+        pytest.param({"nodes": 3, "timestamps": 1}, [], marks=pytest.mark.slow),
     ],
 )
-def test_fewer_states_show_the_same_registries(scope):
+def test_the_states_are_a_subset_with_nearly_all_registries(scope, omitted):
     reduced = reachable(EurekaCluster(**scope))
     full = reachable(Eureka(**scope))
     assert reduced < full
-    assert observations(reduced) == observations(full)
+    assert [entries for _, entries in observations(full) - observations(reduced)] == omitted
