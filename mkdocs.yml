@@ -80,6 +80,7 @@ nav:
       - Recovery and clients: authors/recovery-and-clients.md
       - Hunts in CI: authors/hunts-in-ci.md
       - Threaded Go code: authors/threads.md
+      - Async Rust: authors/tokio.md
       - Drivers for other languages: authors/drivers.md
       - Checked libraries: authors/libraries.md
       - Validate a log: authors/validate.md

@@ -23,8 +23,8 @@ def build(library: str, faults: list[Fault], checkout: Path, builds: Path) -> Pa
     """The folder with the library's adapters and its driver. The compilers reuse earlier builds."""
     examples = builds / f"examples-{_digest(checkout)}"
     ignored = shutil.ignore_patterns("target", "driver", "__pycache__")
-    # The driver of hashicorp/raft imports the harness of a starter.
-    for name in Path(FOLDERS[library]).parts[0], "starters/go_threads":
+    # The drivers import the harnesses of the starters.
+    for name in Path(FOLDERS[library]).parts[0], "starters":
         source = checkout / "examples/implementations" / name
         shutil.copytree(source, examples / name, ignore=ignored, dirs_exist_ok=True)
     folder = examples / FOLDERS[library]
@@ -34,9 +34,10 @@ def build(library: str, faults: list[Fault], checkout: Path, builds: Path) -> Pa
         _build_go(GO_MODULES[library], faults, copy, folder)
     else:
         _build_rust(faults, copy, folder)
-    # `go run` and `cargo run` would add their own time at each start of the driver.
+    # The declared build lacks the faults, and `cargo run` would add time at each start of the driver.
     for adapter in folder.glob("*.py"):
-        text = re.sub(r"command = \(.*\)", 'command = ("./driver",)', adapter.read_text("utf-8"))
+        text = re.sub(r" +build_command = .*\n", "", adapter.read_text("utf-8"))
+        text = re.sub(r"command = \(.*\)", 'command = ("./driver",)', text)
         adapter.write_text(text, "utf-8")
     return folder
 

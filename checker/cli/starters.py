@@ -130,7 +130,7 @@ def test_each_fault():
 '''
 
 MODEL_STARTER = Starter({"{name}.py": MODEL, "test_{name}.py": MODEL_TEST})
-#: The starter for each value of `--adapter`.
+#: The starter for each value of `--adapter` that is not a project.
 ADAPTERS = {
     "lock": Starter({"{name}.py": LOCK, "test_{name}.py": LOCK_TEST}, imports=("redis",)),
 }

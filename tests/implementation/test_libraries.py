@@ -6,14 +6,13 @@ independent record of the two bugs in old releases.
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 
 import pytest
 
 from tests.support.places import ROOT
-from tests.support.toolchains import ENVIRONMENT, require, run
+from tests.support.toolchains import ENVIRONMENT, copy_example, require, run
 
 pytestmark = pytest.mark.slow
 EXAMPLES = ROOT / "examples/implementations"
@@ -44,10 +43,7 @@ def go():
 
 @pytest.fixture(scope="module")
 def raft_rs(tmp_path_factory):
-    """A copy of the adapter, so that Cargo writes nothing into the source tree."""
-    folder = tmp_path_factory.mktemp("raft_rs")
-    for file in (EXAMPLES / "raft_rs").glob("*.*"):
-        shutil.copy(file, folder)
+    folder = copy_example("raft_rs", tmp_path_factory.mktemp("rust"))
     require(["cargo", "fetch"], folder)
     return folder
 

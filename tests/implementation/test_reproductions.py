@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from tests.support.places import ROOT
-from tests.support.toolchains import require, run
+from tests.support.toolchains import copy_example, require, run
 
 pytestmark = pytest.mark.slow
 
@@ -36,11 +36,10 @@ def test_etcd_raft():
 
 
 def test_raft_rs(tmp_path):
-    for file in (EXAMPLES / "raft_rs").glob("*.*"):
-        shutil.copy(file, tmp_path)
-    require(["cargo", "fetch"], tmp_path)
+    folder = copy_example("raft_rs", tmp_path)
+    require(["cargo", "fetch"], folder)
     controls = {"lost_write": "no-request", "stale_read": "control", "stuck": "control"}
     for program, control in controls.items():
         command = ["cargo", "run", "--quiet", "--config=profile.dev.opt-level=0", "--bin", program]
-        assert_bugs(run(command, tmp_path), 1)
-        assert_bugs(run([*command, control], tmp_path), 0)
+        assert_bugs(run(command, folder), 1)
+        assert_bugs(run([*command, control], folder), 0)

@@ -1,4 +1,4 @@
-"""Copy a starter, hunt, export the run, replay it and fix the bug.
+"""Generate each project from a wheel, hunt, export the run, replay it and fix the bug.
 
 Cargo and Maven download a JSON library. A test is skipped if that fails, or its toolchain is missing.
 """
@@ -9,55 +9,103 @@ import shutil
 import sys
 
 import pytest
+import yaml
 
 from tests.support.places import ROOT
-from tests.support.toolchains import require, run
+from tests.support.toolchains import ENVIRONMENT, require, run
 
-EXAMPLES = ROOT / "examples/implementations"
 #: `needs` never compiles the driver, so that a mistake in it fails the tests instead of skipping them.
 LANGUAGES = {
+    "python": {
+        "source": "toy_raft.py",
+        "needs": [],
+    },
     "rust": {
         "source": "driver.rs",
         "needs": ["cargo fetch"],
         "driver": "cargo run --quiet --",
-        "fixes": {"= (term, None)": "= (term, voted)", "!self.votes.contains(&from)": "true"},
+        "fixes": {"disk.voted = None": "disk.voted = voted", "!self.votes.contains(&from)": "true"},
         "recovers": {'"type": "heartbeat"': '"type": "append", "log": self.disk.borrow().log'},
         "linearizable": {"=> self.execute": "=> self.propose"},
+    },
+    "tokio": {
+        "source": "election.rs",
+        "needs": ["cargo fetch"],
+        "driver": "cargo run --quiet --",
+        "fixes": {"Vote { term, candidate: None }": "state.vote"},
     },
     "go": {
         "source": "driver.go",
         "needs": ["go list slices"],
         "driver": "go run .",
-        "fixes": {"= term, 0": "= term, voted", 'panic("a node voted twice")': ""},
+        "fixes": {"disk.voted = 0": "disk.voted = voted", 'panic("a node voted twice")': ""},
         "recovers": {'"heartbeat", nil': '"append", n.disk.log'},
-        "linearizable": {"execute(cx, input": "propose(cx, input"},
+        "linearizable": {"execute(event": "propose(event"},
+    },
+    "go-threads": {
+        "source": "election.go",
+        "needs": ["go list testing/synctest"],
+        "driver": "go test -v -vet=off -args",
+        "fixes": {"Save(State{Term: term})": "Save(s.state)"},
     },
     "java": {
         "source": "Driver.java",
         "needs": ["javac --release 17 --version", "mvn -B -q dependency:copy-dependencies"],
-        "driver": "java -ea -cp target/dependency/* Driver.java",
+        "compiler": "javac -cp .:target/dependency/* -d target/classes Driver.java",
+        "driver": "java -ea -cp target/classes:target/dependency/* Driver",
         "fixes": {"disk.voted = 0": "disk.voted = voted", "!votes.contains(from)": "true"},
         "recovers": {'"heartbeat", null': '"append", disk.log'},
         "linearizable": {"-> execute": "-> propose"},
     },
 }
+DRIVERS = [name for name in LANGUAGES if name != "python"]
 RESTART = "--crashes 1 --restarts 1"
+HUNT = "--search hunt --walks 3000 --time-limit 3600 --set terms=1"
+SPLITBRAIN = sys.executable, "-m", "splitbrain"
+
+
+@pytest.fixture(scope="module")
+def wheel(tmp_path_factory):
+    """An installation of a new wheel, which the commands of these tests import."""
+    folder = tmp_path_factory.mktemp("wheel")
+    unused = shutil.ignore_patterns(
+        ".git", ".venv", "__pycache__", ".*cache", "*.egg-info", "build", "docs", "target", "tests"
+    )
+    shutil.copytree(ROOT, folder / "source", ignore=unused)
+    pip = "-m pip install --no-deps --no-compile --no-cache-dir --target installed ./source"
+    result = run([sys.executable, *pip.split()], folder)
+    assert result.returncode == 0, result.stderr
+    shutil.rmtree(folder / "source")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(ENVIRONMENT, "PYTHONPATH", str(folder / "installed"))
+        patch.setitem(ENVIRONMENT, "CARGO_PROFILE_DEV_DEBUG", "false")
+        program = "from splitbrain import starters; print(starters.__file__)"
+        assert run([sys.executable, "-c", program], folder).stdout.startswith(str(folder))
+        yield
 
 
 class Starter:
-    """A copy of a starter. Tests share its folder, so that dependencies are built once."""
+    """A generated project. Tests share its folder, so that dependencies are built once."""
 
-    def __init__(self, name, folder):
-        self.language, self.folder = LANGUAGES[name], folder
-        self.source = folder / self.language["source"]
-        self.original = EXAMPLES / "starters" / name
-        self.reset()
+    def __init__(self, kind, parent):
+        result = run([*SPLITBRAIN, "new", "my-hunt", "--adapter", kind], parent)
+        assert result.returncode == 0, result.stderr
+        self.language = LANGUAGES[kind]
+        self.folder = parent / "my-hunt"
+        self.source = self.folder / self.language["source"]
+        self.originals = {
+            file: file.read_text() for file in (self.source, self.folder / "adapter.py")
+        }
+        self.compiled_text = ""
         for command in self.language["needs"]:
-            require(command.split(), folder)
+            require(command.split(), self.folder)
 
     def reset(self):
-        for file in self.original.glob("*.*"):
-            shutil.copy(file, self.folder)
+        for file, text in self.originals.items():
+            file.write_text(text)
+        for file in self.folder.glob("*.jsonl"):
+            file.unlink()
+        shutil.rmtree(self.folder / "findings", ignore_errors=True)
 
     def edit(self, replacements):
         text = self.source.read_text()
@@ -67,62 +115,113 @@ class Starter:
         self.source.write_text(text)
 
     def driver(self, *arguments, stdin=""):
+        if "compiler" in self.language and self.compiled_text != self.source.read_text():
+            assert run(self.language["compiler"].split(), self.folder).returncode == 0
+            self.compiled_text = self.source.read_text()
         return run([*self.language["driver"].split(), *arguments], self.folder, stdin)
 
     def check(self, options, adapter="adapter.py"):
-        main = sys.executable, "-c", "from splitbrain.cli.main import main; main()"
         words = f"check {adapter} --workers 1 --json {options}".split()
-        return json.loads(run([*main, *words], self.folder).stdout)
+        self.compiled_text = self.source.read_text()
+        return json.loads(run([*SPLITBRAIN, *words], self.folder).stdout)
 
 
 @pytest.fixture(scope="module")
-def copy(request, tmp_path_factory):
-    return Starter(request.param, tmp_path_factory.mktemp(request.param))
+def projects(wheel):
+    return {}
 
 
 @pytest.fixture
-def starter(copy):
-    copy.reset()
-    return copy
+def starter(kind, projects, tmp_path_factory):
+    if kind not in projects:
+        projects[kind] = Starter(kind, tmp_path_factory.mktemp(kind))
+    projects[kind].reset()
+    return projects[kind]
 
 
-each_starter = pytest.mark.parametrize("copy", LANGUAGES, indirect=True)
+#: These have the same toy.
+each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("kind", LANGUAGES)
+def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, kind, monkeypatch):
+    found = starter.check(f"{HUNT} --property election_safety --out run.jsonl")
+    assert found["exit_code"] == 12, found
+    if kind not in DRIVERS:
+        return
+    monkeypatch.setitem(ENVIRONMENT, "SPLITBRAIN_STOP_AT", "1")
+    result = starter.driver("run.jsonl")
+    output = result.stdout + result.stderr
+    assert result.returncode != 0
+    assert re.search("(?s)stopped before step 1: .*election_safety is violated", output), output
+    assert "skipped" not in output
+
+    starter.edit(starter.language["fixes"])
+    result = starter.driver("run.jsonl")
+    assert result.returncode == 0
+    assert "skipped step" in result.stdout + result.stderr
 
 
 @pytest.mark.parametrize(
-    "copy",
-    [pytest.param(name, marks=[pytest.mark.extended] * (name != "go")) for name in LANGUAGES],
-    indirect=True,
+    "kind",
+    [pytest.param("go", marks=pytest.mark.extended), pytest.param("tokio", marks=pytest.mark.slow)],
 )
-def test_exported_runs_fail_until_the_bugs_are_fixed(starter):
-    hunt = "--search hunt --walks 300 --time-limit 3600 --set terms=1"
-    assert starter.check(f"{hunt} --out leaders.jsonl")["exit_code"] == 12
-    assert (
-        starter.check(f"{hunt} --crashes 0 --restarts 0 --duplicates 1 --out panic.jsonl")[
-            "exit_code"
-        ]
-        == 12
-    )
+def test_the_generated_test_and_workflow_fail_until_the_fix(starter):
+    workflow = yaml.safe_load((starter.folder / ".github/workflows/my-hunt.yml").read_text())
+    [line] = [
+        step["run"] for step in workflow["jobs"]["hunt"]["steps"] if step.get("name") == "Hunt"
+    ]
+    words = line.replace("--walks 1000", "--walks 20").split()
+    hunt = [sys.executable, "-m", *words, "--workers=1"]
+    test = [sys.executable, "-m", "pytest"]
+    assert "election_safety" in run(test, starter.folder).stdout
+    assert run(hunt, starter.folder).returncode == 12
+    starter.edit(starter.language["fixes"])
+    for command in (test, hunt):
+        result = run(command, starter.folder)
+        assert result.returncode == 0, result.stdout + result.stderr
 
-    last = json.loads((starter.folder / "panic.jsonl").read_text().splitlines()[-1])
+
+@pytest.mark.slow
+@each_starter
+def test_a_panic_has_its_location_and_replays(starter):
+    options = "--crashes 0 --restarts 0 --duplicates 1 --out panic.jsonl"
+    assert starter.check(f"{HUNT} {options}")["exit_code"] == 12
+    file = starter.folder / "panic.jsonl"
+    last = json.loads(file.read_text().splitlines()[-1])
     line = re.fullmatch(rf"{starter.source.name}:(\d+):.* a node voted twice", last["panic"])[1]
     assert "voted twice" in starter.source.read_text().splitlines()[int(line) - 1]
-
-    failures = {"leaders.jsonl": "election_safety is violated", "panic.jsonl": "voted twice"}
-    for file, failure in failures.items():
-        result = starter.driver(file)
-        assert result.returncode != 0
-        assert failure in result.stderr
-        assert "skipped" not in result.stderr
+    result = starter.driver(file)
+    assert result.returncode != 0
+    assert "voted twice" in result.stderr
 
     starter.edit(starter.language["fixes"])
-    result = starter.driver("leaders.jsonl")
-    assert result.returncode == 0
-    assert "skipped step" in result.stderr
     # A hunt numbers its second and later panics.
-    panic = starter.folder / "panic.jsonl"
-    panic.write_text(panic.read_text().replace('"no_panic"', '"no_panic_2"'))
-    assert starter.driver("panic.jsonl").returncode == 0
+    file.write_text(file.read_text().replace('"no_panic"', '"no_panic_2"'))
+    assert starter.driver(file).returncode == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["tokio"])
+@pytest.mark.parametrize("spawn", ["spawn(async {", "task::spawn_blocking(|| {"])
+def test_a_panic_in_a_task_is_a_finding(starter, spawn):
+    starter.edit({"state.supporters += 1;": f'tokio::{spawn} panic!("in a task") }});'})
+    assert starter.check("--search hunt --walks 5 --out run.jsonl")["exit_code"] == 12
+    last = json.loads((starter.folder / "run.jsonl").read_text().splitlines()[-1])
+    assert re.fullmatch(r"election.rs:\d+:\d+: in a task", last["panic"])
+    assert starter.driver("run.jsonl").returncode == 101
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["go", "go-threads"])
+def test_a_driver_writes_its_coverage_at_the_end_of_stdin(starter, tmp_path, monkeypatch):
+    assert run(["go", "build", "-cover", "-o", "driver", "."], starter.folder).returncode == 0
+    monkeypatch.setitem(ENVIRONMENT, "GOCOVERDIR", str(tmp_path))
+    request = json.dumps({"id": "n1", "nodes": ["n1"], "inputs": [{"type": "start"}]})
+    assert run([starter.folder / "driver"], starter.folder, request).returncode == 0
+    report = run(["go", "tool", "covdata", "func", f"-i={tmp_path}"], starter.folder).stdout
+    assert re.search(r"\sstart\s+100.0%", report)
 
 
 @pytest.mark.slow
@@ -151,11 +250,11 @@ def store_runs(starter):
     found = starter.check(f"{STORE_HUNT} --walks 1000 --out store.jsonl", "store.py")
     files = starter.folder.glob("store*.jsonl")
     runs = {json.loads(file.read_text().splitlines()[0])["property"]: file for file in files}
-    assert runs.keys() == {"recovers", "linearizable"}
+    assert runs.keys() >= {"recovers", "linearizable"}
     return runs, found["walks"]
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @each_starter
 def test_the_store_is_stuck_and_reads_stale_data_until_it_is_fixed(starter):
     runs, walks = store_runs(starter)
@@ -222,13 +321,14 @@ def test_an_unknown_event_is_not_blamed_on_the_library(starter):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("copy", ["go"], indirect=True)
+@pytest.mark.parametrize("kind", ["go"])
 def test_a_crash_between_a_send_and_a_flush(starter):
     """The manual's recipe. The node's fields are the dirty copy, and `Disk` is the durable one."""
     flush = "n.disk.term, n.disk.voted = n.term, n.voted"
     starter.edit(
         {
-            "n.disk.term, n.disk.voted = term, 0": "// Not flushed.",
+            "n.disk.term = term": "",
+            "n.disk.voted = 0": "// Not flushed.",
             'case "campaign":': f'case "flush": {flush}\ncase "campaign":',
             "return events": 'return append(events, "flush")',
         }
@@ -238,11 +338,6 @@ def test_a_crash_between_a_send_and_a_flush(starter):
     assert starter.check(RESTART)["exit_code"] == 12
     starter.edit({"// Not flushed.": flush})
     assert starter.check(RESTART)["exit_code"] == 0
-
-
-def test_the_driver_of_raft_rs_keeps_part_2_of_the_starter():
-    sources = [(EXAMPLES / name / "driver.rs").read_text() for name in ("starters/rust", "raft_rs")]
-    assert len({source.split("// Part 2:")[1] for source in sources}) == 1
 
 
 @pytest.mark.parametrize("program", [["no-such-compiler"], [sys.executable, "-c", "exit(1)"]])

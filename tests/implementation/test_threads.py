@@ -197,13 +197,15 @@ def copy(name, tmp_path):
 
 
 @pytest.fixture
-def starter(tmp_path):
+def starter(tmp_path, monkeypatch):
+    # The tests build it themselves, with various options and with Go's cache.
+    monkeypatch.setenv("SPLITBRAIN_SKIP_BUILD", "1")
     folder = copy("starters/go_threads", tmp_path)
     require(["go", "list", "testing/synctest"], folder)
     return folder
 
 
-@pytest.mark.extended
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("planted", "failure"),
     [("s.votes++", "election_safety is violated"), ('panic("a vote")', "panic: a vote")],

@@ -46,10 +46,10 @@ def test_the_page_shows_the_whole_adapter():
 @pytest.mark.extended
 def test_each_bug_is_found_and_fixed(tmp_path):
     """Each command gets a process, because the library changes between them."""
-    (tmp_path / "examples").symlink_to(ROOT / "examples")
-    (_, copy), *steps = BLOCK.findall(PAGE)
-    source, target = re.fullmatch(r"cp -r (\S+) (\S+)\ncd \2\n", copy).groups()
-    folder = shutil.copytree(tmp_path / source, tmp_path / target)
+    (_, first), *steps = BLOCK.findall(PAGE)
+    generate, enter = first.splitlines()
+    assert run([sys.executable, "-m", *generate.split()], tmp_path).returncode == 0
+    folder = tmp_path / enter.removeprefix("cd ")
     library, printed = folder / "toy_raft.py", ""
     for language, text in steps:
         if language == "shell":

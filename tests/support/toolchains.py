@@ -1,9 +1,12 @@
 """Compilers that some examples need."""
 
 import os
+import shutil
 import subprocess
 
 import pytest
+
+from tests.support.places import ROOT
 
 #: Go's build cache is under XDG_CACHE_HOME, which the tests point at /dev/null.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "XDG_CACHE_HOME"}
@@ -27,3 +30,11 @@ def require(command, folder):
         stop(f"needs {command[0]}: {error.strerror}")
     if result.returncode:
         stop(f"{' '.join(command)} failed: {(result.stdout + result.stderr)[-500:]}")
+
+
+def copy_example(name, parent):
+    """Copy an example and the harnesses, so that a build writes nothing into the source tree."""
+    built = shutil.ignore_patterns("target", "driver", "overlay")
+    for each in (name, "starters"):
+        shutil.copytree(ROOT / "examples/implementations" / each, parent / each, ignore=built)
+    return parent / name

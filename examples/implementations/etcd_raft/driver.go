@@ -1,5 +1,4 @@
-// A splitbrain driver for go.etcd.io/raft/v3. It keeps one node for each id, applies the inputs of each
-// request, and replies with the node's state and the messages of the last input.
+// A splitbrain driver for go.etcd.io/raft/v3.
 package main
 
 import (
@@ -9,31 +8,19 @@ import (
 	"io"
 	"log"
 	"math"
-	"os"
-	"path"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+	"starter/harness"
 )
 
-type request struct {
-	ID         string
-	Nodes      []string
-	Continue   bool
-	Key        bool
-	Parameters struct {
-		StoresVote bool `json:"stores_vote"`
-		StatusKey  bool `json:"status_key"`
-	}
-	Inputs []struct {
-		Type, Name string
-		Message    []byte
-	}
+type parameters struct {
+	StoresVote bool `json:"stores_vote"`
+	StatusKey  bool `json:"status_key"`
 }
 
 type object = map[string]any
@@ -95,117 +82,108 @@ func digest(values ...any) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(out.String())))
 }
 
-// The disk and the live node of each id.
-var (
-	disks = map[string]*raft.MemoryStorage{}
-	nodes = map[string]*raft.RawNode{}
-)
+type disk struct{ storage *raft.MemoryStorage }
 
-// reportPanic makes a panic in the library the reply. Any other panic ends the driver.
-func reportPanic(reply *object) {
-	cause := recover()
-	if cause == nil {
-		return
+type node struct {
+	parameters
+	cx      *harness.Context
+	storage *raft.MemoryStorage
+	raw     *raft.RawNode
+}
+
+func main() { harness.Main(start) }
+
+func start(cx *harness.Context, d *disk) harness.Node {
+	if d.storage == nil {
+		var voters []uint64
+		for i := range cx.Nodes {
+			voters = append(voters, uint64(i+1))
+		}
+		d.storage = raft.NewMemoryStorage()
+		members := &pb.SnapshotMetadata{Index: proto.Uint64(1), ConfState: &pb.ConfState{Voters: voters}}
+		check(d.storage.ApplySnapshot(&pb.Snapshot{Metadata: members}))
 	}
-	for depth := 0; ; depth++ {
-		_, file, line, ok := runtime.Caller(depth)
-		if !ok {
-			panic(cause)
+	raw := must(raft.NewRawNode(&raft.Config{
+		ID: uint64(cx.ID), Storage: d.storage,
+		ElectionTick: 1000, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 8,
+		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
+	}))
+	n := &node{harness.Decode[parameters](cx.Parameters), cx, d.storage, raw}
+	n.handleReady()
+	return n
+}
+
+func (n *node) Event(event harness.Event) {
+	switch event.Name {
+	case "campaign":
+		check(n.raw.Campaign())
+	case "heartbeat":
+		n.raw.Tick()
+	case "propose":
+		check(n.raw.Propose([]byte("w")))
+	default:
+		harness.Fail("unknown event %s", event.Name)
+	}
+	n.handleReady()
+}
+
+func (n *node) Receive(_ int, wire json.RawMessage) {
+	message := &pb.Message{}
+	check(proto.Unmarshal(harness.Decode[[]byte](wire), message))
+	check(n.raw.Step(message))
+	n.handleReady()
+}
+
+func (n *node) handleReady() {
+	for n.raw.HasReady() {
+		ready := n.raw.Ready()
+		if !raft.IsEmptyHardState(ready.HardState) {
+			state := proto.CloneOf(ready.HardState)
+			if !n.StoresVote {
+				state.Vote = nil
+			}
+			check(n.storage.SetHardState(state))
 		}
-		if strings.Contains(file, "go.etcd.io/raft") && path.Base(file) != "logger.go" {
-			*reply = object{"panic": fmt.Sprintf("%s:%d: %v", path.Base(file), line, cause)}
-			return
+		check(n.storage.Append(ready.Entries))
+		for _, message := range ready.Messages {
+			_, label, _ := strings.Cut(raft.DescribeMessage(message, nil), " ") // Without "1->2".
+			n.cx.Send(int(message.GetTo()), must(proto.Marshal(message)), label)
 		}
+		n.raw.Advance(ready)
 	}
 }
 
-func run(q request) (reply object) {
-	defer reportPanic(&reply)
-	var voters []uint64
-	names := []any{nil} // By raft's ids, in which 0 is nobody.
-	for i, name := range q.Nodes {
-		voters, names = append(voters, uint64(i+1)), append(names, name)
-	}
-	if !q.Continue {
-		disks[q.ID] = raft.NewMemoryStorage()
-		members := &pb.SnapshotMetadata{Index: proto.Uint64(1), ConfState: &pb.ConfState{Voters: voters}}
-		check(disks[q.ID].ApplySnapshot(&pb.Snapshot{Metadata: members}))
-	}
+func (n *node) leads() bool { return n.raw.BasicStatus().RaftState == raft.StateLeader }
 
-	disk, node := disks[q.ID], nodes[q.ID]
-	var sent []*pb.Message
-	for _, input := range q.Inputs {
-		sent = nil
-		switch input.Type + " " + input.Name {
-		case "start ":
-			node = must(raft.NewRawNode(&raft.Config{
-				ID: uint64(slices.Index(q.Nodes, q.ID) + 1), Storage: disk,
-				ElectionTick: 1000, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 8,
-				Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
-			}))
-			nodes[q.ID] = node
-		case "timeout campaign":
-			check(node.Campaign())
-		case "timeout heartbeat":
-			node.Tick()
-		case "request propose":
-			check(node.Propose([]byte("w")))
-		default:
-			message := &pb.Message{}
-			check(proto.Unmarshal(input.Message, message))
-			check(node.Step(message))
-		}
-		for node.HasReady() {
-			ready := node.Ready()
-			if !raft.IsEmptyHardState(ready.HardState) {
-				state := proto.CloneOf(ready.HardState)
-				if !q.Parameters.StoresVote {
-					state.Vote = nil
-				}
-				check(disk.SetHardState(state))
-			}
-			check(disk.Append(ready.Entries))
-			sent = append(sent, ready.Messages...)
-			node.Advance(ready)
-		}
+func (n *node) Enabled() []string {
+	if n.leads() {
+		return []string{"heartbeat", "propose"}
 	}
+	return []string{"campaign"}
+}
 
-	var sends []object
-	for _, message := range sent {
-		label := strings.SplitN(raft.DescribeMessage(message, nil), " ", 2)[1] // Without "1->2".
-		wire := must(proto.Marshal(message))
-		sends = append(sends, object{"to": names[message.GetTo()], "message": wire, "label": label})
-	}
-	status, entries, committed := node.BasicStatus(), []any{}, []any{}
-	if last := must(disk.LastIndex()); last > 1 {
-		for i, stored := range must(disk.Entries(2, last+1, math.MaxUint64)) {
+func (n *node) View() any {
+	status := n.raw.BasicStatus()
+	entries := []any{}
+	committed := []any{}
+	if last := must(n.storage.LastIndex()); last > 1 {
+		for i, stored := range must(n.storage.Entries(2, last+1, math.MaxUint64)) {
 			entries = append(entries, []any{stored.GetTerm(), string(stored.GetData())})
 			if stored.GetIndex() <= status.GetCommit() {
 				committed = append(committed, []any{i + 1, entries[i]})
 			}
 		}
 	}
-	leads, enabled := status.RaftState == raft.StateLeader, []string{"campaign"}
-	if leads {
-		enabled = []string{"heartbeat", "propose"}
+	return object{
+		"leads": n.leads(), "term": status.GetTerm(),
+		"follows": n.cx.Name(int(status.Lead)), "voted": n.cx.Name(int(status.GetVote())),
+		"log": entries, "version": len(committed), "committed": committed,
 	}
-	reply = object{"continue": true, "enabled": enabled, "sends": sends, "view": object{
-		"leads": leads, "term": status.GetTerm(), "follows": names[status.Lead],
-		"voted": names[status.GetVote()], "log": entries, "version": len(committed), "committed": committed,
-	}}
-	if q.Key {
-		reply["key"], reply["disk"] = digest(node), digest(disk)
-		if q.Parameters.StatusKey {
-			reply["key"] = digest(node.Status(), disk)
-		}
-	}
-	return reply
 }
 
-func main() {
-	for in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); in.More(); {
-		q := request{Key: true}
-		check(in.Decode(&q))
-		check(out.Encode(run(q)))
+func (n *node) State() (node, disk string) {
+	if n.StatusKey {
+		return digest(n.raw.Status()), digest(n.storage)
 	}
+	return digest(n.raw), digest(n.storage)
 }

@@ -20,9 +20,8 @@ class Etcd(Subprocess):
     #: True plants an incomplete key: `Status()`, which omits the votes received.
     status_key: bool = False
 
-    command = ("go", "run", ".")
-    # The first reply waits for the compiler.
-    reply_timeout = 300
+    build_command = ("go", "build", "-o", "driver", ".")
+    command = ("./driver",)
     view_class = LogView
     properties = RAFT
     recovery = Recovery(periodic="heartbeat", election="campaign", write="propose")

@@ -1,4 +1,4 @@
-"""github.com/hashicorp/raft v1.8.0, unmodified. Needs Go 1.26: run `go build -o driver .` first.
+"""github.com/hashicorp/raft v1.8.0, unmodified. Needs Go 1.26.
 
 Each node is a key-value store with the library's default timeouts, under the harness of
 ../starters/go_threads. Not explored: races and crashes within one input, pipelining, the TCP
@@ -55,6 +55,7 @@ class Hashicorp(Subprocess):
     #: Seeds the library's timeouts and, with the overlay, the choices of `select`.
     schedule: int = 0
 
+    build_command = ("go", "build", "-o", "driver", ".")
     command = ("./driver",)
     panic_pattern = "^(panic|fatal error): "
     view_class = ServerView

@@ -1,8 +1,11 @@
-//! A splitbrain driver for the crate `raft` (raft-rs). Part 2 is that of the Rust starter.
+//! A splitbrain driver for the crate `raft` (raft-rs).
+//!
+//! `RawNode` has private fields and no `Debug`, so there is no state key.
 
 #[cfg(feature = "old")]
 extern crate raft_old as raft;
 
+use harness::{array, fail, parse, text, Context, Event};
 use protobuf::Message as _;
 use raft::prelude::ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
 use raft::prelude::{ConfChangeSingle, ConfChangeV2, EntryType, MessageType};
@@ -11,11 +14,7 @@ use raft::{RaftState, SnapshotStatus, StateRole, Storage, StorageError};
 use serde_json::{json, Value};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hasher};
-use std::panic::{self, AssertUnwindSafe};
 use std::rc::Rc;
-
-// Part 1: the node.
 
 #[derive(Clone, Debug, Default)]
 struct Disk {
@@ -167,7 +166,9 @@ struct Node {
     calls: BTreeMap<String, Call>,
 }
 
-impl Node {
+impl harness::Node for Node {
+    type Disk = Disk;
+
     fn start(cx: &mut Context, disk: Rc<RefCell<Disk>>) -> Node {
         // The library panics if a priority rejects a pre-vote in term 0, so its maintainers advise
         // against that term: https://github.com/tikv/raft-rs/issues/511.
@@ -206,8 +207,8 @@ impl Node {
         node
     }
 
-    fn event(&mut self, cx: &mut Context, input: &Value) {
-        let (raw, name) = (&mut self.raw, text(input, "name"));
+    fn event(&mut self, cx: &mut Context, event: &Event) {
+        let (raw, name) = (&mut self.raw, event.name.as_str());
         match name {
             "campaign" => {
                 // The leader's lease ends, also at a learner. `tick` would campaign at a random time.
@@ -234,7 +235,7 @@ impl Node {
             "flush" => self.flush(cx),
             "apply" => self.apply_committed(),
             "put" | "get" => {
-                let (operation, id) = (input["operation"].clone(), text(&input["operation"], "id"));
+                let (operation, id) = (event.operation.clone(), text(&event.operation, "id"));
                 let mut call = Call { operation, attempts: 0, read_index: None };
                 match call.submit(cx, raw) {
                     Ok(()) => drop(self.calls.insert(id.into(), call)),
@@ -248,7 +249,7 @@ impl Node {
                 }
             }
             "change" | "joint_change" => {
-                let (id, members) = (id_of(cx.nodes, &input["target"]), &raw.store().dirty.members);
+                let (id, members) = (event.target, &raw.store().dirty.members);
                 let change = if name == "joint_change" {
                     format!("conf AddLearnerNode {id} AddNode {}", id % cx.nodes.len() as u64 + 1)
                 } else if members.learners.contains(&id) || members.voters == [id] {
@@ -277,6 +278,83 @@ impl Node {
         self.handle_ready(cx);
     }
 
+    fn enabled(&self, cx: &Context) -> Vec<&str> {
+        let (raft, dirty) = (&self.raw.raft, &self.raw.store().dirty);
+        let leads = raft.state == StateRole::Leader;
+        let accepts = leads && raft.lead_transferee.is_none();
+        let has_clients = cx.parameters["has_clients"] == true;
+        let may_change = has_clients && accepts && !raft.has_pending_conf();
+        let has_lease = raft.check_quorum && raft.election_elapsed < raft.election_timeout();
+        let events = [
+            ("campaign", !leads && (raft.promotable() || has_lease)),
+            ("heartbeat", leads),
+            ("propose", accepts),
+            ("transfer", leads),
+            ("compact", dirty.compacted < dirty.applied),
+            ("request_snapshot", !leads && raft.leader_id != 0 && dirty.applied > 0),
+            ("report_failure", leads),
+            ("flush", !self.unflushed.is_empty()),
+            ("apply", !self.unapplied.is_empty()),
+            ("put", has_clients),
+            ("get", has_clients),
+            ("retry", self.calls.values().any(Call::may_retry)),
+            ("change", may_change),
+            ("joint_change", may_change),
+        ];
+        events.into_iter().filter_map(|(name, enabled)| enabled.then_some(name)).collect()
+    }
+
+    fn view(&self, cx: &Context) -> Value {
+        let (raft, log) = (&self.raw.raft, &self.raw.store().dirty.log);
+        let committed: Vec<_> = (1..=raft.raft_log.committed).zip(log).collect();
+        // A crash may lose a term that is not yet flushed. A sole voter can lead in such a term.
+        let term = self.disk.borrow().hard_state.term;
+        let mut view = json!({
+            "id": cx.name(cx.id),
+            "leads": raft.state == StateRole::Leader && raft.term == term,
+            "term": term,
+            "follows": (raft.leader_id != 0).then(|| cx.name(raft.leader_id)),
+            "log": log,
+            "committed": committed,
+            "version": raft.raft_log.committed,
+        });
+        if cx.parameters["has_clients"] == true {
+            let members = &self.raw.store().dirty.members;
+            for (field, ids) in [
+                ("voters", &members.voters),
+                ("outgoing", &members.voters_outgoing),
+                ("learners", &members.learners),
+            ] {
+                view[field] = ids.iter().map(|&id| cx.name(id).clone()).collect();
+            }
+        }
+        view
+    }
+
+    fn holds(property: &str, views: &[&Value]) -> Option<bool> {
+        if property != "committed_entries_are_durable" {
+            return None;
+        }
+        let running = || views.iter().filter(|view| !view.is_null());
+        let mut committed = running().flat_map(|view| array(view, "committed").iter().enumerate());
+        Some(committed.all(|(i, pair)| {
+            2 * running().filter(|view| view["log"][i] != pair[1]).count() < views.len()
+        }))
+    }
+
+    /// Whether, at the end of a replay, this node accepts writes and the core has committed its whole log.
+    fn recovered(&self, cx: &Context, core: &[&Value]) -> bool {
+        let raft = &self.raw.raft;
+        let mut voters =
+            core.iter().filter(|view| raft.prs().conf().voters().contains(cx.id_of(&view["id"])));
+        self.enabled(cx).contains(&"propose")
+            && voters.all(|view| {
+                view["term"] == raft.term && view["version"] == raft.raft_log.last_index()
+            })
+    }
+}
+
+impl Node {
     fn handle_ready(&mut self, cx: &mut Context) {
         while self.raw.has_ready() {
             let mut ready = self.raw.ready();
@@ -350,64 +428,6 @@ impl Node {
             send(cx, messages);
         }
     }
-
-    fn enabled(&self, cx: &Context) -> Vec<&str> {
-        let (raft, dirty) = (&self.raw.raft, &self.raw.store().dirty);
-        let leads = raft.state == StateRole::Leader;
-        let accepts = leads && raft.lead_transferee.is_none();
-        let has_clients = cx.parameters["has_clients"] == true;
-        let may_change = has_clients && accepts && !raft.has_pending_conf();
-        let has_lease = raft.check_quorum && raft.election_elapsed < raft.election_timeout();
-        let events = [
-            ("campaign", !leads && (raft.promotable() || has_lease)),
-            ("heartbeat", leads),
-            ("propose", accepts),
-            ("transfer", leads),
-            ("compact", dirty.compacted < dirty.applied),
-            ("request_snapshot", !leads && raft.leader_id != 0 && dirty.applied > 0),
-            ("report_failure", leads),
-            ("flush", !self.unflushed.is_empty()),
-            ("apply", !self.unapplied.is_empty()),
-            ("put", has_clients),
-            ("get", has_clients),
-            ("retry", self.calls.values().any(Call::may_retry)),
-            ("change", may_change),
-            ("joint_change", may_change),
-        ];
-        events.into_iter().filter_map(|(name, enabled)| enabled.then_some(name)).collect()
-    }
-
-    fn view(&self, cx: &Context) -> Value {
-        let (raft, log) = (&self.raw.raft, &self.raw.store().dirty.log);
-        let committed: Vec<_> = (1..=raft.raft_log.committed).zip(log).collect();
-        // A crash may lose a term that is not yet flushed. A sole voter can lead in such a term.
-        let term = self.disk.borrow().hard_state.term;
-        let mut view = json!({
-            "id": cx.name(cx.id),
-            "leads": raft.state == StateRole::Leader && raft.term == term,
-            "term": term,
-            "follows": (raft.leader_id != 0).then(|| cx.name(raft.leader_id)),
-            "log": log,
-            "committed": committed,
-            "version": raft.raft_log.committed,
-        });
-        if cx.parameters["has_clients"] == true {
-            let members = &self.raw.store().dirty.members;
-            for (field, ids) in [
-                ("voters", &members.voters),
-                ("outgoing", &members.voters_outgoing),
-                ("learners", &members.learners),
-            ] {
-                view[field] = ids.iter().map(|&id| cx.name(id).clone()).collect();
-            }
-        }
-        view
-    }
-
-    /// `RawNode` has private fields and no `Debug`, so there is no key.
-    fn state(&self) -> Option<String> {
-        None
-    }
 }
 
 fn must<T>(result: Result<T, impl std::fmt::Display>) -> T {
@@ -443,258 +463,6 @@ fn send(cx: &mut Context, messages: Vec<Message>) {
     }
 }
 
-/// Evaluates a property during a replay, on the latest view of each node (null after a crash).
-fn holds(property: &str, views: &[&Value]) -> bool {
-    match property {
-        _ if property.starts_with("no_panic") => true,
-        "election_safety" => {
-            let mut terms = BTreeSet::new();
-            views.iter().all(|view| view["leads"] != true || terms.insert(view["term"].as_u64()))
-        }
-        "committed_entries_are_durable" => {
-            let running = || views.iter().filter(|view| !view.is_null());
-            let mut committed =
-                running().flat_map(|view| array(view, "committed").iter().enumerate());
-            committed.all(|(i, pair)| {
-                2 * running().filter(|view| view["log"][i] != pair[1]).count() < views.len()
-            })
-        }
-        _ => fail(format!("add the property {property} to holds()")),
-    }
-}
-
-/// Whether, at the end of a replay, a node accepts writes and the core has committed its whole log.
-fn recovered(cx: &Context, node: &Node, core: &[&Value]) -> bool {
-    let raft = &node.raw.raft;
-    let mut voters = core
-        .iter()
-        .filter(|view| raft.prs().conf().voters().contains(id_of(cx.nodes, &view["id"])));
-    node.enabled(cx).contains(&"propose")
-        && voters
-            .all(|view| view["term"] == raft.term && view["version"] == raft.raft_log.last_index())
-}
-
-// Part 2: the protocol and the replay.
-
-/// The cluster as one node sees it. Ids count from 1.
-pub struct Context<'a> {
-    pub id: u64,
-    pub nodes: &'a [Value],
-    pub parameters: &'a Value,
-    sends: Vec<Value>,
-    answers: Vec<Value>,
-}
-
-impl<'a> Context<'a> {
-    fn new(header: &'a Value, name: &Value) -> Self {
-        let (nodes, parameters) = (array(header, "nodes"), &header["parameters"]);
-        Context { id: id_of(nodes, name), nodes, parameters, sends: vec![], answers: vec![] }
-    }
-
-    fn name(&self, id: u64) -> &Value {
-        &self.nodes[id as usize - 1]
-    }
-
-    fn peers(&self) -> Vec<u64> {
-        (1..=self.nodes.len() as u64).filter(|&id| id != self.id).collect()
-    }
-
-    /// Traces show the label, or the message if the label is empty.
-    fn send(&mut self, to: u64, message: Value, label: &str) {
-        self.sends.push(json!({"to": self.name(to), "message": message, "label": label}));
-    }
-
-    /// Reports the result of an operation that this node has received.
-    pub fn answer(&mut self, id: &str, result: Value) {
-        self.answers.push(json!({"id": id, "result": result}));
-    }
-
-    /// Reports that an operation will never take effect. If in doubt, report nothing.
-    pub fn refuse(&mut self, id: &str) {
-        self.answers.push(json!({"id": id, "refused": true}));
-    }
-}
-
-/// A disk, and its node unless that has crashed.
-#[derive(Default)]
-struct Host {
-    disk: Rc<RefCell<Disk>>,
-    node: Option<Node>,
-}
-
-impl Host {
-    fn node(&mut self) -> &mut Node {
-        self.node.as_mut().unwrap_or_else(|| fail("the node has not started"))
-    }
-
-    fn apply(&mut self, cx: &mut Context, input: &Value) {
-        cx.sends.clear();
-        cx.answers.clear();
-        match text(input, "type") {
-            "start" => self.node = Some(Node::start(cx, self.disk.clone())),
-            "timeout" | "request" => self.node().event(cx, input),
-            "message" => {
-                self.node().receive(cx, id_of(cx.nodes, &input["from"]), &input["message"])
-            }
-            "crash" => self.node = None,
-            "wipe" => *self = Host::default(),
-            other => fail(format!("unknown input {other}")),
-        }
-    }
-}
-
-/// Exits after a mistake in the driver or its input. A panic would be blamed on the library.
-fn fail(problem: impl std::fmt::Display) -> ! {
-    eprintln!("driver: {problem}");
-    std::process::exit(2)
-}
-
-fn parse(line: &str) -> Value {
-    serde_json::from_str(line).unwrap_or_else(|error| fail(format!("{error}: {line}")))
-}
-
-fn text<'a>(object: &'a Value, key: &str) -> &'a str {
-    object[key].as_str().unwrap_or_else(|| fail(format!("no string {key} in {object}")))
-}
-
-fn array<'a>(object: &'a Value, key: &str) -> &'a [Value] {
-    object[key].as_array().unwrap_or_else(|| fail(format!("no array {key} in {object}")))
-}
-
-fn id_of(nodes: &[Value], name: &Value) -> u64 {
-    let index = nodes.iter().position(|node| node == name);
-    index.unwrap_or_else(|| fail(format!("unknown node {name}"))) as u64 + 1
-}
-
-/// A 128-bit hash.
-fn digest(state: &str) -> Value {
-    let mut hasher = DefaultHasher::new();
-    hasher.write(state.as_bytes());
-    let first = hasher.finish();
-    hasher.write_u8(0);
-    format!("{first:016x}{:016x}", hasher.finish()).into()
-}
-
-fn answer(hosts: &mut BTreeMap<u64, Host>, request: &Value) -> Value {
-    let cx = &mut Context::new(request, &request["id"]);
-    let host = hosts.entry(cx.id).or_default();
-    if request["continue"] != true {
-        *host = Host::default();
-    }
-    for input in array(request, "inputs") {
-        host.apply(cx, input);
-    }
-    let node = host.node();
-    let (view, enabled) = (node.view(cx), node.enabled(cx));
-    let mut reply = json!({"continue": true, "view": view, "enabled": enabled, "sends": cx.sends});
-    reply["answers"] = json!(cx.answers);
-    if request["key"] != false {
-        if let Some(state) = node.state() {
-            let disk = format!("{:?}", host.disk.borrow());
-            reply["key"] = digest(&format!("{state} {disk}"));
-            reply["disk"] = digest(&disk);
-            reply["state"] = state.into();
-        }
-    }
-    reply
-}
-
-fn serve() {
-    thread_local!(static PANIC: RefCell<String> = RefCell::default());
-    panic::set_hook(Box::new(|info| {
-        // Findings are grouped by the first line. Put the file's name and the message there.
-        let text = info.to_string();
-        let (site, message) = text.split_once('\n').unwrap_or((&text, ""));
-        let file = site.rsplit(['/', '\\', ' ']).next().unwrap_or(site);
-        PANIC.set(format!("{file} {message}"));
-    }));
-    let mut hosts = BTreeMap::new();
-    for line in std::io::stdin().lines() {
-        let request = parse(&line.unwrap_or_else(|error| fail(error)));
-        let reply = panic::catch_unwind(AssertUnwindSafe(|| answer(&mut hosts, &request)));
-        println!("{}", reply.unwrap_or_else(|_| json!({"panic": PANIC.take()})));
-    }
-}
-
-fn delivery(line: &Value) -> String {
-    json!([line["input"]["from"], line["id"], line["input"]["message"]]).to_string()
-}
-
-fn is_possible(line: &Value, cx: &Context, host: &mut Host, sent: &BTreeSet<String>) -> bool {
-    let input = &line["input"];
-    match text(input, "type") {
-        "message" => sent.contains(&delivery(line)),
-        "timeout" | "request" => {
-            let argument = input["target"].as_str().or(input["operation"]["key"].as_str());
-            let name = text(input, "name");
-            let variant = format!("{name}({})", argument.unwrap_or(""));
-            host.node().enabled(cx).iter().any(|event| *event == name || *event == variant)
-        }
-        _ => true,
-    }
-}
-
-/// Limits the deliveries after one line, because nodes may exchange messages forever.
-const MOST_INPUTS: usize = 200;
-
-/// Repeats an exported run, and panics if the bug is still there. Call it from a `#[test]`.
-fn replay(path: &str) {
-    let file = std::fs::read_to_string(path).unwrap_or_else(|e| fail(format!("{path}: {e}")));
-    let lines: Vec<Value> = file.lines().map(parse).collect();
-    if lines.len() < 2 || lines[0]["format"] != "splitbrain-run" || lines[0]["version"] != 1 {
-        fail(format!("{path} is not a splitbrain run of version 1"));
-    }
-    let (header, property) = (&lines[0], text(&lines[0], "property"));
-    let core = if property == "recovers" { array(&header["recovery"], "core") } else { &[] };
-    let last_delivery: BTreeMap<_, _> = lines.iter().map(delivery).zip(0..).collect();
-    let (mut hosts, mut views) = (BTreeMap::<u64, Host>::new(), BTreeMap::new());
-    let (mut sent, mut answers) = (BTreeSet::new(), vec![]);
-    for (number, line) in lines.iter().enumerate().skip(1) {
-        let (step, cx) = (&line["step"], &Context::new(header, &line["id"]));
-        if !is_possible(line, cx, hosts.entry(cx.id).or_default(), &sent) {
-            eprintln!("skipped step {step}, which is no longer possible");
-            continue;
-        }
-        let mut queue = vec![line.clone()];
-        for i in 0..MOST_INPUTS {
-            let Some(current) = queue.get(i) else { break };
-            let cx = &mut Context::new(header, &current["id"]);
-            let host = hosts.entry(cx.id).or_default();
-            host.apply(cx, &current["input"]);
-            answers.append(&mut cx.answers);
-            for send in &cx.sends {
-                let input =
-                    json!({"type": "message", "from": cx.name(cx.id), "message": send["message"]});
-                let next = json!({"id": send["to"], "input": input});
-                sent.insert(delivery(&next));
-                // Repaired code recovers with messages that are not in the file.
-                let is_new = last_delivery.get(&delivery(&next)) <= Some(&number);
-                if is_new && line["round"].as_u64() > Some(0) && core.contains(&send["to"]) {
-                    queue.push(next);
-                }
-            }
-            views.insert(cx.id, host.node.as_ref().map_or(Value::Null, |node| node.view(cx)));
-        }
-        if property != "recovers" && property != "linearizable" {
-            let latest: Vec<_> = views.values().collect();
-            assert!(holds(property, &latest), "{property} is violated after step {step}");
-        }
-    }
-    let recorded = lines.iter().filter_map(|line| line["answers"].as_array()).flatten();
-    if property == "linearizable" && recorded.eq(&answers) {
-        panic!("linearizable is violated: the clients got the recorded answers");
-    }
-    let core: Vec<_> = core.iter().map(|name| Context::new(header, name)).collect();
-    let last: Vec<_> = core.iter().map(|cx| &views[&cx.id]).collect();
-    let has_recovered = |cx: &Context| recovered(cx, hosts.entry(cx.id).or_default().node(), &last);
-    if property == "recovers" && !core.iter().any(has_recovered) {
-        panic!("recovers is violated: the cluster is still stuck");
-    }
-}
-
 fn main() {
-    match std::env::args().nth(1) {
-        Some(path) => replay(&path),
-        None => serve(),
-    }
+    harness::main::<Node>();
 }

@@ -48,9 +48,8 @@ class RaftRs(Subprocess):
     #: `Config::max_uncommitted_size`, which also limits a message. 0 is no limit.
     uncommitted_bytes: int = option(0, 0, 0, 1, 32)
 
+    build_command = ("cargo", "build", "--bin=driver")
     command = ("cargo", "run", "--quiet")
-    # The first reply waits for the compiler.
-    reply_timeout = 600
     view_class = LogView
     properties = RAFT
     recovery = Recovery(

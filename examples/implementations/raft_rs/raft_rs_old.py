@@ -7,4 +7,5 @@ import raft_rs
 
 
 class OldRaftRs(raft_rs.RaftRs):
+    build_command = ("cargo", "build", "--bin=driver", "--features", "old")
     command = ("cargo", "run", "--quiet", "--features", "old")

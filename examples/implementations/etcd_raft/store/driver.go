@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"log"
 	"math"
-	"os"
 	"slices"
 	"strings"
 
 	"go.etcd.io/raft/v3"
+	"starter/harness"
 )
 
 type parameters struct {
@@ -32,20 +32,6 @@ type parameters struct {
 	Forwards            bool
 	LateFlush           bool `json:"late_flush"`
 	LateApply           bool `json:"late_apply"`
-}
-
-type input struct {
-	Type, Name, Target string
-	Message            []byte
-	Operation          operation
-}
-
-type request struct {
-	ID         string
-	Nodes      names
-	Continue   bool
-	Parameters parameters
-	Inputs     []input
 }
 
 type object = map[string]any
@@ -81,45 +67,64 @@ func (all names) list(ids []uint64) []any {
 	return found
 }
 
-// step ignores the errors by which raft drops a proposal, or a message from a removed node.
-func (n *node) step(in input, target uint64) {
-	n.sent, n.answers = nil, nil
-	switch in.Type + " " + in.Name {
-	case "start ":
-		n.start()
-	case "message ":
-		n.receive(decode(in.Message))
-	case "timeout flush":
-		n.flush()
-	case "timeout apply":
-		n.applyCommitted()
-	case "request put", "request get", "request compare_and_set":
-		in.Operation.Name = in.Name
-		n.call(&in.Operation)
-	case "timeout retry":
-		_ = n.submit(n.overdue())
-	case "timeout campaign":
-		n.campaign()
-	case "timeout heartbeat":
-		n.raw.Tick()
-	case "timeout compact":
-		n.compact()
-	case "timeout snapshot_failed":
-		n.raw.ReportSnapshot(target, raft.SnapshotFailure)
-	case "timeout unreachable":
-		n.raw.ReportUnreachable(target)
-	case "timeout transfer":
-		n.raw.TransferLeader(target)
-	case "timeout add", "timeout demote", "timeout remove":
-		kind := map[string]string{"add": "v", "demote": "l", "remove": "r"}[in.Name]
-		_ = n.raw.ProposeConfChange(newChange(fmt.Sprint(kind, target), n.Joint))
-	default:
-		log.Fatalf("unknown input: %s %s", in.Type, in.Name)
+type disk struct{ storage *raft.MemoryStorage }
+
+func main() { harness.Main(start) }
+
+func start(cx *harness.Context, d *disk) harness.Node {
+	if d.storage == nil {
+		d.storage = newDisk(len(cx.Nodes))
 	}
-	n.settle()
+	n := &node{
+		parameters: harness.Decode[parameters](cx.Parameters),
+		store:      store{cx: cx}, id: uint64(cx.ID), disk: d.storage,
+	}
+	n.start()
+	n.finishInput()
+	return n
 }
 
-func (n *node) enabled(all names) (events []string) {
+func (n *node) Receive(_ int, wire json.RawMessage) {
+	n.receive(decode(harness.Decode[[]byte](wire)))
+	n.finishInput()
+}
+
+// Event ignores the errors by which raft drops a proposal.
+func (n *node) Event(event harness.Event) {
+	target := names(n.cx.Nodes).id(event.Target)
+	switch event.Name {
+	case "flush":
+		n.flush()
+	case "apply":
+		n.applyCommitted()
+	case "put", "get", "compare_and_set":
+		op := event.Operation
+		n.call(&operation{ID: op.ID, Name: event.Name, Key: op.Key, Value: op.Value, Expected: op.Expected})
+	case "retry":
+		_ = n.submit(n.overdue())
+	case "campaign":
+		n.campaign()
+	case "heartbeat":
+		n.raw.Tick()
+	case "compact":
+		n.compact()
+	case "snapshot_failed":
+		n.raw.ReportSnapshot(target, raft.SnapshotFailure)
+	case "unreachable":
+		n.raw.ReportUnreachable(target)
+	case "transfer":
+		n.raw.TransferLeader(target)
+	case "add", "demote", "remove":
+		kind := map[string]string{"add": "v", "demote": "l", "remove": "r"}[event.Name]
+		_ = n.raw.ProposeConfChange(newChange(fmt.Sprint(kind, target), n.Joint))
+	default:
+		harness.Fail("unknown event %s", event.Name)
+	}
+	n.finishInput()
+}
+
+func (n *node) Enabled() (events []string) {
+	all := names(n.cx.Nodes)
 	allow := func(condition bool, more ...string) {
 		if condition {
 			events = append(events, more...)
@@ -151,7 +156,8 @@ func describe(data []byte) string {
 	return op.ID
 }
 
-func (n *node) view(all names) object {
+func (n *node) View() any {
+	all := names(n.cx.Nodes)
 	entries := slices.Clone(n.applied)
 	if last := must(n.disk.LastIndex()); last > n.appliedIndex() {
 		for _, stored := range must(n.disk.Entries(n.appliedIndex()+1, last+1, math.MaxUint64)) {
@@ -187,7 +193,9 @@ func (n *node) view(all names) object {
 	return view
 }
 
-func (n *node) sends(all names) (sends []object) {
+// finishInput handles every Ready, and sends the resulting messages.
+func (n *node) finishInput() {
+	n.settle()
 	// Old releases send in the order of a map.
 	slices.SortStableFunc(n.sent, func(a, b message) int { return int(receiver(a)) - int(receiver(b)) })
 	for _, m := range n.sent {
@@ -196,26 +204,7 @@ func (n *node) sends(all names) (sends []object) {
 		if len(m.Context) > 0 {
 			label += fmt.Sprintf(" Context:%q", strings.TrimRight(string(m.Context), "\x00"))
 		}
-		sends = append(sends, object{"to": all.name(receiver(m)), "message": encode(m), "label": label})
+		n.cx.Send(int(receiver(m)), encode(m), label)
 	}
-	return sends
-}
-
-func main() {
-	nodes := map[string]*node{}
-	for in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout); in.More(); {
-		var q request
-		check(in.Decode(&q))
-		if !q.Continue {
-			nodes[q.ID] = &node{parameters: q.Parameters, id: q.Nodes.id(q.ID), disk: newDisk(len(q.Nodes))}
-		}
-		n := nodes[q.ID]
-		for _, input := range q.Inputs {
-			n.step(input, q.Nodes.id(input.Target))
-		}
-		check(out.Encode(object{
-			"continue": true, "view": n.view(q.Nodes), "enabled": n.enabled(q.Nodes),
-			"sends": n.sends(q.Nodes), "answers": n.answers,
-		}))
-	}
+	n.sent = nil
 }

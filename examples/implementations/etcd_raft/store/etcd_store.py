@@ -48,10 +48,8 @@ class EtcdStore(Subprocess):
     #: False plants a bug in the driver: a read does not wait until its index is applied.
     awaits_index: bool = True
 
-    command = ("go", "run", ".")
-    # The first reply waits for the compiler.
-    reply_timeout = 300
-    panic_pattern = "^panic: "
+    build_command = ("go", "build", "-o", "driver", ".")
+    command = ("./driver",)
     view_class = LogView
     properties = RAFT
     clients = KeyValue()

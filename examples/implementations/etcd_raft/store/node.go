@@ -95,8 +95,6 @@ func (n *node) setConfig() {
 func (n *node) start() {
 	n.setConfig()
 	n.raw = newRawNode(n.config)
-	n.store = store{}
-	n.backlog = backlog{}
 	n.restore(must(n.disk.Snapshot()))
 }
 
@@ -118,7 +116,8 @@ func (n *node) call(op *operation) {
 	if op.Name == "get" && !n.ConfirmsReads && n.leads() {
 		op.readIndex = n.appliedIndex()
 	} else if n.submit(op) != nil {
-		n.answer(op.ID, "refused", true)
+		n.stopWaiting(op.ID)
+		n.cx.Refuse(op.ID)
 	}
 }
 

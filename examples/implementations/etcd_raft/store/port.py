@@ -2,6 +2,7 @@
 
 import argparse
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -41,15 +42,16 @@ def port(release: str, folder: Path) -> None:
     package, api = SERIES[release[:3]]
     folder.mkdir(parents=True)
     for name in "etcd_store.py", "membership.py":
-        text = (HERE / name).read_text().replace('("go", "run", ".")', '("./store",)')
+        text = (HERE / name).read_text()
         text = without_newer_options(text, release[:3])
         (folder / name).write_text(text.replace("raft 3.7.0", f"raft {release}"))
     for file in {*HERE.glob("*.go")} - {HERE / "api.go"} | {HERE / name for name in api}:
         (folder / file.name).write_text(file.read_text().replace(CURRENT, package))
+    shutil.copytree(HERE / "../../starters/go/harness", folder / "harness")
     module = package.removesuffix("/raft")
     version = release if module == package else f"{release}+incompatible"
-    (folder / "go.mod").write_text(f"module store\n\ngo 1.26\n\nrequire {module} v{version}\n")
-    subprocess.run(["go", "build", "-mod=mod"], cwd=folder, check=True)
+    (folder / "go.mod").write_text(f"module starter\n\ngo 1.26\n\nrequire {module} v{version}\n")
+    subprocess.run(["go", "build", "-mod=mod", "-o", "driver"], cwd=folder, check=True)
 
 
 if __name__ == "__main__":

@@ -5,6 +5,8 @@ package main
 import (
 	"encoding/json"
 	"slices"
+
+	"starter/harness"
 )
 
 type operation struct {
@@ -18,14 +20,19 @@ type store struct {
 	values  map[string]any
 	done    map[string]bool
 	waiting []*operation
-	answers []object
+	cx      *harness.Context
 }
 
-// answer does nothing unless the client waits at this node.
-func (s *store) answer(id, field string, value any) {
-	if at := slices.IndexFunc(s.waiting, func(op *operation) bool { return op.ID == id }); at >= 0 {
-		s.waiting = slices.Delete(s.waiting, at, at+1)
-		s.answers = append(s.answers, object{"id": id, field: value})
+// stopWaiting reports whether the client was waiting at this node.
+func (s *store) stopWaiting(id string) bool {
+	count := len(s.waiting)
+	s.waiting = slices.DeleteFunc(s.waiting, func(op *operation) bool { return op.ID == id })
+	return len(s.waiting) < count
+}
+
+func (s *store) answer(id string, result any) {
+	if s.stopWaiting(id) {
+		s.cx.Answer(id, result)
 	}
 }
 
@@ -41,7 +48,7 @@ func (s *store) write(data []byte) {
 	if succeeds {
 		s.values[op.Key] = op.Value
 	}
-	s.answer(op.ID, "result", succeeds)
+	s.answer(op.ID, succeeds)
 }
 
 func (s *store) confirm(id string, index uint64) {
@@ -56,7 +63,7 @@ func (s *store) confirm(id string, index uint64) {
 func (s *store) read(applied uint64) {
 	for _, op := range slices.Clone(s.waiting) {
 		if op.readIndex != 0 && op.readIndex <= applied {
-			s.answer(op.ID, "result", s.values[op.Key])
+			s.answer(op.ID, s.values[op.Key])
 		}
 	}
 }

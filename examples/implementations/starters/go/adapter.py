@@ -9,9 +9,8 @@ class Election(Subprocess):
     #: The highest term in which a node campaigns.
     terms: int = bound(1)
 
-    command = ("go", "run", ".")
-    # The first reply waits for the compiler.
-    reply_timeout = 300
+    build_command = ("go", "build", "-o", "driver", ".")
+    command = ("./driver",)
     view_class = LeaderView
     properties = (election_safety,)
 

@@ -1,3 +1,3 @@
-module driver
+module starter
 
 go 1.21

@@ -1,4 +1,4 @@
-"""A toy election with goroutines and timers. Needs Go 1.26: run `go build -o driver .` first."""
+"""A toy election with goroutines and timers. Needs Go 1.26."""
 
 from splitbrain import Subprocess, bound, timeout
 from splitbrain.properties.election import election_safety
@@ -11,6 +11,7 @@ class Election(Subprocess):
     #: Seeds math/rand and, with the overlay, the choices of `select`.
     schedule: int = 0
 
+    build_command = ("go", "build", "-o", "driver", ".")
     command = ("./driver",)
     # A panic in any goroutine ends the driver.
     panic_pattern = "^(panic|fatal error): "

@@ -1,7 +1,6 @@
 // A splitbrain driver for code with goroutines and timers. Replace election.go with your library,
 // adapt this file, and keep harness/.
 //
-//	go build -o driver .
 //	splitbrain check adapter.py --search hunt --out run.jsonl
 //	go test
 package main

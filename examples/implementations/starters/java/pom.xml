@@ -3,6 +3,14 @@
   <groupId>example</groupId>
   <artifactId>driver</artifactId>
   <version>1</version>
+  <properties>
+    <maven.compiler.source>17</maven.compiler.source>
+    <maven.compiler.target>17</maven.compiler.target>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+  <build>
+    <sourceDirectory>.</sourceDirectory>
+  </build>
   <dependencies>
     <dependency>
       <groupId>com.google.code.gson</groupId>

@@ -9,9 +9,8 @@ class Election(Subprocess):
     #: The highest term in which a node campaigns.
     terms: int = bound(1)
 
+    build_command = ("cargo", "build", "--bin=driver")
     command = ("cargo", "run", "--quiet")
-    # The first reply waits for the compiler.
-    reply_timeout = 300
     view_class = LeaderView
     properties = (election_safety,)
 

@@ -1,4 +1,6 @@
 // Package harness runs code with goroutines and timers under splitbrain. It knows no library.
+//
+// Do not edit a copy of this folder: `splitbrain new --refresh` replaces it.
 package harness
 
 import (

@@ -53,6 +53,10 @@ func Replay[View any](t *testing.T, path string, start Start, properties map[str
 			t.Log("trying the clock of 0.5.0, which a restart sets back; SPLITBRAIN_GO_CLOCK=continue prevents this")
 			replay(mode{resetsClock: true})
 		}
+		// A user at a debugger wants one pass.
+		if stopIndex(r.lines) >= 0 {
+			return
+		}
 	}
 }
 
@@ -80,7 +84,11 @@ func (r run) repeat(t *testing.T, start Start, m mode, check func(l line, view a
 	hosts := map[string]*host{}
 	sent := map[string]bool{}
 	isComplete := true
-	for _, l := range r.lines {
+	stop := stopIndex(r.lines)
+	for index, l := range r.lines {
+		if index == stop {
+			breakpoint(l.Step)
+		}
 		if hosts[l.ID] == nil {
 			hosts[l.ID] = newHost(t, start, r.cluster, m, l.ID)
 			defer hosts[l.ID].crash()

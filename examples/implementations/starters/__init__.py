@@ -1,0 +1,1 @@
+"""The projects that `splitbrain new --adapter` copies. Installed as `splitbrain.starters`."""

@@ -1,0 +1,70 @@
+//! Applies inputs to one node.
+
+use crate::{fail, panics, text, Context, Event, Node};
+use serde_json::Value;
+use std::cell::RefCell;
+use std::rc::Rc;
+
+/// A disk, and its node unless that has crashed.
+pub struct Host<N: Node> {
+    pub cx: Context,
+    disk: Rc<RefCell<N::Disk>>,
+    node: Option<N>,
+}
+
+impl<N: Node> Host<N> {
+    pub fn new(header: &Value, name: &Value) -> Self {
+        Host { cx: Context::new(header, name), disk: Rc::default(), node: None }
+    }
+
+    pub fn node(&self) -> &N {
+        self.node.as_ref().unwrap_or_else(|| fail("the node has not started"))
+    }
+
+    pub fn view(&self) -> Value {
+        self.node.as_ref().map_or(Value::Null, |node| node.view(&self.cx))
+    }
+
+    pub fn apply(&mut self, input: &Value) {
+        self.cx.sends.clear();
+        self.cx.answers.clear();
+        match (text(input, "type"), &mut self.node) {
+            ("start", _) => {
+                self.crash();
+                self.node = Some(N::start(&mut self.cx, self.disk.clone()));
+            }
+            ("crash", _) => self.crash(),
+            ("wipe", _) => {
+                self.crash();
+                self.disk = Rc::default();
+            }
+            (_, None) => fail("the node has not started"),
+            (kind @ ("timeout" | "request"), Some(node)) => {
+                let event = Event {
+                    name: text(input, "name").into(),
+                    is_request: kind == "request",
+                    target: input.get("target").map_or(0, |name| self.cx.id_of(name)),
+                    operation: input["operation"].clone(),
+                };
+                node.event(&mut self.cx, &event);
+            }
+            ("message", Some(node)) => {
+                let from = self.cx.id_of(&input["from"]);
+                node.receive(&mut self.cx, from, &input["message"]);
+            }
+            (other, _) => fail(format!("unknown input {other}")),
+        }
+        panics::resume();
+    }
+
+    fn crash(&mut self) {
+        // A crashed process runs no destructors, so a panic in one is not a finding.
+        let _ = panics::catch(|| drop(self.node.take()));
+    }
+}
+
+impl<N: Node> Drop for Host<N> {
+    fn drop(&mut self) {
+        self.crash();
+    }
+}
