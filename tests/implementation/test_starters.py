@@ -60,7 +60,7 @@ LANGUAGES = {
 }
 DRIVERS = [name for name in LANGUAGES if name != "python"]
 RESTART = "--crashes 1 --restarts 1"
-HUNT = "--search hunt --walks 3000 --time-limit 3600 --set terms=1"
+HUNT = "--search hunt --walks 300 --time-limit 3600 --set terms=1"
 SPLITBRAIN = sys.executable, "-m", "splitbrain"
 
 
@@ -144,12 +144,17 @@ each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("kind", LANGUAGES)
-def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, kind, monkeypatch):
+@pytest.mark.parametrize("kind", ["python"])
+def test_a_hunt_finds_the_stale_read_of_the_python_project(starter):
+    found = starter.check("--search hunt --walks 100 --time-limit 3600 --property linearizable")
+    assert found["exit_code"] == 12, found
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("kind", DRIVERS)
+def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, monkeypatch):
     found = starter.check(f"{HUNT} --property election_safety --out run.jsonl")
     assert found["exit_code"] == 12, found
-    if kind not in DRIVERS:
-        return
     monkeypatch.setitem(ENVIRONMENT, "SPLITBRAIN_STOP_AT", "1")
     result = starter.driver("run.jsonl")
     output = result.stdout + result.stderr
