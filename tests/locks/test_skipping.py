@@ -10,8 +10,9 @@ def violated(model):
     return set(violations(model, all_properties=True))
 
 
+# The violation of the first program needs a fault that ends at a deadline.
 @pytest.mark.sampled(1, extended=2)
-@pytest.mark.parametrize("seed", range(200))
+@pytest.mark.parametrize("seed", [*range(16, 200), *range(16)])
 def test_branching_at_every_poll_and_tick_finds_no_further_violation(seed):
     unbounded = random_program(seed, repeats=None, tick_ms=500)
     assert violated(random_program(seed)) == violated(unbounded)
