@@ -30,9 +30,17 @@ def test_it_serves_clients_and_its_runs_repeat(folder, adapter):
     assert report["tallies"]["answered"] > 0
 
 
-def test_a_removed_leader_panics_without_the_checker(folder):
-    command = ["cargo", "run", "--quiet", "--target-dir=target", "--example=removed_leader"]
+@pytest.mark.parametrize(
+    ("scenario", "symptom"),
+    [
+        ("diverge", "[Some(2), Some(1), Some(1)]"),
+        ("restart", "invalid state"),
+        ("remove", "Only leader is allowed"),
+    ],
+)
+def test_a_finding_occurs_without_the_checker(folder, scenario, symptom):
+    command = ["cargo", "run", "--quiet", "--target-dir=target", "--example=findings", scenario]
     result = run(command, folder)
     assert "BUG:" in result.stdout, result.stderr
-    assert "Only leader is allowed" in result.stderr
+    assert symptom in result.stdout + result.stderr
     assert run([*command, "control"], folder).returncode == 0
