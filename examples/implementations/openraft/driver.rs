@@ -126,7 +126,10 @@ impl AsyncNode for Node {
 
     async fn timeout(&self, event: Event) {
         match event.name.as_str() {
-            "heartbeat" => sleep(Duration::from_millis(TICK_MS)).await,
+            "heartbeat" => {
+                // If the clock ran on, the heartbeat could time out before the checker sees it.
+                self.port.sleep_until_send(Duration::from_millis(TICK_MS), &["heartbeat"]).await;
+            }
             "expire" => sleep(Duration::from_millis(ELECTION_MS + 1)).await,
             "campaign" => {
                 let limit = Duration::from_millis(CAMPAIGN_MS);

@@ -89,7 +89,7 @@ class OpenRaft(Subprocess):
 
     @timeout(times="beats")
     def heartbeat(self):
-        """One interval passes at the leader, and its open calls time out."""
+        """Time passes until the leader sends heartbeats. Its open calls may time out."""
 
     @timeout()
     def flush(self):
