@@ -14,6 +14,7 @@ import attrs
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import UsageError
+from splitbrain.runs.library_log import save_log
 from splitbrain.runs.recording import record
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Progress
@@ -109,6 +110,7 @@ def _save_findings(report: Report, folder: Path) -> Iterator[Path]:
         digest = sha256(dump(attrs.evolve(trace, model="")).encode()).hexdigest()
         path = folder / f"{result.property.name}-{digest[:8]}.trace"
         render(trace, path)
+        save_log(report, result, path)
         yield path
 
 
