@@ -9,6 +9,7 @@ import pytest
 
 from splitbrain.catalogue.catalogue import read
 from splitbrain.checks.check import EXIT, STUCK
+from splitbrain.checks.report import UNREPEATED
 from splitbrain.cli.failure import KINDS
 from splitbrain.cli.lint import FOUND
 from splitbrain.cli.main import READER_GONE
@@ -115,7 +116,7 @@ def test_the_page_shows_a_stored_counterexample_as_it_is() -> None:
 def test_every_exit_code_is_in_the_table() -> None:
     page = (ROOT / "docs/reference/command-line.md").read_text(encoding="utf-8")
     told = {int(code) for code in re.findall(r"^\| ([0-9]+) \|", page, re.MULTILINE)}
-    assert told == {*EXIT.values(), STUCK, FOUND, *KINDS, READER_GONE}
+    assert told == {*EXIT.values(), STUCK, UNREPEATED, FOUND, *KINDS, READER_GONE}
 
 
 def test_links_lead_to_files() -> None:

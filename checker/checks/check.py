@@ -21,7 +21,8 @@ from splitbrain.checks.report import (
     merged,
 )
 from splitbrain.checks.task import Task
-from splitbrain.checks.verdicts import results_of, unevaluated
+from splitbrain.checks.unevaluated import unevaluated
+from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
 from splitbrain.search.api import Progress
 from splitbrain.search.determinism import ask_again

@@ -7,8 +7,8 @@ from time import monotonic
 
 from splitbrain.search.hunt.findings import Investigation, StopTest
 from splitbrain.search.hunt.hunter import Hunter
-from splitbrain.search.hunt.outcome import Unrepeated
 from splitbrain.search.hunt.trial import Finding
+from splitbrain.search.hunt_outcome import Unrepeated
 from splitbrain.search.repeating import panic_in, step_text
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.panics import NO_PANIC, is_panic_group, no_panic

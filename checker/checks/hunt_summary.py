@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping
 import attrs
 
 from splitbrain.checks.plan import Plan
-from splitbrain.search.hunt.outcome import HuntOutcome, Unrepeated
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import (
     ACCEPTED,
@@ -16,6 +15,7 @@ from splitbrain.search.hunt.statistics import (
     Statistics,
 )
 from splitbrain.search.hunt.trial import Finding
+from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.spec.knobs import value_text
 from splitbrain.traces.scope import amount
 

@@ -27,10 +27,10 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
 from splitbrain.search.hunt.hunter import Hunter
-from splitbrain.search.hunt.outcome import Unrepeated
 from splitbrain.search.hunt.settings import Options
 from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt.trial import Finding
+from splitbrain.search.hunt_outcome import Unrepeated
 from splitbrain.search.sources import model_files
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.system import System

@@ -22,7 +22,7 @@ from splitbrain.checks.hunt_summary import HuntSummary
 from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, Job, Worker
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
-from splitbrain.checks.verdicts import unevaluated
+from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.errors import ModelError
 from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import HUNTING, Counts, Exploration
@@ -30,10 +30,10 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.findings import UnrepeatedError
 from splitbrain.search.hunt.hunter import Hunter
-from splitbrain.search.hunt.outcome import SavedRun, Unrepeated
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import UNREPEATED
 from splitbrain.search.hunt.trial import Finding, Testbed
+from splitbrain.search.hunt_outcome import SavedRun, Unrepeated
 from splitbrain.search.portfolio import with_findings
 from splitbrain.search.repeating import TRIES
 from splitbrain.search.runs import Run

@@ -9,7 +9,7 @@ import attrs
 from splitbrain.errors import ModelError, UsageError, did_you_mean
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
-from splitbrain.search.hunt.outcome import SavedRun
+from splitbrain.search.hunt_outcome import SavedRun
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Budget, Environment
 from splitbrain.semantics.reductions import Observes, observed_by

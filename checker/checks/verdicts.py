@@ -1,6 +1,5 @@
 """Turns a confirmed search into a result for each property."""
 
-from collections.abc import Iterator
 from typing import cast
 
 from splitbrain.checks.confirmation.confirm import Confirmed
@@ -155,20 +154,3 @@ def _silence(prop: Property) -> str:
         return "no reachable state satisfies it"
     where = " in a quiescent state" if prop.kind == "at_rest" else ""
     return f"its precondition is unreachable{where}: {prop.about.sentence}"
-
-
-def unevaluated(monitor: Monitor) -> Iterator[str]:
-    """A note for each property whose situation no walk has reached."""
-    for prop in monitor.properties:
-        if prop.is_progress or prop.name in (*monitor.non_vacuous, *monitor.decided):
-            continue
-        if prop.kind == "recovery":
-            yield f"{prop.name} was never evaluated: no recovery phase ran to its end with a quorum"
-        elif isinstance(prop, Refinement) and prop.name not in monitor.moved:
-            yield f"{prop.name} was never evaluated: no walk changed the mapped state"
-        elif prop.may_be_silent:
-            state = "a quiescent state" if prop.kind == "at_rest" else "a state"
-            about = (
-                f" with its precondition ({prop.about.sentence.rstrip('.')})" if prop.about else ""
-            )
-            yield f"{prop.name} was never evaluated: no walk reached {state}{about}"

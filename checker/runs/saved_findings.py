@@ -18,8 +18,8 @@ from splitbrain.runs.library_log import save_log
 from splitbrain.runs.recording import record
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Progress
-from splitbrain.search.hunt.outcome import SavedRun, Unrepeated
 from splitbrain.search.hunt.recovery.stalls import described_by, first_stall
+from splitbrain.search.hunt_outcome import SavedRun, Unrepeated
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.spec.knobs import value_text

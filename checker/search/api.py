@@ -6,7 +6,7 @@ from typing import Any, Literal, Protocol
 import attrs
 
 from splitbrain.search.failure import Failure
-from splitbrain.search.hunt.outcome import HuntOutcome
+from splitbrain.search.hunt_outcome import HuntOutcome
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason

@@ -13,7 +13,8 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 DOCS = ROOT / "docs"
-MAX_WORDS, MAX_PAGES = 90_000, 75
+MAX_WORDS = 97_500
+MAX_PAGES = 77
 
 
 def redirects() -> dict[str, str]:

@@ -48,7 +48,8 @@ def _conforms(value: Any, annotation: Any) -> bool:
     if origin in (Union, UnionType):
         return any(_conforms(value, each) for each in arguments)
     if origin in (tuple, frozenset) and arguments:
-        if not isinstance(value, origin):
+        # JSON has no sets, so a nested set arrives as a tuple.
+        if not isinstance(value, tuple | frozenset):
             return False
         if _is_homogeneous(annotation):
             return all(_conforms(item, arguments[0]) for item in value)

@@ -38,6 +38,7 @@ class Failovers(Strategy):
         self._steering = Steering(scheduler)
         self._former_leaders: list[int] = []
         self._write_counts = self.random.choice(((0,), (0, 0, 1), (0, 1, 1, 2)))
+        self._reboot_probability = self.random.choice((0, 0, 0.7))
         self._admin_probability = self.random.choice((0, 0, 0.5))
 
     def run(self) -> None:
@@ -45,6 +46,9 @@ class Failovers(Strategy):
         for _ in range(self.random.choice(ELECTION_COUNTS)):
             candidate = self._choose_candidate()
             group = self._choose_voters(candidate)
+            if self._former_leaders and self.walk.chance(self._reboot_probability):
+                # A voter must remember its vote and its log.
+                steering.reboot(group[-1])
             if steering.elect(candidate, group):
                 self._former_leaders.append(candidate)
                 self._run_term(candidate, group)

@@ -43,7 +43,7 @@ class Rivals(Strategy):
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        return 0 if table.can_be_steered else 0.8
+        return 0.8
 
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)
