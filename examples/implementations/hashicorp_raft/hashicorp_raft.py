@@ -67,7 +67,8 @@ class Hashicorp(Subprocess):
         voters=lambda view: [view.voters],
         learners=lambda view: view.learners,
     )
-    # The remaining property of Raft assumes a durable state machine.
+    # `applied_versions_never_fall` assumes a durable state machine.
+    # Durability is omitted: one input can pass through a configuration that no view shows.
     properties = (
         election.election_safety,
         election.terms_never_fall,
@@ -75,7 +76,6 @@ class Hashicorp(Subprocess):
         replication.log_matching,
         replication.leader_completeness,
         replication.state_machine_safety,
-        replication.committed_entries_are_durable,
     )
 
     def is_voter(self, target):
