@@ -49,7 +49,7 @@ for name, place, summary in (
     ("validate", "validate:validate_command", "Decide whether recorded events are a run of MODEL."),
     ("reproduce", "reproduce:reproduce", "Reproduce a counterexample on real servers."),
     ("graph", "graph:graph", "Draw the state graph of MODEL, or write it for other tools."),
-    ("new", "new:new", "Write a small model, NAME.py, and its test."),
+    ("new", "new:new", "Write a small model or adapter, and its test."),
     ("lint", "lint:lint", "Report likely mistakes in the models in FILE."),
     ("warmup", "warmup:warmup", "Compile the search kernels and print their location."),
 ):

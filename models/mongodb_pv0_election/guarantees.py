@@ -33,5 +33,5 @@ def some_candidate_wins(views: Sequence[ElectionView]) -> bool | str:
     this: the losers try again."""
     running = [view for view in views if view.up]
     if running and all(view.lost for view in running):
-        return "every running member has stood for election and lost"
+        return "no running member has won its election"
     return True
