@@ -1,6 +1,7 @@
 """Varied settings, groups of findings, and the results by which a hunt gates a build."""
 
 import json
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -9,15 +10,19 @@ from splitbrain import Id, Recovery, check
 from splitbrain.checks import hunt_findings, hunting
 from splitbrain.errors import UsageError
 from splitbrain.loading.transfer import MARK
+from splitbrain.properties.replication import log_matching
 from splitbrain.properties.views.logs import LogView
 from splitbrain.runs.rerun import rerun
-from splitbrain.search.hunt import findings
+from splitbrain.search.hunt import findings, self_test
+from splitbrain.search.hunt.steering import Steering
 from splitbrain.search.hunt.view_types import view_mistakes
+from splitbrain.search.hunt.watching import Watcher
 from splitbrain.traces.schedule import dump, load, read
 from tests.implementation import stores
 from tests.search.hunt import ballots
 from tests.support.clock import Clock
 from tests.support.output_schema import VALIDATOR
+from tests.support.small_raft import SmallRaft, new_scheduler
 
 
 @pytest.fixture
@@ -206,3 +211,22 @@ def test_views_are_compared_with_their_annotations(fields, wrong):
     node = Id("n", 1)
     mistakes = view_mistakes(LogView(**{"id": node, **fields}), node, [node])
     assert sorted(field for field, _ in mistakes) == wrong
+
+
+def test_the_self_test_repeats_no_walk_after_its_time_is_spent(monkeypatch):
+    monkeypatch.setattr(self_test, "monotonic", count(0, self_test.MAX_SECONDS).__next__)
+    repetitions = []
+    monkeypatch.setattr(self_test, "_repeat", lambda *arguments: repetitions.append(arguments))
+    check(ballots.Ballot.model(), search="hunt", walks=5, time_limit=3600)
+    assert len(repetitions) == 1
+
+
+def test_a_property_is_evaluated_during_a_partition():
+    scheduler = new_scheduler(SmallRaft.model(), partitions=1)
+    walk = scheduler.walk
+    assert Steering(scheduler).elect(0, [0, 1])
+    before = walk.state
+    assert scheduler.attempt_any(scheduler.table.faults("cut"), 0)
+    watcher = Watcher(walk.system, [log_matching])
+    watcher.affected(before, walk.state)
+    assert watcher.applies(log_matching, walk.state)

@@ -216,3 +216,33 @@ def test_rechecking_only_changes_agrees_with_checking_everything(row):
             expected |= dict.fromkeys(decided, step)
         found = hunter.replay(testbed, run, [prop.name for prop in properties])
         assert {name: each.original_length for name, each in found.items()} == expected
+
+
+def test_admin_events_exclude_routine_timers_and_the_operations_of_clients():
+    table = new_scheduler(Compacting.model()).table
+    assert [event.name for event in table.admin_events] == ["compact"]
+
+
+def test_candidates_can_be_chosen_from_views_without_fields(monkeypatch):
+    scheduler = new_scheduler(SmallRaft.model())
+    monkeypatch.setattr(scheduler.walk, "view", lambda node: node)
+    assert sorted(scheduler.likely_candidates()) == [0, 1, 2]
+
+
+def test_the_leader_is_sometimes_the_pivot_of_the_factions():
+    pivots = set()
+    for seed in range(20):
+        scheduler = new_scheduler(SmallRaft.model(), seed)
+        assert Steering(scheduler).elect(0, [0, 1])
+        pivots.add(Factions(scheduler)._pivot)
+    assert {0} < pivots
+
+
+@pytest.mark.parametrize("scenario", [Clients.read_at_new_leader, Clients.read_after_reboot])
+def test_a_read_waits_for_the_election_of_a_new_leader(scenario):
+    for seed in range(4):
+        scheduler = new_scheduler(SmallRaft.model(), seed)
+        clients = Clients(scheduler)
+        clients.complete_write()
+        scenario(clients)
+        assert scheduler.walk.count("read") == 1
