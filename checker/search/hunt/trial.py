@@ -189,6 +189,9 @@ class Trial:
         statistics.steps += walk.steps_taken
         statistics.longest_run = max(statistics.longest_run, len(walk.run) - 1)
         statistics.varied.update(self._testbed.settings)
+        if self._system.subject.clients:
+            # Programs read these keys even if the walks had no such operation.
+            statistics.tallies.update(dict.fromkeys(OPERATIONS.values(), 0))
         for local in walk.state.locals:
             for event in self._system.subject.client_events(local):
                 statistics.tallies[OPERATIONS[event.outcome]] += 1
