@@ -46,7 +46,7 @@ def test_each_fix_belongs_to_a_rule() -> None:
 @pytest.mark.slow
 def test_the_fix_of_the_example_cluster_works(command: Command, tmp_path: Path) -> None:
     page = (DOCS / "operators/check-my-cluster.md").read_text(encoding="utf-8")
-    ((number, name),) = re.findall(r"Edit line (\d+) of `(.*?)`", page)
+    ((number, name),) = re.findall(r"line (\d+) of `(.*?)`", page)
     ((old, new),) = re.findall(r"```diff\n-(.*)\n\+(.*)\n```", page)
     file = Path(shutil.copy(ROOT / name, tmp_path))
     text = file.read_text(encoding="utf-8")

@@ -75,7 +75,7 @@ class Steering:
                 self.fire([event], node)
 
     def reboot(self, node: int) -> None:
-        """Crash and restart a node, if the budgets allow it."""
+        """Crash a node, harm its disk and restart it. Each step is skipped if its budget is spent."""
         self._scheduler.reboot(node)
         self.background.finish(node)
 
