@@ -33,13 +33,13 @@ from splitbrain.cli.bug_search import models_of
 from splitbrain.cli.bugs import bug_facts, catalogues
 from splitbrain.cli.guides import installed_guides
 from splitbrain.cli.main import cli, run
-from splitbrain.cli.text_report import text
 from splitbrain.configuration.guesses import GUESSES
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC
 from splitbrain.configuration.schema import SettingSpec
 from splitbrain.failures.systems import GROUP, installed_systems
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.properties import views as families
+from splitbrain.spec.knobs import value_text
 from splitbrain.traces.render import render
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -78,7 +78,7 @@ def knobs(model: Model) -> str:
                 code(knob.setting or knob.name),
                 knob.role,
                 knob.type_name(),
-                code(text(getattr(protocol, knob.name))),
+                code(value_text(getattr(protocol, knob.name))),
                 knob.doc,
             )
             for knob in sorted(model.knobs(), key=lambda knob: order.index(knob.role))
@@ -148,7 +148,7 @@ def settings(name: str) -> str:
 def _defaults(spec: SettingSpec) -> str:
     defaults = {(): spec.default, **(spec.since or {})}
     return "; ".join(
-        code(text(value)) + (f" from {'.'.join(map(str, since))}" if since else "")
+        code(value_text(value)) + (f" from {'.'.join(map(str, since))}" if since else "")
         for since, value in defaults.items()
         if isinstance(value, int | str)
     )

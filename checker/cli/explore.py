@@ -18,7 +18,6 @@ from splitbrain.cli.options import GROUPS, choose, model_options, single_plan
 from splitbrain.cli.search_options import SHARE
 from splitbrain.cli.selection import Selection
 from splitbrain.cli.stored_run import stored_run
-from splitbrain.cli.text_report import text
 from splitbrain.errors import UsageError
 from splitbrain.explore.runs import Path, Runs
 from splitbrain.host.memory import obtainable, resident
@@ -26,6 +25,7 @@ from splitbrain.runs.recording import replayed, upgraded
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Limits
+from splitbrain.spec.knobs import value_text
 from splitbrain.traces.schedule import Schedule, read
 
 LOOPBACK = "127.0.0.1"
@@ -132,7 +132,7 @@ def _scope(selected: Selection) -> str:
     """The parameters that were set, and the fault model."""
     protocol = selected.plan.protocol
     changed = [
-        f"{knob.name} = {text(getattr(protocol, knob.name))}"
+        f"{knob.name} = {value_text(getattr(protocol, knob.name))}"
         for knob in selected.plan.model.knobs()
         if not knob.bounds and getattr(protocol, knob.name) != knob.default
     ]

@@ -18,10 +18,10 @@ from splitbrain.cli.bugs import bug_facts
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.json_report import plain_value
 from splitbrain.cli.output import json_option, print_json
-from splitbrain.cli.text_report import text
 from splitbrain.loading.events import describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
+from splitbrain.spec.knobs import value_text
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.subject import subject_of
@@ -177,12 +177,12 @@ def _knobs(console: Console, model: Model, protocol: Protocol) -> None:
         console.print(f"\n[bold]{heading}[/]  (--set NAME=VALUE; the default is in bold)")
         table = _Definitions()
         for knob in knobs:
-            default = text(getattr(protocol, knob.name))
+            default = value_text(getattr(protocol, knob.name))
             values = f"{knob.type_name()} = [bold]{escape(default)}[/]"
             if choices := knob.choices():
                 values = " | ".join(f"[bold]{c}[/]" if c == default else c for c in choices)
             if knob.name in options:
-                tried = (text(value) or '""' for value in dict.fromkeys(options[knob.name]))
+                tried = (value_text(value) or '""' for value in dict.fromkeys(options[knob.name]))
                 values += f"  (a hunt tries {escape(', '.join(tried))})"
             table.add_row(f"  [cyan]{knob.setting or knob.name}[/]", values)
             table.add_row("", f"[dim]{escape(knob.doc)}[/]")

@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from attrs import evolve
 from rich.console import Console
@@ -14,12 +14,13 @@ from splitbrain.checks.check import Report, Result
 from splitbrain.checks.kinds import Figures
 from splitbrain.checks.summary import bounding_knobs, conclusion, remarks, size_text
 from splitbrain.cli.answers import hosts, print_answer
-from splitbrain.cli.json_report import plain_value, settings_of
+from splitbrain.cli.json_report import settings_of
 from splitbrain.cli.output import counted
 from splitbrain.cli.selection import Selection
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
+from splitbrain.spec.knobs import value_text
 from splitbrain.spec.panics import is_panic_name
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
@@ -78,7 +79,9 @@ def print_report(
     for remark in remarks(report):
         # A path must stay on one line, so that it can be copied from a log.
         console.print(escape(remark), soft_wrap=not console.is_terminal and os.sep in remark)
-    values = {knob.name: text(getattr(plan.protocol, knob.name)) for knob in bounding_knobs(plan)}
+    values = {
+        knob.name: value_text(getattr(plan.protocol, knob.name)) for knob in bounding_knobs(plan)
+    }
     bounds = ", ".join(f"{name}={value}" for name, value in values.items() if value)
     if bounds and report.verdict is not Verdict.VIOLATED:
         console.print(f"bounds that --set can change: {escape(bounds)}")
@@ -251,7 +254,7 @@ def _steps(result: Result) -> str:
 def _print_settings(console: Console, selected: Selection) -> None:
     """Print the non-default settings with their origins, and the settings that have no effect."""
     rows = [
-        (name, text(setting["value"]), setting["from"])
+        (name, value_text(setting["value"]), setting["from"])
         for name, setting in settings_of(selected).items()
         if setting["from"] != "default"
     ]
@@ -270,12 +273,6 @@ def _print_settings(console: Console, selected: Selection) -> None:
         for warning in configuration.warnings:
             console.print(f"[yellow]warning:[/] {escape(warning)}", soft_wrap=True)
     console.print()
-
-
-def text(value: Any) -> str:
-    """A parameter's value as --set takes it."""
-    written = str(plain_value(value))
-    return written.lower() if value is None or isinstance(value, bool) else written
 
 
 def _took(report: Report) -> str:

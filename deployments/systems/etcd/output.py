@@ -141,12 +141,11 @@ def _voters(source: Source, rows: Sequence[_Row], versions: Sequence[str]) -> No
 
 def _alarms(source: Source) -> Iterator[Outage]:
     for alarm, match in {m[0]: m for m in [*_ALARM.finditer(source.text)][::-1]}.items():
-        problem, fix = "the alarm CORRUPT is active", "Back up and replace the corrupt member, and"
+        problem = "the alarm CORRUPT is active"
+        fix = "Back up and replace the corrupt member, and"
         if alarm.endswith(("NOSPACE", "1")):
-            problem, fix = (
-                "the alarm NOSPACE is active",
-                "Compact, which discards old revisions, defragment, and",
-            )
+            problem = "the alarm NOSPACE is active"
+            fix = "Compact, which discards old revisions, defragment, and"
         place = source.place_at(match.start())
         yield Outage(place, Cause.BLOCKED, problem, f"{fix} run `etcdctl alarm disarm`.")
 
