@@ -1,6 +1,8 @@
-"""The installation is one package, which leaves other top-level names to its users."""
+"""The distribution is complete, and installs only one top-level package."""
 
 import os
+import re
+import shutil
 import subprocess
 import sys
 from configparser import ConfigParser
@@ -10,11 +12,10 @@ import pytest
 
 from tests.support.places import ROOT
 
-pytestmark = pytest.mark.smoke
-
 RUN = "import sys; from splitbrain.cli.main import run; sys.exit(run(sys.argv[1:]))"
 
 
+@pytest.mark.smoke
 def test_every_package_is_listed_for_installation():
     setup = ConfigParser()
     setup.read(ROOT / "setup.cfg")
@@ -31,6 +32,7 @@ def test_every_package_is_listed_for_installation():
     assert set(setup["options"]["packages"].split()) == found
 
 
+@pytest.mark.smoke
 def test_folders_of_the_user_may_have_any_name(tmp_path: Path) -> None:
     for name in ("checker", "models", "properties", "traces", "tests"):
         (tmp_path / name).mkdir()
@@ -41,3 +43,47 @@ def test_folders_of_the_user_may_have_any_name(tmp_path: Path) -> None:
         command = [sys.executable, "-c", RUN, "check", model, "--max-states", "50"]
         done = subprocess.run(command, capture_output=True, text=True, env=env, cwd=tmp_path)
         assert done.returncode == 20, done.stderr
+
+
+@pytest.fixture
+def tracked_files():
+    """The paths that Git tracks, relative to the root."""
+    if not (ROOT / ".git").exists() or not shutil.which("git"):
+        pytest.skip("needs Git and a clone")
+    listing = subprocess.run(["git", "ls-files", "-z"], cwd=ROOT, capture_output=True, text=True)
+    if listing.returncode != 0:
+        pytest.skip(f"Git cannot read the clone: {listing.stderr}")
+    return {name for name in listing.stdout.split("\0") if (ROOT / name).is_file()}
+
+
+@pytest.mark.extended
+def test_the_sdist_has_every_tracked_file_and_no_build_results(tracked_files, tmp_path):
+    build_results = {
+        "docs/traces/run.html",
+        "examples/implementations/etcd_raft/driver",
+        "examples/implementations/starters/go_threads/overlay/overlay.json",
+        "examples/implementations/starters/rust/Cargo.lock",
+        "examples/implementations/starters/rust/target/debug/driver.d",
+        "tests/__pycache__/conftest.pyc",
+    }
+    # Empty files suffice, because only their names decide.
+    for name in tracked_files | build_results:
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    for name in ("MANIFEST.in", "pyproject.toml", "setup.cfg"):
+        shutil.copyfile(ROOT / name, tmp_path / name)
+
+    command = [sys.executable, "-c", "import setuptools; setuptools.setup()", "egg_info"]
+    subprocess.run(command, cwd=tmp_path, check=True)
+
+    sources = (tmp_path / "splitbrain.egg-info/SOURCES.txt").read_text("utf-8").splitlines()
+    assert {name for name in sources if ".egg-info/" not in name} == tracked_files
+
+
+def test_the_index_of_the_examples_lists_each_one(tracked_files):
+    index = (ROOT / "examples/README.md").read_text("utf-8")
+    linked = [Path("examples", link) for link in re.findall(r"\]\(([^)#]+)", index)]
+    assert [path for path in linked if not (ROOT / path).exists()] == []
+    for name in tracked_files:
+        if name.startswith("examples/") and not name.endswith(("README.md", ".gitignore")):
+            assert any(Path(name).is_relative_to(path) for path in linked), name
