@@ -29,7 +29,21 @@ _NO_ARGUMENTS: tuple[type[click.UsageError], ...] = getattr(
     "--debug", is_flag=True, help="Show the traceback of an error. Accepted in any position."
 )
 def cli(debug: bool) -> None:
-    """A bounded model checker for leader election and consensus."""
+    """A model checker for leader election and consensus.
+
+    It checks a cluster's configuration, a model of an algorithm, Python code that takes a lock, or
+    a library that an adapter connects.
+
+    \b
+    Where to start:
+      a cluster     splitbrain audit .
+      an algorithm  splitbrain new my_election
+      a lock        splitbrain new my_lock --adapter lock
+      a library     splitbrain new my_library --adapter python
+
+    `new` writes a working example, and prints the command that checks it. There are also adapters
+    for Go, Rust and Java.
+    """
 
 
 # The summaries are repeated here, so that `--help` imports no command.

@@ -87,12 +87,12 @@ def model_options(function: F) -> F:
         click.option(
             "--cuts",
             metavar="SHAPES",
-            help=f"Shapes of partitions: {', '.join(CUTS)}. Implies one.",
+            help=f"Shapes of partitions: {', '.join(CUTS)}. Implies --partitions 1.",
         ),
         click.option(
             "--heal",
             metavar="WHEN",
-            help="When a partition may heal: any, at-rest or never. Implies one.",
+            help="When a partition may heal: any, at-rest or never. Implies --partitions 1.",
         ),
         click.option(
             "--gate",
