@@ -173,9 +173,11 @@ def check_model(
         walks = ENDLESS if search == "hunt" else WALKS
     limits = Limits(max_states, depth, time_limit, max_memory, walks)
     until: Until = "decided" if go_on else "violated"
-    request = SearchRequest(
-        search, engine, symmetry, seed, workers, limits, until, reduce=named_reductions(reduce)
-    )
+    request = SearchRequest(search, engine, symmetry, seed, workers, limits, until)
+    if reduce == "auto":
+        request = attrs.evolve(request, reduce_when_large=named_reductions(True))
+    else:
+        request = attrs.evolve(request, reduce=named_reductions(reduce))
     _validate(request)
     refuse(options_of(request) | {name for name, is_given in named.items() if is_given})
     cls = type(model)

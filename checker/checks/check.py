@@ -1,14 +1,15 @@
 """Runs the searches of a check, and gives a verdict for each property."""
 
-from collections.abc import Mapping
+from collections.abc import Set
 from time import monotonic
 
 import attrs
 
+from splitbrain.checks.auto_reduction import SizeTest, with_reductions
 from splitbrain.checks.confirmation.confirm import confirm, confirm_subject
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import PlannedSearch, kind_of, plan_searches
+from splitbrain.checks.planner import PlannedSearch, Schedule, kind_of, plan_searches
 from splitbrain.checks.refining import with_refinements
 from splitbrain.checks.report import (
     EXIT,
@@ -34,7 +35,6 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.epochs import spread_of
-from splitbrain.spec.properties import Property
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
@@ -51,34 +51,93 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     begun = monotonic() if begun is None else begun
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
-    waiting = schedule.searches
-    dropped = schedule.dropped
-    reports = list[Report]()
-    while waiting and not (reports and _ends_check(reports[-1])):
-        try:
-            reports.append(_check(plan, waiting[0], progress, begun))
-        except NotApplicableError as error:
-            dropped[error.reduction] = str(error)
-        except UnsoundError as error:
-            is_required = plan.request.symmetry or plan.request.checkpoints or plan.request.sharding
-            if is_required or SYMMETRY not in waiting[0].reductions:
-                raise
-            dropped[SYMMETRY] = str(error)
-        else:
-            del waiting[0]
-            continue
-        rest = tuple(prop for search in waiting for prop in search.properties)
-        waiting = _replanned(plan, rest, dropped)
-    return merged(plan, reports, dropped, schedule.undecidable)
+    return _Searches(plan, schedule, progress, begun).run()
 
 
-def _replanned(
-    plan: Plan, rest: tuple[Property, ...], unusable: Mapping[str, str]
-) -> list[PlannedSearch]:
-    """The searches for the remaining properties, without the reductions that proved unusable."""
-    searches = plan_searches(plan, unusable=unusable).searches
-    parts = (s._replace(properties=tuple(p for p in s.properties if p in rest)) for s in searches)
-    return [search for search in parts if search.properties]
+class _Searches:
+    """Runs the searches of a check, and plans the rest again if one must change its reductions."""
+
+    def __init__(
+        self, plan: Plan, schedule: Schedule, progress: Progress | None, begun: float
+    ) -> None:
+        self._plan = plan
+        self._progress = progress
+        self._begun = begun
+        self._waiting = schedule.searches
+        self._dropped = schedule.dropped
+        self._undecidable = schedule.undecidable
+        self._reports: list[Report] = []
+        #: The plain search that proved large, if any.
+        self._outgrown: Report | None = None
+        #: The reductions that the check has added since then.
+        self._automatic = frozenset[str]()
+
+    def run(self) -> Report:
+        while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
+            search = self._waiting[0]
+            try:
+                report = self._run_search(search)
+            except Exception as error:
+                blamed = self._blamed_reductions(search, error)
+                if not blamed:
+                    raise
+                self._dropped.update(dict.fromkeys(sorted(blamed), str(error)))
+                self._replan()
+                continue
+            if report.exploration.stopped == StopReason("large"):
+                self._begin_reducing(search, report)
+            else:
+                self._reports.append(report)
+                del self._waiting[0]
+        report = merged(self._plan, self._reports, self._dropped, self._undecidable)
+        return report.after_plain_search(self._outgrown) if self._outgrown else report
+
+    def _run_search(self, search: PlannedSearch) -> Report:
+        plan = search.narrow(self._plan)
+        task = _task(plan, self._system_for(plan, search), search, self._progress, self._begun)
+        if plan.request.reduce_when_large and plan.properties:
+            size_test = SizeTest(self._plan, search, self._dropped)
+            task.system.model_cache.keeps_calls = size_test.expects_reuse
+            task = task._replace(is_large=size_test.is_large)
+        return _check(plan, search, task)
+
+    def _system_for(self, plan: Plan, search: PlannedSearch) -> System:
+        """A new system, or that of the plain search with its memoised calls."""
+        earlier = self._outgrown
+        # The other reductions derive their assumptions from all calls so far. With those of the plain
+        # search, their counts would depend on the table cache.
+        may_reuse = search.reductions <= {SYMMETRY} and not self._dropped
+        if earlier and may_reuse and earlier.plan.properties == plan.properties:
+            return earlier.system
+        return plan.system()
+
+    def _blamed_reductions(self, search: PlannedSearch, error: Exception) -> Set[str]:
+        """The reductions without which a failed search is repeated. If none, the check fails."""
+        if isinstance(error, NotApplicableError):
+            return {error.reduction}
+        request = self._plan.request
+        is_required = request.symmetry or request.checkpoints or request.sharding
+        if isinstance(error, UnsoundError) and SYMMETRY in search.reductions and not is_required:
+            return {SYMMETRY}
+        # Reductions call the model with arguments that no run has. A real error recurs without them.
+        return search.reductions & self._automatic
+
+    def _begin_reducing(self, search: PlannedSearch, report: Report) -> None:
+        self._outgrown = report
+        self._automatic = self._plan.request.reduce_when_large - search.reductions
+        self._plan = with_reductions(self._plan)
+        if report.verdict is Verdict.VIOLATED:
+            # A reduced search might find only longer counterexamples, or none within the limits.
+            self._reports.append(report.only_violations())
+        self._replan()
+
+    def _replan(self) -> None:
+        """Plan the searches for the properties that have no result yet."""
+        done = {result.property for report in self._reports for result in report.results}
+        self._waiting = []
+        for search in plan_searches(self._plan, unusable=self._dropped).searches:
+            if rest := tuple(prop for prop in search.properties if prop not in done):
+                self._waiting.append(search._replace(properties=rest))
 
 
 def _ends_check(report: Report) -> bool:
@@ -87,8 +146,9 @@ def _ends_check(report: Report) -> bool:
     return violated or report.exploration.halted or report.exploration.failure is not None
 
 
-def _task(plan: Plan, search: PlannedSearch, progress: Progress | None, begun: float) -> Task:
-    system = plan.system()
+def _task(
+    plan: Plan, system: System, search: PlannedSearch, progress: Progress | None, begun: float
+) -> Task:
     request = plan.request
     spread = spread_of(plan.protocol) if EPOCH_SHIFT in search.reductions else None
     if spread:
@@ -110,10 +170,8 @@ def _task(plan: Plan, search: PlannedSearch, progress: Progress | None, begun: f
     )
 
 
-def _check(plan: Plan, search: PlannedSearch, progress: Progress | None, begun: float) -> Report:
-    """Run and confirm one search of a plan."""
-    plan = search.narrow(plan)
-    task = _task(plan, search, progress, begun)
+def _check(plan: Plan, search: PlannedSearch, task: Task) -> Report:
+    """Run and confirm one search. plan: narrowed to that search."""
     system = task.system
     kind = kind_of(plan)
     with task.watchdog:

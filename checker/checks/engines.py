@@ -14,10 +14,11 @@ import attrs
 from splitbrain.checks import fallback
 from splitbrain.checks.task import Task, with_file
 from splitbrain.errors import KernelError
-from splitbrain.search.api import Counts, Exploration
+from splitbrain.search.api import Counts, Enough, Exploration
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.portfolio import Companion
 from splitbrain.search.request import Engine
+from splitbrain.semantics.stop_reason import StopReason
 
 if TYPE_CHECKING:
     from splitbrain.search.reference import ReferenceSearch
@@ -110,6 +111,21 @@ def _companion(task: Task, monitor: Monitor) -> Companion | None:
     return Companion(task.scout, monitor, task.request.until) if task.scout else None
 
 
+def _after_level(task: Task, companion: Companion | None) -> Enough:
+    """The test of whether one breadth-first search ends after a level."""
+    totals = []
+
+    def find_end(distinct: int) -> StopReason | None:
+        totals.append(distinct)
+        if companion and (stopped := companion.find_end(distinct)):
+            return stopped
+        if companion and companion.needs_more_levels():
+            return None
+        return StopReason("large") if task.is_large and task.is_large(totals) else None
+
+    return find_end
+
+
 def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
     # Imported late: a search that starts on the table engine needs neither.
     from splitbrain.search.exhaustive import Explorer
@@ -117,9 +133,7 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
 
     monitor = task.monitor()
     companion = _companion(task, monitor)
-    exhaustive = partial(
-        Explorer, enough=companion.find_end if companion else None, goes_on=goes_on
-    )
+    exhaustive = partial(Explorer, enough=_after_level(task, companion), goes_on=goes_on)
     explorer = (Walker if task.request.takes_walks else exhaustive)(
         task.system,
         monitor,
@@ -185,7 +199,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         symmetry=task.symmetry,
         progress=task.progress_of(monitor),
         watchdog=task.watchdog,
-        enough=companion.find_end if companion else None,
+        enough=_after_level(task, companion),
         file=file,
     )
     if task.unsaved is not None:

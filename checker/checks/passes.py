@@ -88,7 +88,7 @@ def _concluded(
     # A hunt finds runs of the unreduced model.
     routes |= {name: partial(exploration.runs.__getitem__, name) for name in exploration.walked}
     # After a limit, another pass would get no further.
-    is_limited = exploration.stopped and exploration.stopped.kind == "states"
+    is_limited = exploration.stopped and exploration.stopped.kind in ("states", "large")
     last = exploration.halted or is_limited or exploration.walked
     refuted = exploration.halted or any([dead and dead.refine(), explorer and explorer.refine()])
     if refuted and not last:

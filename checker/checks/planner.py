@@ -157,7 +157,7 @@ def is_allowed(plan: Plan, options: Collection[str] = ()) -> bool:
 def further_reductions(plan: Plan, options: Collection[str] = ()) -> list[str]:
     """The reductions that adding --reduce would apply; none if it would be refused."""
     reduced = plan.searched(reduce=frozenset(REDUCTIONS))
-    if plan.request.reduce or not is_allowed(reduced, options):
+    if plan.request.reduce or plan.request.reduce_when_large or not is_allowed(reduced, options):
         return []
     now, then = (plan_searches(each, options).applied for each in (plan, reduced))
     return [name for name in REDUCTIONS if name in then - now]
@@ -180,6 +180,7 @@ def options_of(request: SearchRequest) -> set[str]:
     given = {
         "--symmetry": request.symmetry,
         "--reduce": request.reduce,
+        "--auto-reduce": request.reduce_when_large,
         "--depth": limits.depth is not None,
         "--max-states": limits.states is not None,
         c.CHECKPOINT: request.checkpoints,

@@ -88,6 +88,13 @@ class Seconds:
     searching: float = 0.0
     checking: float = 0.0
 
+    def __add__(self, other: "Seconds") -> "Seconds":
+        return Seconds(
+            self.compiling + other.compiling,
+            self.searching + other.searching,
+            self.checking + other.checking,
+        )
+
     @property
     def total(self) -> float:
         return self.compiling + self.searching + self.checking
@@ -115,6 +122,26 @@ class Report:
     #: Remarks on the confirmation of the check, and on behaviour that it left unexplored.
     notes: tuple[str, ...] = ()
     kind: SearchKind = attrs.field(factory=BreadthFirst)
+    #: If reductions were added automatically, the states of the plain search before that.
+    reduced_after: int | None = None
+
+    def only_violations(self) -> "Report":
+        """This report of one search, as if it had checked only the violated properties."""
+        results = tuple(result for result in self.results if result.verdict is Verdict.VIOLATED)
+        names = tuple(result.property.name for result in results)
+        return attrs.evolve(
+            self,
+            exploration=attrs.evolve(self.exploration, stopped=StopReason("decided")),
+            results=results,
+            searches=(attrs.evolve(self.searches[0], properties=names),),
+            # `after_plain_search` adds them.
+            seconds=Seconds(),
+        )
+
+    def after_plain_search(self, plain: "Report") -> "Report":
+        """This report, with the size and the duration of the plain search that preceded it."""
+        states = plain.exploration.counts.distinct
+        return attrs.evolve(self, seconds=self.seconds + plain.seconds, reduced_after=states)
 
     @property
     def reductions(self) -> list[str]:
@@ -264,7 +291,7 @@ def merged(
         system=resting.system,
         exploration=exploration,
         results=(*ordered, *results.values()),
-        seconds=Seconds(*map(sum, zip(*(attrs.astuple(r.seconds) for r in reports), strict=True))),
+        seconds=sum((report.seconds for report in reports), Seconds()),
         symmetry_checked=min(report.symmetry_checked for report in reports),
         limits=() if stopped else tuple(dict.fromkeys(name for r in reports for name in r.limits)),
         searches=tuple(search for report in reports for search in report.searches),

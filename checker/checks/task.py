@@ -1,6 +1,6 @@
 """A search before an engine is chosen, and the file that caches its tables."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 import attrs
@@ -26,6 +26,7 @@ class Task(NamedTuple):
 
     coverage: the actions to report even if never taken. unsaved: collects callbacks that cache the
     tables after confirmation; None disables the cache. scout: hunts beside a breadth-first search.
+    is_large: given the number of states after each level, whether reductions should take over.
     """
 
     system: System
@@ -38,6 +39,7 @@ class Task(NamedTuple):
     coverage: tuple[str, ...] = ()
     unsaved: list[Callable[[], None]] | None = None
     scout: Scout | None = None
+    is_large: Callable[[Sequence[int]], bool] | None = None
 
     @property
     def code(self) -> str:

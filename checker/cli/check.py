@@ -34,13 +34,13 @@ from splitbrain.cli.options import (
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.cli.pictures import Pictures, write_pictures
 from splitbrain.cli.progress import Ticker
-from splitbrain.cli.search_options import Seconds, search_options, take_request
+from splitbrain.cli.search_options import Seconds, leaves_search_open, search_options, take_request
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find_with_settings
 from splitbrain.search.checkpoint import EVERY
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.request import SearchRequest
+from splitbrain.search.request import REDUCTIONS, SearchRequest
 
 if TYPE_CHECKING:
     from splitbrain.table.native.cache import Compilation
@@ -199,6 +199,9 @@ def check_command(
         single_plan(selected)
     plan = with_storage(plan, *storage)
     plan = plan.searched(loaded_at=loaded_at)
+    # Programs that read JSON or choose a search rely on the counts of the plain one.
+    if leaves_search_open() and not (as_json or with_traces or start or storage.options):
+        plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
     with (
         redirect_stdout(sys.stderr),
         Ticker(hint=partial(_reduce_hint, plan, named)) as ticker,
@@ -338,7 +341,7 @@ def _print_advice(plan: Plan, named: set[str], report: Report, pictures: Picture
 
 def _reduce_hint(plan: Plan, named: set[str]) -> str:
     """The advice to add --reduce, if that would apply a reduction that this search lacks."""
-    names = further_reductions(plan, named)
+    names = [] if "--no-reduce" in named else further_reductions(plan, named)
     return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
 
 

@@ -32,6 +32,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "symmetry_checked": round(report.symmetry_checked, 4) if plan.request.symmetry else None,
         "reductions": report.reductions,
         "reductions_dropped": dict(report.dropped),
+        "reduced_after": report.reduced_after,
         "searches": [attrs.asdict(search) for search in report.searches],
         "workers": report.workers,
         "verdict": str(report.verdict),

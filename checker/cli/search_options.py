@@ -60,6 +60,7 @@ SEARCH_GROUPS = {
         "workers",
         "symmetry",
         "reduce",
+        "reduce_when_large",
         "seed",
         "walks",
         "cache",
@@ -101,9 +102,17 @@ _OPTIONS = [
         help="Enable symmetry reduction, or exclude it from --reduce.",
     ),
     click.option(
-        "--reduce",
+        "--reduce/--no-reduce",
+        default=None,
+        help="Apply every sound reduction from the start, or never: symmetry, dead messages and"
+        " deferred replies.",
+    ),
+    click.option(
+        "--auto-reduce",
+        "reduce_when_large",
         is_flag=True,
-        help="Apply every sound reduction: symmetry, dead messages and deferred replies.",
+        help="Apply the reductions once the search proves large. This is the default for the text"
+        " report, unless another option chooses the search.",
     ),
     click.option(
         "--cache/--no-cache",
@@ -172,13 +181,25 @@ def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
     named = {f"--{name}" for name in ("seed", "walks") if name in given | limits}
     named |= {"--workers"} if given.get("workers", 1) != 1 else set()
     excluded = {SYMMETRY} if given.get("symmetry") is False else set()
-    given["reduce"] = frozenset(REDUCTIONS if given.get("reduce") else ()) - excluded
+    if given.get("reduce") is False:
+        named.add("--no-reduce")
+    for name in ("reduce", "reduce_when_large"):
+        given[name] = frozenset(REDUCTIONS if given.get(name) else ()) - excluded
     limits.setdefault("walks", ENDLESS if given["search"] == "hunt" else WALKS)
     given.setdefault("workers", cores())
     limits.setdefault("memory", resident() + int(obtainable() * SHARE))
     request = SearchRequest(**given, limits=Limits(**limits))
     refuse(named | options_of(request))
     return request, named
+
+
+def leaves_search_open() -> bool:
+    """Whether the current command has no option that chooses the search, or that counts states."""
+    context = click.get_current_context()
+    return all(
+        context.get_parameter_source(name) is click.core.ParameterSource.DEFAULT
+        for name in ("search", "engine", "symmetry", "reduce", "depth", "states")
+    )
 
 
 def _take(record: type[Any], options: dict[str, Any]) -> dict[str, Any]:

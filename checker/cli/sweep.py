@@ -80,11 +80,13 @@ def sweep(over: tuple[str, ...], out: tuple[str, ...], as_json: bool, **options:
         if Path(file).suffix.lower() not in _WRITERS:
             raise UsageError(f"{file}: the extension must be one of {', '.join(_WRITERS)}")
         writable_place(file)
-    request, _ = take_request(options)
+    request, named = take_request(options)
     if request.limits.seconds is None:
         request = evolve(request, limits=evolve(request.limits, seconds=SECONDS))
     with redirect_stdout(sys.stderr):
-        grid, code = _run(_axes(over, options), options, request)
+        grid, code = _run(
+            _axes(over, options), options, request, may_reduce="--no-reduce" not in named
+        )
     if as_json:
         click.echo(_WRITERS[".json"](code, grid), nl=False)
     else:
@@ -144,7 +146,10 @@ def _plan(
 
 
 def _run(
-    axes: Mapping[str, Sequence[str]], options: Mapping[str, Any], request: SearchRequest
+    axes: Mapping[str, Sequence[str]],
+    options: Mapping[str, Any],
+    request: SearchRequest,
+    may_reduce: bool,
 ) -> tuple[Grid, int]:
     combinations = [dict(zip(axes, values, strict=True)) for values in product(*axes.values())]
     plans = [_plan(values, options) for values in combinations]
@@ -157,7 +162,7 @@ def _run(
             for values, plan in zip(combinations, plans, strict=True):
                 status.show(f"{len(points)} of {counted(len(plans), 'point')} checked")
                 if isinstance(plan, Plan):
-                    points.append(_point(values, evolve(plan, request=request), status))
+                    points.append(_point(values, evolve(plan, request=request), status, may_reduce))
                 else:
                     points.append(Point(values, "invalid", reason=str(plan)))
     except KeyboardInterrupt:
@@ -167,11 +172,11 @@ def _run(
     return Grid(options["model"], axes, points), EXIT[Verdict.UNDETERMINED] if undecided else 0
 
 
-def _checked(plan: Plan, progress: Progress) -> tuple[Plan, Report]:
+def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Report]:
     """Check a point. One that proves large begins again with --reduce, unless --max-states is given."""
     request = plan.request
     reduced = plan.searched(reduce=named_reductions(True))
-    if request.limits.states or not further_reductions(plan):
+    if not may_reduce or request.limits.states or not further_reductions(plan):
         return plan, check(plan, progress)
     begun = monotonic()
     report = check(plan.searched(limits=evolve(request.limits, states=LARGE)), progress, begun)
@@ -183,8 +188,8 @@ def _checked(plan: Plan, progress: Progress) -> tuple[Plan, Report]:
     return reduced, check(reduced, progress, begun)
 
 
-def _point(values: Mapping[str, str], plan: Plan, status: Status) -> Point:
-    plan, report = _checked(plan, lambda counts: status.refresh())
+def _point(values: Mapping[str, str], plan: Plan, status: Status, may_reduce: bool) -> Point:
+    plan, report = _checked(plan, lambda counts: status.refresh(), may_reduce)
     exploration = report.exploration
     if exploration.interrupted:
         raise KeyboardInterrupt

@@ -287,6 +287,11 @@ def _took(report: Report) -> str:
 
 
 def _print_reductions(console: Console, report: Report) -> None:
+    if report.reduced_after:
+        console.print(
+            f"changed to reductions after {counted(report.reduced_after, 'state')}"
+            " (--no-reduce prevents this)"
+        )
     several = report.searches[1:] or {*report.reductions} - {SYMMETRY}
     if report.plan.request.reduce or several:
         for search in report.searches:

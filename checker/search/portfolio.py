@@ -142,6 +142,10 @@ class Companion:
             self._enough = GROWTH_AFTER_FINDING * distinct
         return None
 
+    def needs_more_levels(self) -> bool:
+        """Whether a finding will soon end the search, or the hunt of a large cluster is unfinished."""
+        return bool(self._enough) or (self._scout.is_hopeless and self._totals[-1] < EARLY_STEPS)
+
     def _open(self, found: set[str]) -> set[str]:
         """The names of the properties that neither the search nor the hunt has decided."""
         return {p.name for p in self._monitor.properties} - self._monitor.decided.keys() - found

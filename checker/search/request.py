@@ -55,6 +55,8 @@ class SearchRequest:
     reduce: frozenset[str] = frozenset()
     #: Whether a shipped model's symmetry may rest on its catalogue: see `splitbrain.search.verified`.
     trusts_catalogue: bool = True
+    #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
+    reduce_when_large: frozenset[str] = frozenset()
 
     @property
     def has_levels(self) -> bool:

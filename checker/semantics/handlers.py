@@ -76,6 +76,8 @@ class ModelCache:
             self.value(Id(each.name, 0)): each for each in components(type(protocol))
         }
         self.calls: list[MemoisedCall] = []
+        #: Whether to memoise even the calls that a search tabulates, for a later search.
+        self.keeps_calls = False
         self.table = subject_of(protocol).handlers()
         unanswered = self._unanswered = unanswered_meetings(self.table) if one_way else {}
         self.table += tuple(unanswered)

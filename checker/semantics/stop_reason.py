@@ -8,7 +8,7 @@ import attrs
 #: others are undecided. decided: all are decided. failed: an error in the model. interrupted: a signal.
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
-#: run that liveness depends on.
+#: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
 Kind = Literal[
     "time",
     "memory",
@@ -24,6 +24,7 @@ Kind = Literal[
     "cluster",
     "sharded",
     "held",
+    "large",
 ]
 
 
@@ -71,6 +72,8 @@ class StopReason:
                 return "states beyond the model's bounds were not explored"
             case "held":
                 return "no fair cycle was found, but a limit or bound cuts a run short"
+            case "large":
+                return "the search is large enough for reductions"
             case "disk":
                 return "cannot write to disk"
             case "cluster":

@@ -64,7 +64,10 @@ class Job:
         protocol = model.build(dict(self.parameters))
         environment = change_environment(protocol.world(), dict(self.environment))
         request = attrs.evolve(
-            request, symmetry=self.symmetry, reduce=named_reductions(self.reduce)
+            request,
+            symmetry=self.symmetry,
+            reduce=named_reductions(self.reduce),
+            reduce_when_large=frozenset(),
         )
         if self.walks:
             limits = attrs.evolve(request.limits, walks=self.walks, states=None)

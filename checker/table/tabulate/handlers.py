@@ -47,7 +47,7 @@ class HandlerTables:
     def __init__(
         self, system: System, interners: Interners, storage: Storage, *, keep_calls: bool
     ) -> None:
-        """keep_calls: whether every call is memoised, because a reduction is verified on them later."""
+        """keep_calls: whether every call is memoised, for a later search or to verify a reduction."""
         model_cache = self._model_cache = system.model_cache
         self._interners = interners
         self._storage = storage

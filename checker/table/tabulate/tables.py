@@ -76,7 +76,8 @@ class SystemTables:
         self.channels = ChannelTables(*everything)
         self._epochs = EpochTables(*everything, self.channels)
         self.handlers = HandlerTables(
-            *everything, keep_calls=bool(symmetry or system.dead_messages)
+            *everything,
+            keep_calls=bool(symmetry or system.dead_messages or system.model_cache.keeps_calls),
         )
         self.projections = Projections(system.ids, narrows_views)
         self.views = ViewTables(*everything, self.projections, view_fields)

@@ -1,0 +1,69 @@
+"""Decides when a plain search is large enough to begin again with reductions.
+
+The decision uses only the number of states after each level. That is the same for both engines and any
+number of workers, whereas the number of calls to the model also depends on the table cache.
+"""
+
+from collections.abc import Mapping, Sequence
+from math import factorial, inf, prod
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import PlannedSearch, plan_searches
+from splitbrain.search.portfolio import projected
+from splitbrain.search.request import SYMMETRY
+
+#: The renamings of four interchangeable nodes. With fewer, verification costs much of the gain.
+MANY_RENAMINGS = 24
+#: The states after which such a symmetry is used alone. Counterexamples remain shortest ones.
+STATES_BEFORE_SYMMETRY = 1 << 13
+#: The states after which it is used with the reductions of messages. Those need several passes and give
+#: longer counterexamples, so the plain search gets more time to find a shallow bug.
+STATES_BEFORE_PASSES = 1 << 18
+#: The states after which reductions are used if there are fewer renamings.
+STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
+#: The states after which reductions are used if symmetry is not among them.
+STATES_WITHOUT_SYMMETRY = 1 << 22
+#: A search continues plainly while it is projected to grow by less than this factor.
+MIN_GROWTH = 4
+
+
+def with_reductions(plan: Plan) -> Plan:
+    """The plan that applies its automatic reductions from the start."""
+    return plan.searched(reduce=plan.request.reduce_when_large, reduce_when_large=frozenset())
+
+
+class SizeTest:
+    """Tests the size of one plain search."""
+
+    def __init__(self, plan: Plan, search: PlannedSearch, unusable: Mapping[str, str]) -> None:
+        """unusable: the reductions that the check has given up."""
+        reduced = attrs.evolve(with_reductions(plan), properties=search.properties)
+        try:
+            searches = plan_searches(reduced, unusable=unusable).searches
+            renamings = prod(factorial(len(group)) for group in plan.protocol.symmetric())
+        except Exception:
+            # The planner refuses real code, and a plain check does not need a valid `symmetric()`.
+            searches = [search]
+            renamings = 1
+        further = [each.reductions - search.reductions for each in searches]
+        # The least reduced search determines the duration of the check.
+        self._min_states = max(_min_states(reductions, renamings) for reductions in further)
+        #: Whether the search should memoise all its calls, because another will soon repeat them.
+        self.expects_reuse = further == [{SYMMETRY}] and renamings >= MANY_RENAMINGS
+
+    def is_large(self, totals: Sequence[int]) -> bool:
+        """Whether to end the search. totals: its number of states after each level."""
+        states = totals[-1]
+        return states >= self._min_states and projected(totals) >= MIN_GROWTH * states
+
+
+def _min_states(reductions: frozenset[str], renamings: int) -> float:
+    if not reductions:
+        return inf
+    if SYMMETRY not in reductions:
+        return STATES_WITHOUT_SYMMETRY
+    if renamings < MANY_RENAMINGS:
+        return STATES_BEFORE_WEAK_SYMMETRY
+    return STATES_BEFORE_SYMMETRY if reductions == {SYMMETRY} else STATES_BEFORE_PASSES

@@ -1,0 +1,238 @@
+"""A check that changes to reductions once it proves large."""
+
+import json
+from itertools import islice
+
+import pytest
+from attrs import evolve, frozen
+
+from splitbrain import Id, Outcome, Protocol, check, invariant, timeout
+from splitbrain.catalogue import catalogue
+from splitbrain.checks import auto_reduction
+from splitbrain.checks.check import check as check_plan
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.errors import SplitbrainError
+from splitbrain.loading.registry import Model, installed
+from splitbrain.models.paxos.model import Paxos
+from splitbrain.search.request import SearchRequest
+from tests.oracle.test_reductions import ALL, small
+
+PAXOS = ("check", "paxos", "--set=ballots=1", "--property=agreement")
+
+
+@frozen
+class Dial:
+    id: Id
+    value: int = 0
+
+
+@invariant()
+def is_in_range(views):
+    """No dial passes its limit."""
+    return all(view.value <= 4 for view in views)
+
+
+@invariant()
+def is_untouched(views):
+    """The first step violates this."""
+    return not any(view.value for view in views)
+
+
+@invariant()
+def is_never_full(views):
+    """Only the last state violates this."""
+    return any(view.value < 4 for view in views)
+
+
+@frozen
+class Dials(Protocol):
+    """It has 5**nodes states, and one orbit for each multiset of values."""
+
+    properties = (is_in_range, is_untouched, is_never_full)
+
+    def promises(self):
+        return (is_in_range,)
+
+    def initial(self, id):
+        return Dial(id)
+
+    def symmetric(self):
+        return (self.processes(),)
+
+    @timeout(when=lambda s: s.value < 4)
+    def turn(self, s):
+        return Outcome(evolve(s, value=s.value + 1))
+
+
+@frozen
+class Asymmetric(Dials):
+    @timeout(when=lambda s: s.value < (2 if s.id.number == 1 else 4))
+    def turn(self, s):
+        return Outcome(evolve(s, value=s.value + 1))
+
+
+@frozen
+class WithUnknownNode(Dials):
+    def symmetric(self):
+        return ((*self.processes(), Id("n", 9)),)
+
+
+@frozen
+class WithFailingClaim(Dials):
+    def symmetric(self):
+        raise NotImplementedError
+
+
+@frozen
+class FailingLate(Dials):
+    @timeout(when=lambda s: s.value < 4)
+    def turn(self, s):
+        assert s.value < 3
+        return Outcome(evolve(s, value=s.value + 1))
+
+
+def reduce_after(monkeypatch, states):
+    for name in vars(auto_reduction):
+        if name.startswith("STATES_"):
+            monkeypatch.setattr(auto_reduction, name, states)
+    monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
+
+
+@pytest.fixture
+def early(monkeypatch):
+    reduce_after(monkeypatch, 8)
+
+
+def test_a_small_check_keeps_its_counts():
+    report = check(Paxos(), reduce="auto")
+    assert (report.distinct, report.reductions) == (17_593, [])
+
+
+@pytest.mark.parametrize(("growth", "states"), [(1, 70), (4, 5**4)])
+def test_a_nearly_complete_search_continues(monkeypatch, growth, states):
+    reduce_after(monkeypatch, 500)
+    monkeypatch.setattr(auto_reduction, "MIN_GROWTH", growth)
+    assert check(Dials(nodes=4), reduce="auto").distinct == states
+
+
+@pytest.mark.parametrize("options", [{"engine": "reference"}, {"engine": "table"}, {"workers": 2}])
+def test_the_change_does_not_depend_on_the_engine(monkeypatch, options):
+    reduce_after(monkeypatch, 250)
+    report = check(Dials(nodes=4), reduce="auto", **options)
+    assert (report.verdict, report.distinct, report.report.reduced_after) == ("holds", 70, 270)
+
+
+def test_the_symmetric_search_reuses_the_calls(early, monkeypatch):
+    systems = []
+    new_system = Plan.system
+    monkeypatch.setattr(Plan, "system", lambda plan: systems.append(plan) or new_system(plan))
+    assert check(Dials(nodes=4), reduce="auto").reductions == ["symmetry"]
+    assert len(systems) == 1
+
+
+@pytest.mark.parametrize("model", [Asymmetric, WithUnknownNode, WithFailingClaim])
+def test_a_wrong_claim_of_symmetry_gives_the_plain_result(early, model):
+    report = check(model(), reduce="auto")
+    assert (report.verdict, report.reductions) == ("holds", [])
+    assert report.distinct == check(model()).distinct
+
+
+def test_an_error_in_the_model_is_still_reported(early):
+    with pytest.raises((SplitbrainError, AssertionError), match="turn"):
+        check(FailingLate(), reduce="auto").assert_holds()
+
+
+def test_a_violation_before_the_change_is_kept(early):
+    report = check(Dials(), reduce="auto", all_properties=True, go_on=True)
+    assert list(report.verdicts.values()) == ["holds", "violated", "violated"]
+    plain, reduced = report.report.searches
+    assert (plain.properties, plain.reductions) == (("is_untouched",), ())
+    assert reduced.properties == ("is_in_range", "is_never_full")
+
+
+@pytest.mark.parametrize("limit", [{"max_states": 20}, {"depth": 5}])
+def test_a_limit_also_ends_the_reduced_search(early, limit):
+    report = check(Dials(), reduce="auto", **limit)
+    assert (report.verdict, report.reductions) == ("undetermined", ["symmetry"])
+
+
+def test_the_text_report_names_the_reductions(early, command):
+    assert command(*PAXOS) == 0
+    assert "changed to reductions after" in command.out
+    assert "reductions: symmetry, dead-messages, deferred-replies" in command.out
+
+
+@pytest.mark.parametrize(
+    "option",
+    [
+        "--no-reduce",
+        "--no-symmetry",
+        "--symmetry",
+        "--search=bfs",
+        "--engine=auto",
+        "--depth=99",
+        "--max-states=9999",
+        "--checkpoint=saved",
+    ],
+)
+def test_a_chosen_search_stays_as_it_is(early, command, option, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert command(*PAXOS, option) == 0
+    assert "dead-messages" not in command.out
+
+
+def test_programs_must_request_it(early, command):
+    assert check(Dials()).distinct == 5**3
+    assert command(*PAXOS, "--json") == 0
+    assert json.loads(command.out)["reductions"] == []
+    assert command(*PAXOS, "--json", "--auto-reduce", "--no-symmetry") == 0
+    result = json.loads(command.out)
+    assert result["reductions"] == ["dead-messages", "deferred-replies"]
+    assert result["reduced_after"] >= 8
+
+
+@pytest.mark.parametrize("option", ["--reduce", "--no-reduce", "--search=hunt", "--spill=saved"])
+def test_a_contradicting_option_is_refused(command, option):
+    assert command(*PAXOS, "--auto-reduce", option) == 2
+    assert "--auto-reduce cannot be combined with" in command.err
+
+
+def test_a_counterexample_after_the_change_replays(early, command, tmp_path):
+    trace = str(tmp_path / "bug.trace")
+    assert command("check", "paxos:PrefersOwnValue", "--quiescent-faults", "--out", trace) == 12
+    assert "changed to reductions after" in command.out
+    assert command("replay", trace) == 0
+
+
+def test_a_sweep_obeys_no_reduce(command, monkeypatch):
+    monkeypatch.setattr("splitbrain.cli.sweep.LARGE", 8)
+    assert command("sweep", "paxos", "--over=ballots=2", "--no-reduce", "--json") == 0
+    assert "17593" in command.out
+
+
+def verdicts_of(plan):
+    return {result.property.name: result.verdict for result in check_plan(plan).results}
+
+
+@pytest.mark.parametrize("models", [3, pytest.param(300, marks=pytest.mark.slow)])
+def test_random_models_keep_their_verdicts(early, models):
+    for case, _ in islice(small(0), models):
+        environment = change_environment(None, case.scope)
+        model = Model("random", type(case.model))
+        plan = Plan(model, case.model, environment, case.properties, SearchRequest(until="decided"))
+        assert verdicts_of(plan.searched(reduce_when_large=ALL)) == verdicts_of(plan), case.seed
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", installed(), ids=lambda model: model.name)
+def test_the_catalogue_keeps_its_verdicts(monkeypatch, model):
+    """Few rows are large, so the change is forced."""
+    reduce_after(monkeypatch, 400)
+    rows = catalogue.read(model)
+    cases = [(row, catalogue.plan_of_scope(model, row), row.verdict) for row in rows.scopes]
+    for row in rows.bugs:
+        cases.append((row, catalogue.plan_of_bug(model, row), "violated"))
+    for row, plan, expected in cases:
+        if not row.slow:
+            plan = plan.searched(symmetry=False, reduce=frozenset(), reduce_when_large=ALL)
+            assert check_plan(plan).verdict == expected, row.name
