@@ -119,9 +119,9 @@ def _after_level(task: Task, companion: Companion | None) -> Enough:
         totals.append(distinct)
         if companion and (stopped := companion.find_end(distinct)):
             return stopped
-        if companion and companion.needs_more_levels():
+        if not (task.is_large and task.is_large(totals)):
             return None
-        return StopReason("large") if task.is_large and task.is_large(totals) else None
+        return None if companion and companion.needs_more_levels() else StopReason("large")
 
     return find_end
 
@@ -192,6 +192,8 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
     monitor = task.monitor()
     workers = task.request.workers if task.request.has_levels else 1
     companion = _companion(task, monitor)
+    if companion:
+        companion.overlaps_search = workers > 1 and not task.request.sharding
     explorer = TableExplorer(
         task.system,
         monitor,
@@ -201,6 +203,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         watchdog=task.watchdog,
         enough=_after_level(task, companion),
         file=file,
+        side_work=companion.walk if companion else None,
     )
     if task.unsaved is not None:
         task.unsaved.append(explorer.save)

@@ -8,9 +8,10 @@ number of workers.
 """
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from itertools import pairwise
 from math import inf
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import attrs
 
@@ -20,7 +21,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Until
 from splitbrain.semantics.stop_reason import Kind, StopReason
 from splitbrain.semantics.system import System
-from splitbrain.semantics.watchdog import Watchdog
+from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
 from splitbrain.spec.properties import Property
 
 if TYPE_CHECKING:
@@ -87,8 +88,8 @@ class Scout:
         #: Each finding, after the number of steps that preceded its walk.
         self._findings: dict[str, tuple[int, Finding]] = {}
 
-    def findings(self, steps: int, suffice: Callable[[set[str]], bool]) -> "dict[str, Finding]":
-        """The findings of the walks that begin within `steps` steps, or fewer if those suffice."""
+    def walk(self, steps: int, suffice: Callable[[set[str]], bool]) -> bool:
+        """Take the next walk. Returns False instead if `steps` are spent or the findings suffice."""
         # Imported late: most searches end before it is needed.
         from splitbrain.search.hunt.findings import Investigation
         from splitbrain.search.hunt.hunter import Hunter
@@ -96,18 +97,31 @@ class Scout:
         hunter = self._hunter or Hunter(self._new_system, self._properties, 0, self._depth)
         self._hunter = hunter
         statistics = hunter.statistics
-        while True:
-            # A walk without a step has a cost too.
-            spent = statistics.steps + statistics.walks
-            if spent >= steps or suffice({*self._findings}) or self._watchdog.stop_reason():
-                break
-            names = {prop.name for prop in (*self._properties, NO_FAILURE)} - self._findings.keys()
-            for name, finding in hunter.walk(statistics.walks, names).items():
-                investigation = Investigation(hunter, name, finding)
-                investigation.confirm()
-                investigation.shorten(self._watchdog.is_aborted)
-                self._findings[name] = (spent, investigation.result)
+        # A walk without a step has a cost too.
+        spent = statistics.steps + statistics.walks
+        if spent >= steps or suffice({*self._findings}) or self._watchdog.stop_reason():
+            return False
+        names = {prop.name for prop in (*self._properties, NO_FAILURE)} - self._findings.keys()
+        for name, finding in hunter.walk(statistics.walks, names).items():
+            investigation = Investigation(hunter, name, finding)
+            investigation.confirm()
+            investigation.shorten(self._watchdog.is_aborted)
+            self._findings[name] = (spent, investigation.result)
+        return True
+
+    def findings(self, steps: int) -> "dict[str, Finding]":
+        """The findings of the walks so far that began within `steps` steps."""
         return {name: found for name, (spent, found) in self._findings.items() if spent < steps}
+
+
+class _Allowance(NamedTuple):
+    """The walks that are due after a level."""
+
+    #: The total of all walks since the start.
+    steps: int
+    #: The number of states, and the properties that the search had decided, at that level.
+    states: int
+    decided: frozenset[str]
 
 
 class Companion:
@@ -122,14 +136,20 @@ class Companion:
         self._totals: list[int] = []
         self._findings: dict[str, Finding] = {}
         self._enough = 0
+        self._due: _Allowance | None = None
+        #: Whether the search calls `walk` while its other workers expand the next level. No result
+        #: changes, because a finding never ends the search before that level is complete.
+        self.overlaps_search = False
 
     def find_end(self, distinct: int) -> StopReason | None:
         """Return why the search may end after a level, with this many states visited."""
+        self._catch_up()
         self._totals.append(distinct)
         size = projected(self._totals)
         work = distinct * self._cost
+        decided = frozenset(self._monitor.decided)
         if self._enough:
-            kind: Kind = "violated" if self._open({*self._findings}) else "decided"
+            kind: Kind = "decided" if self._cover_all({*self._findings, *decided}) else "violated"
             is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
             return StopReason(kind) if is_over else None
         steps = work // STATES_PER_STEP if work >= MIN_STATES else 0
@@ -137,29 +157,50 @@ class Companion:
             steps += min(distinct, EARLY_STEPS)
         if not steps or size <= MIN_GROWTH * distinct:
             return None
-        self._findings = self._scout.findings(steps, self._suffice) or self._findings
-        if self._suffice({*self._findings}):
-            self._enough = GROWTH_AFTER_FINDING * distinct
+        self._due = _Allowance(steps, distinct, decided)
+        # In early levels, the main thread is busy with calls to the model.
+        if not self.overlaps_search or work < MIN_STATES:
+            self._catch_up()
         return None
+
+    def walk(self) -> bool:
+        """Take one of the walks that are due. Returns whether there was one."""
+        due = self._due
+        if due is None:
+            return False
+        suffice = partial(self._suffice, due.decided)
+        if self._scout.walk(due.steps, suffice):
+            return True
+        self._due = None
+        self._findings = self._scout.findings(due.steps) or self._findings
+        if suffice({*self._findings}):
+            self._enough = GROWTH_AFTER_FINDING * due.states
+        return False
+
+    def _catch_up(self) -> None:
+        while self.walk():
+            pass
 
     def needs_more_levels(self) -> bool:
         """Whether a finding will soon end the search, or the hunt of a large cluster is unfinished."""
+        self._catch_up()
         return bool(self._enough) or (self._scout.is_hopeless and self._totals[-1] < EARLY_STEPS)
 
-    def _open(self, found: set[str]) -> set[str]:
-        """The names of the properties that neither the search nor the hunt has decided."""
-        return {p.name for p in self._monitor.properties} - self._monitor.decided.keys() - found
+    def _cover_all(self, names: set[str]) -> bool:
+        return all(prop.name in names for prop in self._monitor.properties)
 
-    def _suffice(self, found: set[str]) -> bool:
+    def _suffice(self, decided: frozenset[str], found: set[str]) -> bool:
         """Whether these findings end the search."""
         violated = any(p.name in found and p.kind != "reachable" for p in self._monitor.properties)
         is_final = NO_FAILURE.name in found or (violated and self._until == "violated")
-        return is_final or not self._open(found)
+        return is_final or self._cover_all(found | decided)
 
     def complete(self, exploration: Exploration) -> Exploration:
         """Add the hunt's findings to the results of an incomplete search."""
         if exploration.complete or exploration.failure:
             return exploration
+        if stopped := run_until_stopped(self._catch_up):
+            exploration = attrs.evolve(exploration, stopped=stopped)
         found = {name: f for name, f in self._findings.items() if name not in self._monitor.decided}
         return with_findings(exploration, self._monitor, found)
 

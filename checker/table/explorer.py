@@ -17,6 +17,7 @@ from splitbrain.table.encoding.capacities import NORMAL, Capacities
 from splitbrain.table.search.base import SearchContext, TableSearch, Workspace, run_search
 from splitbrain.table.search.rest import find_rest
 from splitbrain.table.search.table_files import TableFile
+from splitbrain.table.search.workers import SideWork
 from splitbrain.table.tabulate.properties import PropertyTables
 
 if TYPE_CHECKING:
@@ -58,8 +59,9 @@ class TableExplorer:
         enough: Callable[[int], StopReason | None] | None = None,
         capacities: Capacities = NORMAL,
         file: TableFile | None = None,
+        side_work: SideWork | None = None,
     ) -> None:
-        """file: the table cache, if any. For the rest, see `splitbrain.search.exhaustive.Explorer`."""
+        """file: the table cache, if any. For the rest, see `SideWork` and the reference `Explorer`."""
         limits = request.limits
         self.monitor = monitor
         self.counts = Counts()
@@ -67,7 +69,7 @@ class TableExplorer:
         self._tables: PropertyTables | None = None
         self._context = SearchContext(
             system, monitor, request, symmetry, progress,
-            watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities,
+            watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities, side_work,
         )  # fmt: skip
 
     def begin(self) -> TableSearch:

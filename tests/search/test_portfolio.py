@@ -61,6 +61,14 @@ def test_walks_find_a_violation_that_the_search_would_find_late(early):
     assert [found(report) for report in reports[1:]] == [found(reports[0])] * 3
 
 
+@pytest.mark.parametrize("states", [None, 100])
+def test_walks_that_overlap_the_next_level_give_the_same_result(early, states):
+    plan = unsafe(engine="table", limits=Limits(states=states))
+    report = check(plan.searched(workers=2))
+    assert "no_lasting_split_brain" in report.exploration.walked
+    assert found(report) == found(check(plan))
+
+
 @invariant()
 def all_is_well(views: object) -> bool:
     """Nothing is wrong."""
@@ -120,7 +128,7 @@ def test_a_search_ends_soon_if_its_levels_are_about_to_shrink(sizes, ends_soon):
 
 def test_a_search_whose_end_is_in_sight_takes_no_walks(early, monkeypatch):
     monkeypatch.setattr(portfolio, "projected", lambda totals: 2 * totals[-1])
-    monkeypatch.setattr(portfolio.Scout, "findings", None)
+    monkeypatch.setattr(portfolio.Scout, "walk", None)
     assert len(check(unsafe(engine="table")).results[0].run) - 1 == DEPTH
 
 

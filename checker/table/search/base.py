@@ -33,7 +33,7 @@ from splitbrain.table.search.misses import MissResolver
 from splitbrain.table.search.retries import RetryGuard
 from splitbrain.table.search.runs import RunFinder
 from splitbrain.table.search.state_store import NoRoomError, StateStore
-from splitbrain.table.search.workers import WorkerPool
+from splitbrain.table.search.workers import SideWork, WorkerPool
 from splitbrain.table.tabulate.properties import PropertyTables
 from splitbrain.table.tabulate.tables import SystemTables
 
@@ -53,6 +53,7 @@ class SearchContext:
     watchdog: Watchdog
     enough: Callable[[int], StopReason | None] | None = None
     capacities: Capacities = NORMAL
+    side_work: SideWork | None = None
 
 
 class TableSearch(Protocol):
@@ -93,6 +94,7 @@ class Workspace:
         self.monitor = context.monitor
         self.symmetry = context.symmetry
         self.capacities = context.capacities
+        self.side_work = context.side_work or (lambda: False)
         self.counts = counts
         property_tables = self._begin_tables()
         self.tables = property_tables.tables

@@ -25,6 +25,8 @@ MOST = 1 << 15
 SLOW = 1.0
 #: The most states that a worker claims at once. Neighbouring states benefit from its caches.
 BLOCK = 2048
+#: Side work begins only in this first part of a chunk, so that no worker has to wait for its end.
+SIDE_WORK_SHARE = 0.85
 
 
 @attrs.define
@@ -91,7 +93,15 @@ class ChunkExpansion:
 
     @property
     def chunk_size(self) -> int:
-        return self._pace * self._pool.workers
+        """The states of the next chunk. After an overflow, one worker would expand it again."""
+        fitting = int(self._capacities.most_in_chunk / self._room_per_state)
+        return min(self._pace * self._pool.workers, max(fitting, LEAST * self._pool.workers))
+
+    @property
+    def _room_per_state(self) -> float:
+        """Each worker has an equal share of the buffers, but the main thread may not use its own."""
+        workers = self._pool.workers
+        return 1.25 * max(self._branching, 1) * workers / max(workers - 1, 1)
 
     @property
     def sizes(self) -> memoryview:
@@ -105,7 +115,7 @@ class ChunkExpansion:
     def prepare(self, count: int) -> None:
         """Grow the buffers for a chunk of `count` states."""
         if not self._capacities.gradual:
-            likely = int(1.25 * self._branching * count)
+            likely = int(self._room_per_state * count)
             most = self._capacities.most_in_chunk
             self._capacity = max(self._capacity, min(1 << likely.bit_length(), most))
         if self._capacity > len(self.buffers):
@@ -213,6 +223,13 @@ class ChunkExpansion:
         begun = monotonic()
         block = min(max(count // (8 * len(workers)), LEAST), BLOCK)
         arguments = [self._arguments(worker, first, count, block) for worker in workers]
+        # A repetition expands only the few states that had misses.
+        is_repetition = any(worker.top > worker.begin for worker in workers)
+        side_work_end = 0 if is_repetition else SIDE_WORK_SHARE * count
+
+        def has_spare_time() -> bool:
+            # A worker needs the interpreter's lock to begin, which side work would keep from it.
+            return 0 < taken[0] < side_work_end and not any(w.is_blocked for w in others)
 
         def work() -> int:
             if not others:
@@ -226,6 +243,8 @@ class ChunkExpansion:
                     taken[0] = count
                     break
                 self._misses.resolve_deferred(workers, resolved)
+                if len(resolved) == before and has_spare_time() and self._workspace.side_work():
+                    continue
                 # Poll less often while there are no misses.
                 blocks = 1 if len(resolved) > before else 2 * blocks
                 if blocks > 1:
