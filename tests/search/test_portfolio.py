@@ -61,7 +61,7 @@ def test_walks_find_a_violation_that_the_search_would_find_late(early):
     assert [found(report) for report in reports[1:]] == [found(reports[0])] * 3
 
 
-@pytest.mark.parametrize("states", [None, 100])
+@pytest.mark.parametrize("states", [None, 200])
 def test_walks_that_overlap_the_next_level_give_the_same_result(early, states):
     plan = unsafe(engine="table", limits=Limits(states=states))
     report = check(plan.searched(workers=2))
