@@ -75,7 +75,8 @@ _OPTIONS = [
         type=click.Choice(get_args(Search)),
         default="bfs",
         show_default=True,
-        help="bfs finds the shortest counterexample; hunt finds bugs in scopes too large to search.",
+        help="bfs finds the shortest counterexample, except in a large or reduced search; hunt"
+        " finds bugs in scopes too large to search.",
     ),
     click.option(
         "--continue",
