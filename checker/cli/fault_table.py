@@ -17,6 +17,7 @@ from splitbrain.cli.selection import Selection
 from splitbrain.cli.status import Status
 from splitbrain.cli.text_report import COLOURS
 from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade
+from splitbrain.locks.scope import PAUSE_CAVEAT
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces import itf
 from splitbrain.traces.console import open_console
@@ -52,7 +53,7 @@ def check_each_fault(
         console.print(_grid(table))
         _print_findings(console, selected, table)
         console.print()
-        for note in table.notes:
+        for note in _remaining_notes(table):
             console.print(Text(note))
         for paths in pictures.files.values():
             for path in paths:
@@ -116,6 +117,14 @@ def _print_findings(console: Console, selected: Selection, table: FaultTable) ->
     open_cells = table.graded(Grade.VACUOUS, Grade.UNDETERMINED)
     for grade, reason in dict.fromkeys((cell.grade, cell.reason) for _, _, cell in open_cells):
         console.print(Text.assemble("\n", _CELLS[grade], f": {reason}"))
+
+
+def _remaining_notes(table: FaultTable) -> list[str]:
+    """The notes that do not repeat the advice for a limit."""
+    notes = list(table.notes)
+    if any(row.fault.name == "pause" for row, _, _ in table.graded(Grade.LIMIT)):
+        notes.remove(PAUSE_CAVEAT)
+    return notes
 
 
 def _command(selected: Selection, cell: Cell) -> str:

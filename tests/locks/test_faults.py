@@ -159,6 +159,21 @@ def test_the_table_separates_limits_from_bugs():
     assert table.durations == "lease 2 s (measured), grace 2 s, takeover 4 s"
 
 
+def test_a_trace_shows_whether_an_sql_write_changed_a_row():
+    def main(node):
+        db = node.db()
+        db.execute("UPDATE lease SET taken = 1 WHERE NOT taken")
+        db.execute("SELECT * FROM lease WHERE NOT taken")
+        work(node)
+
+    row = SQLite("CREATE TABLE lease(taken); INSERT INTO lease VALUES (0)")
+    with pytest.raises(AssertionError) as caught:
+        check(program(main, {"db": Plain(row)}), properties=["exclusive"]).assert_holds()
+    trace = " ".join(str(caught.value).split())
+    for reply in ("rowcount 1", "rowcount 0", "[]"):
+        assert reply in trace
+
+
 def test_a_bug_without_a_fault_is_no_limit_in_any_row():
     def main(node):
         with node.holding():

@@ -30,6 +30,12 @@ class Rows(list[Any]):
     def fetchall(self) -> list[Any]:
         return list(self)
 
+    def __repr__(self) -> str:
+        # Traces show this text. Only the count tells whether a conditional write took the lock.
+        if self.rowcount >= 0 and not self:
+            return f"rowcount {self.rowcount}"
+        return super().__repr__()
+
 
 class SQLite:
     """A database in which each statement commits by itself. Its time functions are simulated.
