@@ -4,17 +4,32 @@ from collections.abc import Sequence
 
 from attrs import frozen
 
-from splitbrain import invariant
-from splitbrain.properties.election import a_leader_is_elected
+from splitbrain import Id, invariant, recoverable
+from splitbrain.properties.election import a_leader_can_be_elected, a_leader_is_elected
 from splitbrain.properties.views.leaders import LeaderView
 
 
 @frozen(kw_only=True, cache_hash=True, slots=False)
 class ElectionView(LeaderView):
-    """A member. optime: the time of its last oplog entry. lost: it has lost its last election."""
+    """A member of the replica set."""
 
+    #: The time of its last oplog entry.
     optime: int = 0
+    #: Whether it has lost its last election.
     lost: bool = False
+    #: The candidate for which its vote is locked.
+    lease: Id | None = None
+
+
+@recoverable(fields=["up", "leads", "member", "lease"])
+def a_primary_can_be_elected(views: Sequence[ElectionView]) -> bool | str:
+    """Once faults end with a majority up, a state with a running primary is always reachable."""
+    if a_leader_can_be_elected.function(views):
+        return True
+    locked = [f"{view.id} for {view.lease}" for view in views if view.up and view.lease]
+    if locked:
+        return f"there is no primary, and votes are locked: {', '.join(locked)}"
+    return "there is no primary"
 
 
 @invariant(about=a_leader_is_elected, fields=["leads", "optime"])

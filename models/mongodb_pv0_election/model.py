@@ -53,7 +53,6 @@ from splitbrain.models.mongodb_pv0_election.state import (
     peers_up,
 )
 from splitbrain.properties.election import (
-    a_leader_can_be_elected,
     no_lasting_split_brain,
     one_leader,
 )
@@ -78,7 +77,7 @@ class MongodbPv0Election(Protocol[Member]):
     environment = Environment(budget=Budget(crashes=1))
     properties = (
         no_lasting_split_brain,
-        a_leader_can_be_elected,
+        guarantees.a_primary_can_be_elected,
         one_leader,
         guarantees.the_primary_is_fresh,
         guarantees.some_candidate_wins,
@@ -97,7 +96,7 @@ class MongodbPv0Election(Protocol[Member]):
             raise ParameterError(f"primary: there are only {self.nodes} members")
 
     def promises(self) -> tuple[Property, ...]:
-        return (no_lasting_split_brain, a_leader_can_be_elected)
+        return (no_lasting_split_brain, guarantees.a_primary_can_be_elected)
 
     def objection(self, environment: Environment) -> str:
         if environment.budget.drops:
@@ -325,4 +324,6 @@ class MongodbPv0Election(Protocol[Member]):
 
     def view(self, s: Member) -> guarantees.ElectionView:
         leads = s.role is Role.PRIMARY
-        return guarantees.ElectionView(id=s.id, leads=leads, optime=s.optime, lost=s.lost)
+        return guarantees.ElectionView(
+            id=s.id, leads=leads, optime=s.optime, lost=s.lost, lease=s.lease
+        )

@@ -47,9 +47,7 @@ def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> N
     assert_clean(picture)
     rings = sum(shape.role == "ring" for shape in picture.shapes)
     unavailable = re.match(r"(there is )?no ", trace.reason)
-    # A goal that stays out of reach need not give a reason.
-    is_unexplained_trap = trace.trap is not None and not trace.reason
-    assert rings or unavailable or is_unexplained_trap, "the reason names no process"
+    assert rings or unavailable, "the reason names no process"
 
 
 @pytest.mark.extended
