@@ -96,7 +96,10 @@ def _checkpoints(
         raise UsageError(f"--resume also writes checkpoints to {resume}: omit --checkpoint")
     code = ModelCode(type(plan.protocol))
     code.digests()
-    policy = CheckpointPolicy(directory, identity(plan), code, every or EVERY, resume is not None)
+    defaults = {knob.name: str(knob.default) for knob in plan.model.knobs() if knob.name != "nodes"}
+    policy = CheckpointPolicy(
+        directory, identity(plan), code, every or EVERY, resume is not None, defaults
+    )
     if resume and not policy.exists():
         name = CheckpointPolicy.part(resume, 0).name
         raise UsageError(f"{resume}: there is no checkpoint ({name}) in this directory")

@@ -204,7 +204,7 @@ def check_command(
         plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
     with (
         redirect_stdout(sys.stderr),
-        Ticker(hint=partial(_reduce_hint, plan, named)) as ticker,
+        Ticker(hint=partial(_slow_search_hint, plan, named)) as ticker,
     ):
         sweep = sweep_cases(selected, plan, ticker.tick, begun) if selected.cases else None
         if sweep:
@@ -234,7 +234,7 @@ def check_command(
         from splitbrain.cli.text_report import print_gate, print_report, print_verdict
 
         print_report(report, selected, pictures.files, sweep, verbose)
-        _suggest_hunt(plan, named, report)
+        _suggest_other_searches(plan, named, report)
         _print_advice(plan, named, report, pictures)
         if gated:
             print_gate(gated.reasons)
@@ -339,16 +339,20 @@ def _print_advice(plan: Plan, named: set[str], report: Report, pictures: Picture
     _print_resumption(plan, report)
 
 
-def _reduce_hint(plan: Plan, named: set[str]) -> str:
-    """The advice to add --reduce, if that would apply a reduction that this search lacks."""
+def _slow_search_hint(plan: Plan, named: set[str]) -> str:
+    """The model's own advice, or else to add --reduce if that would apply a further reduction."""
+    if advice := plan.protocol.search_advice():
+        return advice
     names = [] if "--no-reduce" in named else further_reductions(plan, named)
     return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
 
 
-def _suggest_hunt(plan: Plan, named: set[str], report: Report) -> None:
+def _suggest_other_searches(plan: Plan, named: set[str], report: Report) -> None:
     """Print how to look beyond a search that ended without a verdict."""
     is_open = not report.exploration.complete and report.verdict is Verdict.UNDETERMINED
     hunt = plan.searched(search="hunt", limits=attrs.evolve(plan.request.limits, states=None))
+    if is_open and (advice := plan.protocol.search_advice()):
+        click.echo(advice)
     if is_open and report.kind.is_exhaustive and is_allowed(hunt, named):
         click.echo(
             "to search deeper: --search hunt (finds counterexamples, and never reports holds)"

@@ -35,6 +35,8 @@ class CheckpointPolicy:
     sources: ModelCode
     every: float = EVERY
     resume: bool = False
+    #: The model's default parameters, in the format of `identity`.
+    default_knobs: Mapping[str, str] = attrs.Factory(dict)
 
     @classmethod
     def part(cls, directory: Path, number: int) -> Path:
@@ -65,6 +67,9 @@ class CheckpointPolicy:
             if what == "scope" and isinstance(there, dict):
                 # A fault that a later release added could not occur.
                 there = dict.fromkeys(here, "0") | there
+            if what == "knobs" and isinstance(there, dict):
+                # The code is compatible, so a parameter that it has gained defaults to the old rule.
+                there = {**self.default_knobs, **there}
             # A search may go deeper than the one that it continues.
             goes_deeper = what == "depth" and type(there) is int and (here is None or here > there)
             if there == here or goes_deeper:

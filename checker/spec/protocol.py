@@ -465,6 +465,10 @@ class Protocol(Generic[State]):
         """The reason why the model is invalid under a fault model, or "" if it is valid."""
         return ""
 
+    def search_advice(self) -> str:
+        """Return advice that `check` prints if a search is slow or incomplete. By default, none."""
+        return ""
+
     def exits_on_failed_disk(self, id: Id) -> bool:
         """Whether settings make a process stop on a failed write, despite a handler of DiskFailed."""
         return False

@@ -215,7 +215,7 @@ class EurekaDriver(EurekaServers[Eureka]):
     parameters = frozenset(
         {"timestamps", "sticky", "peers", "peers_found", "enable_self_preservation", "preserving"}
         | {"max_threads_for_peer_replication", "sync_when_timestamp_differs"}
-        | {"registry_sync_retries", "above_threshold", "reconnects"}
+        | {"registry_sync_retries", "above_threshold", "reconnects", "advances_after_404"}
     )
     symptoms: ClassVar = {
         "quiet_registries_agree": different_listings,

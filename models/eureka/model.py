@@ -7,8 +7,8 @@ quorum: a server answers from its own registry. The properties are in
 
 An instance registers at any one server, with a timestamp that it advances whenever its data change. It
 renews its lease there. A server that lacks the instance, or has older data, answers 404, and the
-instance registers again with a new timestamp. At shutdown it cancels. The server applies each call and
-queues a replication task for each peer. Replicated calls are not forwarded.
+instance registers again. At shutdown it cancels. The server applies each call and queues a replication
+task for each peer. Replicated calls are not forwarded.
 
 A queue holds at most one task of each kind per instance; a newer task replaces the older
 (AcceptorExecutor). With several threads, tasks can arrive in any order. A task that waits longer than a
@@ -24,9 +24,7 @@ Abstractions: there is one instance, because instances interact only through sel
 and its response are one step: a lost response is a retry, and every call may be retried. Data are
 represented by their timestamp, so a mix-up is visible. Omitted are other statuses, the return into
 service, and response caches, which make reads and the copy at startup up to 30 seconds older. A
-sticky instance's lease does not expire because of a broken link between two servers alone. Once it
-has used all its `timestamps`, it repeats the last one after a 404, so that the bound never prevents a
-repair.
+sticky instance's lease does not expire because of a broken link between two servers alone.
 """
 
 from collections.abc import Mapping
@@ -124,6 +122,9 @@ class Eureka(Protocol[Instance | Server]):
     #: How often a sticky instance chooses its server afresh. The real client does so every 10 to 30
     #: minutes. A recovery must also succeed after the last time, so it never relies on this.
     reconnects: Count = field(default=0, kw_only=True)
+    #: A sticky instance advances its timestamp after a 404, as the real client does, until it has
+    #: used all its `timestamps`. If off, it may also repeat its timestamp, which only adds runs.
+    advances_after_404: bool = field(default=False, kw_only=True)
 
     environment = Environment()
     properties = (
@@ -162,6 +163,15 @@ class Eureka(Protocol[Instance | Server]):
             promised.registries_can_agree,
             promised.live_instances_stay,
             *([promised.registries_converge] if self.peers else []),
+        )
+
+    def search_advice(self) -> str:
+        # A subclass has rules of its own, which eureka-cluster lacks.
+        if type(self) is not Eureka or self.nodes < 3:
+            return ""
+        return (
+            "to complete three servers: splitbrain check eureka-cluster (the same parameters, with"
+            " fewer races between heartbeats)"
         )
 
     def processes(self) -> tuple[Id, ...]:
@@ -216,7 +226,7 @@ class Eureka(Protocol[Instance | Server]):
 
     @meet(when=lambda s: s.life is Life.UP, link="round-trip")
     def renew(self, s: Instance, server: Server) -> Outcomes:
-        """DiscoveryClient.renew. After a 404 the instance registers again, with a new timestamp."""
+        """DiscoveryClient.renew. After a 404 the instance registers again."""
         if self.sticks():
             if s.home not in (None, server.id):
                 return ()
@@ -224,7 +234,8 @@ class Eureka(Protocol[Instance | Server]):
         if server.entry is None or self.is_older(server.entry.timestamp, s.timestamp):
             if not self.sticks():
                 return ()
-            if s.timestamp < self.timestamps:
+            # The last timestamp is repeated, so that the bound never prevents a repair.
+            if self.advances_after_404 and s.timestamp < self.timestamps:
                 s = evolve(s, timestamp=s.timestamp + 1)
             again = self.registered(server, Entry(s.timestamp, s.timestamp))
             return Outcome(s, server=again, note="404, registers again")
@@ -370,13 +381,13 @@ class Eureka(Protocol[Instance | Server]):
 
     @poll(reply=answers, when=lambda s: s.home is not None)
     def fail_over(self, s: Instance, replies: Mapping[Id, bool]) -> Outcomes:
-        """RetryableEurekaHttpClient: leave a server that does not answer."""
-        return () if s.home in replies else Outcome(evolve(s, home=None))
-
-    @timeout(when=lambda self, s: s.home is not None and s.reconnects < self.reconnects)
-    def session_ends(self, s: Instance) -> Outcomes:
-        """SessionedEurekaHttpClient: the next call may go to any server."""
-        return Outcome(evolve(s, home=None, reconnects=s.reconnects + 1))
+        """The instance leaves a server that does not answer (RetryableEurekaHttpClient), or any
+        server when its session ends (SessionedEurekaHttpClient)."""
+        if s.home not in replies:
+            return Outcome(evolve(s, home=None))
+        if s.reconnects < self.reconnects:
+            return Outcome(evolve(s, home=None, reconnects=s.reconnects + 1), note="session ends")
+        return ()
 
     def skipped_by_heartbeats(self, s: Instance | Server) -> frozenset[Id] | None:
         """Reply with the servers to which an instance's own server does not replicate."""

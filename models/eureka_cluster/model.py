@@ -17,14 +17,15 @@ registration. The omissions of `eureka` apply too.
 
 from collections.abc import Mapping
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
-from splitbrain import Count, Id, Outcome, Outcomes, bound, poll
+from splitbrain import Count, Id, Outcome, Outcomes, bound, meet, poll
 from splitbrain.models.eureka.model import Eureka
 from splitbrain.models.eureka.state import (
     HEARTBEAT,
     REGISTER,
     Instance,
+    Life,
     Queue,
     Server,
     Task,
@@ -37,12 +38,28 @@ class EurekaCluster(Eureka):
     """`nodes` servers, and one instance."""
 
     nodes: Count = bound(3)
+    #: A sticky instance advances its timestamp after a 404, as the real client does.
+    advances_after_404: bool = field(default=True, kw_only=True)
 
+    def within_timestamps(self, s: Instance) -> bool:
+        """Whether the instance's timestamp is within the bound.
+
+        An instance that has cancelled at its last timestamp needs one more to be listed again. The
+        walks that look for this recovery avoid limited steps, so they let that registration spread.
+        """
+        return s.timestamp <= self.timestamps
+
+    @meet(when=lambda s: s.life is Life.UP, limit=within_timestamps, link="round-trip")
     def renew(self, s: Instance, server: Server) -> Outcomes:
         """The instance renews its lease, and keeps using that server for renewals."""
-        if s.home not in (None, server.id) or self.is_recovering(s):
+        if s.home not in (None, server.id):
             return ()
         return super().renew(evolve(s, home=server.id), server)
+
+    @meet(when=lambda s: s.life is Life.UP, limit=within_timestamps)
+    def cancel(self, s: Instance, server: Server) -> Outcomes:
+        """The instance cancels its lease at shutdown."""
+        return super().cancel(s, server)
 
     def answers(self, s: Instance | Server) -> bool:
         """Reply to `fail_over`, which applies to every client in this model."""
@@ -84,30 +101,3 @@ class EurekaCluster(Eureka):
         peer = dict(outcome.others).get("peer", peer)
         registered = super().arrives(sender, peer, registration)
         return evolve(registered, note=f"{outcome.note}, registers its copy")
-
-    # -- beyond the bounds -------------------------------------------------------------------
-
-    def is_recovering(self, s: Instance) -> bool:
-        """Whether the instance has registered beyond the bound, after which it makes no calls.
-
-        An instance that has cancelled at its last timestamp needs one more to be listed again. Random
-        walks look for that recovery, and rarely find it among further calls and lost tasks.
-        """
-        return s.timestamp > self.timestamps
-
-    def register(self, s: Instance, server: Server) -> Outcomes:
-        """The instance registers at each startup, and when its data have changed."""
-        if self.is_recovering(s):
-            return ()
-        # A recovery first waits for the last heartbeat, and so meets far fewer new states.
-        if s.timestamp == self.timestamps and s.home is not None:
-            return ()
-        return super().register(s, server)
-
-    def cancel(self, s: Instance, server: Server) -> Outcomes:
-        """The instance cancels its lease at shutdown."""
-        return () if self.is_recovering(s) else super().cancel(s, server)
-
-    def task_expires(self, s: Server) -> Outcomes:
-        """A task that has waited for too long is dropped."""
-        return () if s.dropped >= self.drops else super().task_expires(s)

@@ -253,7 +253,7 @@ class ZabReads(Protocol[Server | Session]):
             candidate = evolve(candidate, voters=voters)
         return Outcome(looking(s, epoch), candidate=candidate, note=f"epoch {epoch}")
 
-    @meet(when=lambda self, s: s.leader is None or s.current_epoch < self.epochs, link="round-trip")
+    @meet(link="round-trip")
     def synchronise(self, s: Server, leader: Server) -> Outcomes:
         """A server joins an elected leader, and adopts its log."""
         epoch = leader.current_epoch

@@ -89,19 +89,7 @@ def test_a_component_that_no_handler_takes(command: Command, tmp_path: Path) -> 
 
 @pytest.mark.extended
 def test_installed_models_are_clean() -> None:
-    found = {
-        (model.name, finding.text.partition(":")[0])
-        for model in installed()
-        for finding in lint(model.protocol)
-    }
-    # Known exceptions. Remove them; never add one.
-    assert found == {
-        ("eureka-cluster", "renew does nothing beyond the bound timestamps"),
-        ("eureka-cluster", "register does nothing beyond the bound timestamps"),
-        ("eureka-cluster", "cancel does nothing beyond the bound timestamps"),
-        ("eureka-cluster", "task_expires does nothing beyond the bound drops"),
-        ("zab-reads", "when stops synchronise at the bound epochs"),
-    }
+    assert not [finding for model in installed() for finding in lint(model.protocol)]
 
 
 def test_a_file_without_a_model_does_not_pass(command: Command, tmp_path: Path) -> None:

@@ -32,7 +32,7 @@ _BOOKKEEPING = (
 #: The members of Protocol that the encoding interprets, or that cannot add a step.
 _COVERED_HOOKS = frozenset(
     {"nodes", "processes", "initial", "clusters", "boot", "view", "others"}
-    | {"environment", "world", "objection", "exits_on_failed_disk"}
+    | {"environment", "world", "objection", "exits_on_failed_disk", "search_advice"}
     | {"properties", "promises", "symmetric", "fairness", "reader"}
 )
 

@@ -69,6 +69,7 @@ def _instance(values: Values, size: int) -> dict[str, Any]:
         "preserving": _renumbered(preserving, kept),
         "registry_sync_retries": 5 if values["registry_sync_retries"] else 0,
         "sticky": True,
+        "advances_after_404": True,
     }
 
 

@@ -51,7 +51,8 @@ def test_a_renewal_of_an_unknown_instance_is_answered_404():
 
 @pytest.mark.parametrize(("timestamps", "entry"), [(2, NEW), (1, OLD)])
 def test_a_404_advances_the_timestamp_of_a_sticky_instance_within_the_bound(timestamps, entry):
-    outcome = Eureka(sticky=True, timestamps=timestamps).renew(ONE, server(A))
+    model = Eureka(sticky=True, advances_after_404=True, timestamps=timestamps)
+    outcome = model.renew(ONE, server(A))
     instance = evolve(ONE, timestamp=entry.timestamp, home=A)
     assert outcome == Outcome(instance, server=server(A, entry, Task(REGISTER, entry)))
 

@@ -5,6 +5,7 @@ from attrs import evolve, frozen
 
 import splitbrain
 from splitbrain.catalogue.catalogue import Scope, read
+from splitbrain.cli import progress
 from splitbrain.loading.registry import find
 from splitbrain.models.eureka import bugs
 from splitbrain.models.eureka.model import Entry, Eureka
@@ -75,3 +76,26 @@ def test_the_states_are_a_subset_with_nearly_all_registries(scope, omitted):
     full = reachable(Eureka(**scope))
     assert reduced < full
     assert [entries for _, entries in observations(full) - observations(reduced)] == omitted
+
+
+@pytest.mark.extended
+def test_a_repeated_timestamp_after_a_404_only_adds_states():
+    scope = {"sticky": True, "reconnects": 1}
+    assert reachable(Eureka(advances_after_404=True, **scope)) < reachable(Eureka(**scope))
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("model", "nodes", "is_advised"),
+    [
+        ("eureka", 3, True),
+        ("eureka", 2, False),
+        ("eureka:QueuesAnew", 3, False),
+        ("eureka-cluster", 3, False),
+    ],
+)
+def test_three_servers_of_eureka_lead_to_this_model(model, nodes, is_advised, command, monkeypatch):
+    monkeypatch.setattr(progress, "HINT", 0)
+    assert command("check", model, "--nodes", nodes, "--max-states", 300) == 20
+    assert ("check eureka-cluster" in command.err) == is_advised
+    assert ("check eureka-cluster" in command.out) == is_advised
