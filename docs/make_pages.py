@@ -87,19 +87,18 @@ def knobs(model: Model) -> str:
 
 
 def bugs(model: Model) -> str:
-    """Write the rows of a model's catalogue."""
+    """Write the rows of a model's catalogue, grouped by kind."""
     rows = read(model)
-    return table(
-        ("bug", "kind", "references", "description"),
-        (
-            (
-                code(rows.full_name(bug)),
-                (bug.kind or "").replace("-", " "),
-                ", ".join(map(_reference, rows.references(bug))),
-                bug.title,
-            )
-            for bug in rows.bugs
-        ),
+    groups: dict[str, list[str]] = {kind: [] for kind in KINDS}
+    for bug in rows.bugs:
+        item = f"- {code(rows.full_name(bug))}: {bug.title}"
+        if references := ", ".join(map(_reference, rows.references(bug))):
+            item += f" ({references})"
+        groups.setdefault(bug.kind or "other-bug", []).append(f"{item}\n")
+    return "\n".join(
+        f"**{kind.replace('-', ' ').capitalize()}s**\n\n{''.join(items)}"
+        for kind, items in groups.items()
+        if items
     )
 
 
@@ -138,11 +137,7 @@ def settings(name: str) -> str:
     schema = entry_points(group=GROUP)[name].load().schema
     deciding = (spec for spec in schema.specs if not spec.ignored)
     rows = ((", ".join(map(code, (s.name, *s.aliases))), _defaults(s)) for s in deciding)
-    return (
-        f"{table(('setting', 'default'), rows)}\n"
-        "`audit --list --verbose` lists a cluster's other settings, each with the reason why it is "
-        "not modelled.\n"
-    )
+    return table(("setting", "default"), rows)
 
 
 def _defaults(spec: SettingSpec) -> str:

@@ -13,7 +13,9 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 DOCS = ROOT / "docs"
-MAX_WORDS = 97_500
+API_REFERENCE = DOCS / "authors/api-reference.md"
+#: Without the API reference, which is generated from docstrings.
+MAX_WORDS = 90_000
 MAX_PAGES = 77
 
 
@@ -32,9 +34,10 @@ def test_each_redirect_leads_from_a_removed_page_to_an_existing_one() -> None:
 
 
 def test_the_manual_stays_short() -> None:
-    pages = [page.read_text(encoding="utf-8") for page in DOCS.rglob("*.md")]
+    pages = list(DOCS.rglob("*.md"))
     assert len(pages) <= MAX_PAGES
-    assert sum(len(page.split()) for page in pages) <= MAX_WORDS
+    pages.remove(API_REFERENCE)
+    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= MAX_WORDS
 
 
 def test_each_fix_belongs_to_a_rule() -> None:
