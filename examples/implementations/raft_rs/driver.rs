@@ -5,6 +5,8 @@
 #[cfg(feature = "old")]
 extern crate raft_old as raft;
 
+mod logger;
+
 use harness::{array, fail, parse, text, Context, Event};
 use protobuf::Message as _;
 use raft::prelude::ConfChangeType::{AddLearnerNode, AddNode, RemoveNode};
@@ -199,8 +201,7 @@ impl harness::Node for Node {
             priority: if cx.parameters["priorities"] == true { cx.id as _ } else { 0 },
             ..Config::new(cx.id)
         };
-        let logger = slog::Logger::root(slog::Discard, slog::o!());
-        let raw = must(RawNode::new(&config, store, &logger));
+        let raw = must(RawNode::new(&config, store, &logger::new()));
         let mut node =
             Node { raw, disk, unflushed: vec![], unapplied: vec![], calls: BTreeMap::new() };
         node.handle_ready(cx);
@@ -411,7 +412,6 @@ impl Node {
 
     fn apply(&mut self, entry: &Entry) {
         let raw = &mut self.raw;
-        raw.mut_store().dirty.applied = entry.index;
         if let Some(change) = parse_change(&content(entry)) {
             raw.mut_store().dirty.members = raw.apply_conf_change(&change).expect("invalid change");
             // The library leaves this to the application.
@@ -419,6 +419,9 @@ impl Node {
                 raw.raft.become_follower(raw.raft.term, raft::INVALID_ID);
             }
         }
+        // This comes last because `apply_conf_change` may take a snapshot, which must not combine
+        // the new index with the old membership.
+        raw.mut_store().dirty.applied = entry.index;
     }
 
     fn flush(&mut self, cx: &mut Context) {
