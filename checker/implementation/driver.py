@@ -30,6 +30,8 @@ STRAY_OUTPUT_FIRST_REQUESTS = 1_000
 STRAY_OUTPUT_PERIOD = 16
 #: The environment variable that tells a driver the value of `Harness.random`.
 RANDOM_VARIABLE = "SPLITBRAIN_RANDOM"
+#: The environment variable that is set only for a driver whose log is collected.
+LOG_VARIABLE = "SPLITBRAIN_LOG"
 
 #: The folders and commands of drivers that did not exit in time. A hunt may start thousands of
 #: processes, and must not wait for each.
@@ -51,12 +53,21 @@ class ExitError(DriverError):
 class Driver:
     """One running driver."""
 
-    def __init__(self, command: Sequence[str], folder: Path, varies_draws: bool = False) -> None:
+    def __init__(
+        self,
+        command: Sequence[str],
+        folder: Path,
+        varies_draws: bool = False,
+        is_logged: bool = False,
+    ) -> None:
         """Start the process. Raises DriverError."""
         environment = dict(os.environ)
         environment.pop(RANDOM_VARIABLE, None)
         if varies_draws:
             environment[RANDOM_VARIABLE] = "varied"
+        environment.pop(LOG_VARIABLE, None)
+        if is_logged:
+            environment[LOG_VARIABLE] = "1"
         #: A fork of the checker inherits this object, but must start its own driver.
         self.owner_pid = os.getpid()
         self._request_count = 0

@@ -152,7 +152,7 @@ class DriverRuntime(Runtime):
         """Send the shortest request that brings a node up to date, and return the reply."""
         if self._driver is None or self._driver.owner_pid != os.getpid():
             self._alive.clear()
-            self._driver = self._start_driver()
+            self._driver = self._start_driver(is_logged=log is not None)
         # A driver that has never replied with `continue` may reject both of these members.
         flags = ""
         if self._alive and not node.needs_key:
@@ -165,9 +165,9 @@ class DriverRuntime(Runtime):
         request = self._request(node.setup, node.id, inputs, flags)
         return self._driver.ask(request.encode(), self._adapter.reply_timeout, log)
 
-    def _start_driver(self) -> Driver:
+    def _start_driver(self, is_logged: bool) -> Driver:
         ensure_built(self._adapter, self.declarations.location)
-        return Driver(self._command, self._folder, self.varies_draws)
+        return Driver(self._command, self._folder, self.varies_draws, is_logged)
 
     def _request(
         self, setup: ClusterSetup, id: Id, inputs: Sequence[Input], flags: str = ""

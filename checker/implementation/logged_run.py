@@ -16,7 +16,7 @@ MAX_LOG_CHARACTERS = 1_000_000
 def collect_log(steps: Steps, run: Run) -> dict[int, list[str]]:
     """The lines of each step that has any. Each line begins with the name of its node."""
     script = _script(steps, run)
-    # A used driver could log the end of its earlier nodes.
+    # A used driver was not asked for a log, and could log the end of its earlier nodes.
     steps.runtime.close()
     try:
         return _repeat(steps, script)

@@ -34,6 +34,6 @@ class NodeProcessRuntime(DriverRuntime):
             self._driver = None
             if node.id in self._drivers:
                 self._drivers.pop(node.id).close()
-            self._drivers[node.id] = self._start_driver()
+            self._drivers[node.id] = self._start_driver(is_logged=log is not None)
         self._driver = self._drivers[node.id]
         return super()._exchange(node, new_inputs, log)

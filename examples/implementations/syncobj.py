@@ -19,7 +19,8 @@ from splitbrain.properties.replication import match_index_never_falls
 from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import ReplicaView
 
-logging.getLogger("pysyncobj").setLevel(logging.CRITICAL + 1)
+# Without a handler, Python would print the library's warnings during a search.
+logging.getLogger("pysyncobj").addHandler(logging.NullHandler())
 # The library has no option for another journal, so `journalFile` carries the journal itself.
 library.createJournal = lambda journal: journal
 # The pipe only wakes the thread of `autoTick`, which does not run here.

@@ -8,6 +8,9 @@ import time
 mode = sys.argv[1]
 ticks = {}
 print("banner", file=sys.stderr)
+if mode == "records":
+    with open("launches", "a") as file:
+        print(os.environ.get("SPLITBRAIN_LOG", "unset"), file=file)
 for line in sys.stdin:
     request = json.loads(line)
     node = request["id"]

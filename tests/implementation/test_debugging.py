@@ -91,6 +91,15 @@ def test_each_step_has_only_its_own_lines(command, mode, per_node):
     assert text.count("| start") == 3
 
 
+def test_only_the_driver_that_repeats_a_finding_is_asked_for_a_log(command, monkeypatch):
+    monkeypatch.setenv("SPLITBRAIN_LOG", "inherited")
+    write_ticker("records")
+    assert command(*HUNT) == 12
+    *searching, repeating = Path("launches").read_text().split()
+    assert set(searching) == {"unset"}
+    assert repeating == "1"
+
+
 def test_the_log_includes_the_step_that_ends_the_driver(command):
     write_ticker("panics")
     assert command(*HUNT) == 12

@@ -8,6 +8,7 @@ import (
 	"io"
 	"log"
 	"math"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -106,7 +107,7 @@ func start(cx *harness.Context, d *disk) harness.Node {
 	raw := must(raft.NewRawNode(&raft.Config{
 		ID: uint64(cx.ID), Storage: d.storage,
 		ElectionTick: 1000, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 8,
-		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
+		Logger: newLogger(),
 	}))
 	n := &node{harness.Decode[parameters](cx.Parameters), cx, d.storage, raw}
 	n.handleReady()
@@ -186,4 +187,13 @@ func (n *node) State() (node, disk string) {
 		return digest(n.raw.Status()), digest(n.storage)
 	}
 	return digest(n.raw), digest(n.storage)
+}
+
+// newLogger writes to stderr if splitbrain collects the log.
+func newLogger() raft.Logger {
+	output := io.Discard
+	if os.Getenv("SPLITBRAIN_LOG") != "" {
+		output = os.Stderr
+	}
+	return &raft.DefaultLogger{Logger: log.New(output, "", 0)}
 }

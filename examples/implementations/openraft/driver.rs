@@ -32,7 +32,9 @@ const TICK_MS: u64 =
 const CAMPAIGN_MS: u64 = 2 * ELECTION_MS + 2 * TICK_MS;
 
 fn main() {
-    if let Ok(Ok(level)) = std::env::var("RUST_LOG").map(|name| name.parse::<tracing::Level>()) {
+    if std::env::var_os("SPLITBRAIN_LOG").is_some() {
+        let level_name = std::env::var("RUST_LOG").unwrap_or_default();
+        let level = level_name.parse().unwrap_or(tracing::Level::INFO);
         let subscriber = tracing_subscriber::fmt().with_max_level(level).without_time();
         subscriber.with_writer(std::io::stderr).init();
     }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"os"
 	"slices"
 	"strings"
 
@@ -49,8 +50,17 @@ func newDisk(size int) *raft.MemoryStorage {
 func newConfig(id uint64, disk raft.Storage) *raft.Config {
 	return &raft.Config{
 		ID: id, Storage: disk, ElectionTick: 10, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 8,
-		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
+		Logger: newLogger(),
 	}
+}
+
+// newLogger writes to stderr if splitbrain collects the log.
+func newLogger() raft.Logger {
+	output := io.Discard
+	if os.Getenv("SPLITBRAIN_LOG") != "" {
+		output = os.Stderr
+	}
+	return &raft.DefaultLogger{Logger: log.New(output, "", 0)}
 }
 
 // configure sets a field of raft.Config by name, because not every release has it.

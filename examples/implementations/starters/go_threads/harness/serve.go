@@ -26,8 +26,12 @@ func Main(start Start) {
 		monitor(os.Stdin, os.Stderr)
 		os.Exit(0)
 	}
-	if err := startMonitor(); err != nil {
-		Fail("cannot start the monitor of stderr: %v", err)
+	// The monitor could delay a line of the log until a later step. A logged run needs no monitor,
+	// because the checker has already judged it.
+	if os.Getenv("SPLITBRAIN_LOG") == "" {
+		if err := startMonitor(); err != nil {
+			Fail("cannot start the monitor of stderr: %v", err)
+		}
 	}
 	out := os.Stdout
 	os.Stdout = os.Stderr
