@@ -6,8 +6,10 @@ independent record of the two bugs in old releases.
 
 import json
 import os
+import runpy
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 
@@ -16,6 +18,7 @@ from tests.support.toolchains import ENVIRONMENT, copy_example, require, run
 
 pytestmark = pytest.mark.slow
 EXAMPLES = ROOT / "examples/implementations"
+TRACES = ROOT / "tests/implementation/library_traces"
 RESTART = "--crashes 1 --restarts 1"
 TWO_TERMS = "--set terms=2 --set beats=2 --requests 0"
 TWO_WRITES = "--set beats=4 --requests 2 --drops 1"
@@ -52,6 +55,14 @@ def check(example, options, environment):
     main = sys.executable, "-c", "from splitbrain.cli.main import main; main()"
     words = [*main, "check", EXAMPLES / example, "--json", *options.split()]
     return json.loads(subprocess.run(words, env=environment, stdout=subprocess.PIPE).stdout)
+
+
+def replay(example, trace, environment):
+    """The output of `splitbrain replay` for a saved trace, on one line."""
+    model = f"--model={EXAMPLES / example}"
+    words = [sys.executable, "-m", "splitbrain", "replay", model, TRACES / f"{trace}.trace"]
+    output = subprocess.run(words, env=environment, stdout=subprocess.PIPE, encoding="utf-8").stdout
+    return " ".join(output.split())
 
 
 def violations(found):
@@ -101,6 +112,11 @@ def test_pysyncobj_is_stuck_without_the_checker(release, size, committed):
     assert printed == f"a leads: True; committed: {committed}\n"
 
 
+def test_pysyncobj_logs_in_a_replay(release):
+    output = replay("syncobj.py", "syncobj_falling_commit", release("0.3.17"))
+    assert "n2| CRITICAL pysyncobj.syncobj: truncating already-applied" in output
+
+
 def test_pysyncobj_recovers_with_one_batch(release):
     hunt = "--search hunt --workers 1 --walks 50 --time-limit 3600 --property recovers"
     found = check("syncobj.py", f"{hunt} --set batch=65536", release("0.3.17"))
@@ -126,6 +142,54 @@ def test_etcd_status_is_an_incomplete_key(go):
     found = check("etcd_raft/etcd_raft.py", "--set status_key=true", go)
     assert found["exit_code"] == 75
     assert "incomplete state key" in found["error"]["message"]
+
+
+def test_etcd_logs_in_a_saved_finding(go, tmp_path):
+    options = f"{RESTART} --set stores_vote=false --out {tmp_path}/run.trace"
+    check("etcd_raft/etcd_raft.py", options, go)
+    assert (tmp_path / "run.log").read_text(encoding="utf-8").count("became leader") == 2
+
+
+def test_hashicorp_logs_under_the_right_step_of_a_replay(go):
+    output = replay("hashicorp_raft/hashicorp_raft.py", "hashicorp_demotion", go)
+    assert output.index(" 3. n2") < output.index("n2| [INFO] election won") < output.index(" 4. n3")
+
+
+def test_hashicorp_durability_accepts_a_brief_sole_voter_in_a_replay(go):
+    output = replay("hashicorp_raft/hashicorp_raft.py", "hashicorp_sole_voter", go)
+    assert "the last state does not violate committed_entries_are_durable" in output
+
+
+@pytest.mark.parametrize(
+    ("holders", "change", "is_durable"),
+    [
+        pytest.param("ab", (4, 2, "abc"), True, id="majority"),
+        pytest.param("a", (4, 2, "ab"), False, id="half"),
+        pytest.param("", (4, 2, "a"), False, id="lost"),
+        pytest.param("a", (4, 2, "a"), True, id="later-sole-voter"),
+        pytest.param("a", (2, 2, "a"), True, id="sole-voter"),
+        pytest.param("a", (2, 1, "a"), False, id="overwritten-change"),
+        pytest.param("ac", (2, 2, "ab"), False, id="removed-voter"),
+    ],
+)
+def test_hashicorp_durability(holders, change, is_durable):
+    adapter = runpy.run_path(str(EXAMPLES / "hashicorp_raft/hashicorp_raft.py"))
+    durability = adapter["committed_entries_are_durable"].function
+    log = ((1, "members"), (2, "members"), (2, "x=1"))
+    views = [SimpleNamespace(id=id, log=log if id in holders else log[:2]) for id in "abc"]
+    result = durability(views, {(3, log[2], 2)}, {(1, 1, "abc"), change})
+    assert (result is True) == is_durable
+
+
+def test_raft_rs_logs_in_a_replay(raft_rs):
+    output = replay(raft_rs / "raft_rs_store.py", "raft_rs_stuck", ENVIRONMENT)
+    assert "n3| INFO became leader at term 1" in output
+
+
+def test_raft_rs_survives_a_snapshot_during_a_change_in_a_replay(raft_rs):
+    output = replay(raft_rs / "raft_rs_store.py", "raft_rs_snapshot_in_change", ENVIRONMENT)
+    assert "8. n1 request_snapshot" in output
+    assert "non-joint" not in output
 
 
 def test_raft_rs_old_loses_an_entry_in_a_run_that_the_fix_passes(raft_rs, monkeypatch):

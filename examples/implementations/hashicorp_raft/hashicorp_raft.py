@@ -7,7 +7,7 @@ transport, failing stores, `Restore`, old protocol versions, and servers that jo
 
 from attrs import frozen
 
-from splitbrain import Id, Recovery, Subprocess, bound, option, request, timeout
+from splitbrain import Id, Recovery, Subprocess, bound, history, invariant, option, request, timeout
 from splitbrain.properties import election, replication
 from splitbrain.properties.objects import KeyValue
 from splitbrain.properties.views.logs import LogView
@@ -15,10 +15,51 @@ from splitbrain.properties.views.logs import LogView
 
 @frozen(kw_only=True, cache_hash=True, slots=False)
 class ServerView(LogView):
-    """voters, learners: those of the node's latest configuration."""
+    """voters, learners: those of the node's latest configuration.
+    configurations: the index, term and voters of each one that the node has ever stored.
+    """
 
     voters: frozenset[Id] = frozenset()
     learners: frozenset[Id] = frozenset()
+    configurations: frozenset[tuple[int, int, tuple[Id, ...]]] = frozenset()
+
+
+@history(frozenset())
+def configurations_stored(seen, before, after):
+    """The configurations of all nodes, including those on a lost disk."""
+    return seen | after.configurations
+
+
+def possible_voters(log, configurations):
+    """The sets of voters that can commit a log's last entry: its own, and any later one."""
+    own = {}
+    later = []
+    for index, term, voters in configurations:
+        if index > len(log):
+            later.append(voters)
+        elif log[index - 1][0] == term:
+            own[index] = voters
+    return [own[max(own)], *later]
+
+
+# The shipped property reads `voters` after each input. That misses the configuration of a sole
+# voter, which can commit entries and begin a queued change within one input.
+@invariant(
+    about=replication.an_entry_is_committed,
+    folds=[replication.entries_committed, configurations_stored],
+)
+def committed_entries_are_durable(views, committed, configurations):
+    """A committed entry stays in the logs of a majority of the voters."""
+    for index, entry, _ in sorted(committed):
+        holders = [view for view in views if entry in view.log[index - 1 : index]]
+        if not holders:
+            return f"entry {index} of term {entry[0]} is committed, and no server has it"
+        ids = {view.id for view in holders}
+        candidates = possible_voters(holders[0].log[:index], configurations)
+        if not any(2 * len(ids.intersection(voters)) > len(voters) for voters in candidates):
+            names = " and ".join(sorted(map(str, ids)))
+            return f"entry {index} of term {entry[0]} is committed, and is stored only on {names}"
+    return True
 
 
 class Hashicorp(Subprocess):
@@ -68,7 +109,6 @@ class Hashicorp(Subprocess):
         learners=lambda view: view.learners,
     )
     # `applied_versions_never_fall` assumes a durable state machine.
-    # Durability is omitted: one input can pass through a configuration that no view shows.
     properties = (
         election.election_safety,
         election.terms_never_fall,
@@ -76,6 +116,7 @@ class Hashicorp(Subprocess):
         replication.log_matching,
         replication.leader_completeness,
         replication.state_machine_safety,
+        committed_entries_are_durable,
     )
 
     def is_voter(self, target):

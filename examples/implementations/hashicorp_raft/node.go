@@ -3,6 +3,7 @@ package main
 
 import (
 	"errors"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,8 @@ type View struct {
 	Learners  []raft.ServerID `json:"learners,omitempty"`
 	Log       [][2]any        `json:"log"`
 	Committed [][2]any        `json:"committed,omitempty"`
+
+	Configurations [][3]any `json:"configurations,omitempty"`
 }
 
 func main() { harness.Main(start) }
@@ -61,7 +64,8 @@ func start(cx *harness.Context) harness.Node {
 	}
 
 	config := raft.DefaultConfig()
-	config.LocalID, config.Logger = raft.ServerID(cx.ID), hclog.NewNullLogger()
+	config.LocalID = raft.ServerID(cx.ID)
+	config.Logger = newLogger()
 	config.TrailingLogs, config.MaxAppendEntries, config.PreVoteDisabled = n.Trailing, n.Batch, !n.Prevote
 	config.SnapshotInterval, config.ShutdownOnRemove = 1000*time.Hour, false
 	config.BatchApplyCh = n.BatchApply
@@ -80,6 +84,14 @@ func start(cx *harness.Context) harness.Node {
 	n.raft, err = raft.NewRaft(config, n.machine, store, store, store, n.Transport)
 	harness.Check(err)
 	return n
+}
+
+// newLogger writes to stderr if splitbrain collects the log.
+func newLogger() hclog.Logger {
+	if os.Getenv("SPLITBRAIN_LOG") == "" {
+		return hclog.NewNullLogger()
+	}
+	return hclog.New(&hclog.LoggerOptions{Output: os.Stderr, Level: hclog.Debug, DisableTime: true})
 }
 
 func (n *Node) Stop() { n.raft.Shutdown() }
@@ -164,6 +176,7 @@ func (n *Node) Enabled() []string {
 func (n *Node) View() any {
 	view := View{Leads: n.raft.State() == raft.Leader, Term: n.store.term(), Version: n.machine.version()}
 	_, view.Follows = n.raft.LeaderWithID()
+	view.Configurations = n.store.configurations()
 	for _, server := range n.raft.GetConfiguration().Configuration().Servers {
 		if server.Suffrage == raft.Voter {
 			view.Voters = append(view.Voters, server.ID)

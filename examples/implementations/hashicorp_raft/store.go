@@ -101,8 +101,26 @@ func (s *Store) StoreLogs(added []*raft.Log) error {
 		s.disk.Put("commit", s.stagedCommit)
 		for _, log := range added {
 			stored[log.Index] = *log
+			if log.Type == raft.LogConfiguration {
+				s.recordConfiguration(log)
+			}
 		}
 	})
+}
+
+// configurations returns the index, term and voters of each configuration that was ever stored.
+// Only views read them.
+func (s *Store) configurations() [][3]any { return harness.Get[[][3]any](s.disk, "configurations") }
+
+func (s *Store) recordConfiguration(log *raft.Log) {
+	var voters []raft.ServerID
+	for _, server := range raft.DecodeConfiguration(log.Data).Servers {
+		if server.Suffrage == raft.Voter {
+			voters = append(voters, server.ID)
+		}
+	}
+	record := [3]any{log.Index, log.Term, voters}
+	s.disk.Put("configurations", append(slices.Clone(s.configurations()), record))
 }
 
 func (s *Store) DeleteRange(first, last uint64) error {
