@@ -22,7 +22,7 @@ def assert_bugs(result, count):
 
 def test_pysyncobj(tmp_path):
     require([sys.executable, "-m", "pip", "install", "--target=.", "pysyncobj==0.3.17"], tmp_path)
-    for script in "syncobj_lost_write.py", "syncobj_stuck.py":
+    for script in "syncobj_lost_write.py", "syncobj_stuck.py", "syncobj_falling_commit.py":
         shutil.copy(EXAMPLES / script, tmp_path)
         assert_bugs(run([sys.executable, script, "40000"], tmp_path), 1)
         assert_bugs(run([sys.executable, script, "100"], tmp_path), 0)
