@@ -294,7 +294,9 @@ def guesses(_: str) -> str:
 
 def commands(_: str) -> str:
     """Write the usage and options of every command."""
-    return "\n".join(_commands(click.Context(cli, info_name="splitbrain"), {}))
+    # Click keeps the help option of a command's first context, so this one needs the real settings.
+    context = click.Context(cli, info_name="splitbrain", **cli.context_settings)
+    return "\n".join(_commands(context, {}))
 
 
 def _commands(parent: click.Context, described: dict[tuple[str, str], str]) -> Iterable[str]:
