@@ -7,6 +7,7 @@ Where there is not, they stand one below the other (`splitbrain.traces.steps`).
 from collections.abc import Iterator
 
 from rich.console import Console, ConsoleOptions, Group, RenderableType, RenderResult
+from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
@@ -15,7 +16,7 @@ from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.steps import steps_list
 from splitbrain.traces.story import Story, story
-from splitbrain.traces.summary import final_table, operation_text, recovery_lines
+from splitbrain.traces.summary import decisive_steps, final_table, operation_text, recovery_lines
 from splitbrain.traces.table import steps_table
 from splitbrain.traces.timeline_text import timeline_table
 from splitbrain.traces.trace import Trace
@@ -24,13 +25,21 @@ from splitbrain.traces.trace import Trace
 _LEAST_COLUMN = 30
 #: The width of the columns for the step and its action.
 _ACTION = 30
+#: The line below the decisive steps of a run that was also drawn.
+ABRIDGED = "these are the decisive steps; the diagram and --verbose show all"
 
 
 class Steps:
-    """The steps of a trace and how they end, to be printed by rich."""
+    """The steps of a trace and how they end, to be printed by rich.
 
-    def __init__(self, trace: Trace) -> None:
+    Args:
+        trace: The run to print.
+        abridged: Print only the decisive steps. A run that has none is printed in full.
+    """
+
+    def __init__(self, trace: Trace, abridged: bool = False) -> None:
         self._trace = with_roles(trace)
+        self._abridged = abridged
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         told = story(self._trace)
@@ -40,8 +49,11 @@ class Steps:
             if told.reason:
                 yield Text(f"\n{told.property} is {told.ends}: {told.reason}", style="red")
             return
+        if self._abridged and told.deciding():
+            yield _decisive_list(told)
+            yield Text(f"  {ABRIDGED}", style="dim")
         # The lines of a log need the whole width.
-        if width - _ACTION >= _LEAST_COLUMN * len(told.lanes) and not self._trace.log:
+        elif width - _ACTION >= _LEAST_COLUMN * len(told.lanes) and not self._trace.log:
             yield steps_table(told, self._trace)
         else:
             yield steps_list(told, self._trace, width)
@@ -65,6 +77,15 @@ def whole_trace(trace: Trace) -> RenderableType:
 def trace_text(trace: Trace) -> str:
     """Everything that a trace tells, as plain text."""
     return plain_text(whole_trace(trace))
+
+
+def _decisive_list(told: Story) -> RenderableType:
+    table = Table.grid(padding=(0, 1, 0, 0))
+    table.add_column(no_wrap=True)
+    table.add_column(overflow="fold")
+    for number, text in decisive_steps(told):
+        table.add_row(f"step {number}:", Text(text))
+    return Padding.indent(table, 2)
 
 
 def _operations(told: Story) -> Iterator[Text]:

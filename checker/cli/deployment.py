@@ -19,7 +19,7 @@ from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.cli.answers import unspecified
 from splitbrain.cli.json_report import summary
 from splitbrain.cli.output import mask_errors, print_json
-from splitbrain.cli.pictures import Pictures, write_pictures
+from splitbrain.cli.pictures import Pictures, has_diagram, write_pictures
 from splitbrain.cli.selection import Selection, split_assignments
 from splitbrain.cli.status import Status
 from splitbrain.cli.table_report import TablePrinter
@@ -131,12 +131,17 @@ def check_deployment(
     else:
         printer = TablePrinter(output.verbose)
         printer.judgement(judgement, provenance=True)
+        written = [path for paths in pictures.files.values() for path in paths]
         if error:
             command = secrets.redact(_rerun_command(options, table.check, error))
-            printer.counterexample(error, command, whole=output.verbose or bool(output.files))
-        for path in (path for paths in pictures.files.values() for path in paths):
+            is_drawn = shown is error and has_diagram(written)
+            whole = output.verbose or (bool(output.files) and not is_drawn)
+            printer.counterexample(error, command, whole, is_drawn)
+        for path in written:
             printer.line(f"written: {path}", indent=0, wrap=False)
         pictures.report()
+        if error and has_diagram(written):
+            printer.repeat_fix(table, error)
         printer.verdict(judgement)
     return code
 

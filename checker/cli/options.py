@@ -134,7 +134,7 @@ def table_options(function: F) -> F:
             "--verbose",
             "-v",
             is_flag=True,
-            help="Show engine figures, or a failure table's commands and the origins of values.",
+            help="Show every step of a counterexample, engine figures, and a failure table's commands.",
         ),
     ]
     for option in reversed(options):

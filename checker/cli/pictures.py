@@ -1,7 +1,7 @@
 """Writes the files of `check --out`, and removes stale ones."""
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +13,9 @@ from splitbrain.cli.failure import Failure, failure_of
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.errors import TraceError
+
+#: The formats that show a run without a further program, unlike DOT and Mermaid.
+_DIAGRAM_SUFFIXES = (".svg", ".html", ".png", ".pdf")
 
 
 @attrs.frozen
@@ -35,6 +38,11 @@ class Pictures:
     def exit_code(self, verdict: int) -> int:
         """The verdict's exit code or, if that is 0, the first failure's."""
         return verdict or (self.failures[0].exit_code if self.failures else 0)
+
+
+def has_diagram(paths: Iterable[str]) -> bool:
+    """Whether one of the files shows its run, so that a report need not print every step."""
+    return any(Path(path).suffix.lower() in _DIAGRAM_SUFFIXES for path in paths)
 
 
 def write_pictures(

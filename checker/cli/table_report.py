@@ -13,7 +13,7 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
 from splitbrain.failures.cells import HEADINGS, name_cells, rows
-from splitbrain.failures.fixes import VERIFIED
+from splitbrain.failures.fixes import VERIFIED, VerifiedFix
 from splitbrain.failures.jobs import option_text
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.table import FailureTable, Finding
@@ -22,7 +22,7 @@ from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename
 from splitbrain.traces.story import story
 from splitbrain.traces.summary import decisive_steps, outcome
-from splitbrain.traces.text import Steps
+from splitbrain.traces.text import ABRIDGED, Steps
 
 STYLES = {
     **dict.fromkeys(("violated", "vacuous", "error"), "bold red"),
@@ -59,6 +59,12 @@ def footnotes(judgement: Judgement) -> list[tuple[str, str]]:
     remarks = (line for table in judgement.tables for line in table.remarks())
     lines = (*remarks, *(("assumed", note) for note in judgement.notes))
     return [*dict.fromkeys(line for line in lines if line[0] in _FOOTNOTES)]
+
+
+def _fix_text(fix: VerifiedFix) -> str:
+    if remaining := name_cells(fix.remaining):
+        return f"{fix.text} Still possible, but no longer an error: {remaining}."
+    return fix.text
 
 
 @frozen
@@ -147,6 +153,23 @@ class TablePrinter:
         for explanation in judgement.known_messages:
             self.line(("known message: ", "bold"), explanation, wrap=False)
 
+    def repeat_fix(self, table: FailureTable, error: Finding) -> None:
+        """Repeat the fix of an error, which its counterexample has pushed off the screen."""
+        if table.fix:
+            label = "verified fix: "
+            text = _fix_text(table.fix)
+            procedures = table.fix.procedures
+        else:
+            label = "fix: "
+            text = error.diagnostic.fix
+            procedures = error.procedures
+        if not text:
+            return
+        if procedures:
+            text = f"{text.rstrip('.')}. On a running cluster, follow the instructions above."
+        self.console.print()
+        self.line((label, "bold green"), text, indent=0)
+
     def verdict(self, judgement: Judgement) -> None:
         """Repeat the headline as the last line of a check."""
         self.console.print()
@@ -180,9 +203,7 @@ class TablePrinter:
             if has_own_fix:
                 self._procedures(finding.procedures, stated)
         if table.fix:
-            left = name_cells(table.fix.remaining)
-            rest = f" Still possible, but no longer an error: {left}." if left else ""
-            self.line(("verified fix: ", "bold green"), table.fix.text + rest)
+            self.line(("verified fix: ", "bold green"), _fix_text(table.fix))
             self.line((VERIFIED, "dim"), indent=4, hang=0)
             self._procedures(table.fix.procedures, stated)
         for finding in table.findings:
@@ -241,7 +262,7 @@ class TablePrinter:
         for reason, ignored in reasons.items():
             self.line((f"not modelled: {', '.join(ignored)}: {reason}", "dim"))
 
-    def counterexample(self, finding: Finding, command: str, whole: bool) -> None:
+    def counterexample(self, finding: Finding, command: str, whole: bool, is_drawn: bool) -> None:
         """Print all steps of a finding or the decisive ones, and the command that finds them."""
         trace = finding.trace
         cell = finding.cells[0]
@@ -257,5 +278,8 @@ class TablePrinter:
             for number, text in decisive_steps(told, effects=False):
                 self.line(f"step {number}: {text}")
             self.line(("; ".join(outcome(told)), "red"))
-            self.line(("--verbose prints every step, and --out FILE.svg draws them", "dim"))
+            if is_drawn:
+                self.line((ABRIDGED, "dim"))
+            else:
+                self.line(("--verbose prints every step, and --out FILE.svg draws them", "dim"))
         self.line(f"rerun: {command}", indent=0, wrap=False)

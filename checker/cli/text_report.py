@@ -16,6 +16,7 @@ from splitbrain.checks.summary import bounding_knobs, conclusion, remarks, size_
 from splitbrain.cli.answers import hosts, print_answer
 from splitbrain.cli.json_report import settings_of
 from splitbrain.cli.output import counted
+from splitbrain.cli.pictures import has_diagram
 from splitbrain.cli.selection import Selection
 from splitbrain.search.livelock import Livelock, Unsought
 from splitbrain.search.monitor import Verdict
@@ -61,7 +62,7 @@ def print_report(
         print_answer(console, selected, sweep)
     _print_settings(console, selected)
     _print_verdicts(console, report, names)
-    _print_runs(console, report, written, names)
+    _print_runs(console, report, written, names, verbose)
     _print_livelock(console, report, names)
     console.print()
     for path in (path for paths in written.values() for path in paths):
@@ -152,9 +153,13 @@ def _print_verdicts(console: Console, report: Report, names: Mapping[str, str]) 
 
 
 def _print_runs(
-    console: Console, report: Report, written: dict[str, list[str]], names: Mapping[str, str]
+    console: Console,
+    report: Report,
+    written: dict[str, list[str]],
+    names: Mapping[str, str],
+    verbose: bool,
 ) -> None:
-    """Print the first trace in full, and how to get the others."""
+    """Print the first trace, and how to get the others."""
     runs = report.shown
     # --property cannot select a failure or a group of findings, so their traces are always shown.
     whole = [
@@ -173,7 +178,9 @@ def _print_runs(
             f"\n{_kind_of_run(report, result)}: {_steps(result)}{_shortened(report, result)}"
         )
         reason, details = _parts(result)
-        console.print(Steps(rename(record(report, evolve(result, reason=reason)), names)))
+        trace = rename(record(report, evolve(result, reason=reason)), names)
+        is_drawn = has_diagram(written.get(result.property.name, ()))
+        console.print(Steps(trace, abridged=is_drawn and not verbose))
         if details:
             # A driver's request must stay on one line, so that it can be copied.
             console.print(escape(rename_text(details, names)), soft_wrap=True)

@@ -10,6 +10,7 @@ import pytest
 from tests.support.places import ROOT
 
 TABLE = ("check", "elasticsearch", "--config", "examples/elasticsearch-unsafe.yml", "--workers", 1)
+ELECTION = ("check", ROOT / "examples/tutorial.py", "--crashes", 1, "--restarts", 1)
 
 
 @pytest.fixture
@@ -33,6 +34,40 @@ def test_the_table_is_followed_by_the_verdict_the_fix_and_a_short_trace(command,
     (rerun,) = re.findall(r"rerun: splitbrain (.* --config .*)", text)
     assert command(*shlex.split(rerun)) == 12 and "es-1" in command.out
     assert command(*TABLE, "--verbose") == 12 and "0. start" in command.out
+
+
+@pytest.mark.extended
+def test_the_last_screen_of_the_first_report_has_the_fix_and_the_verdict(
+    command, monkeypatch, tmp_path
+):
+    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("COLUMNS", "80")
+    assert command(*TABLE, "--out", "run.svg", "--out", "run.trace") == 12
+    rows = re.findall(r"(?m).{1,80}|^$", command.out)
+    screen = " ".join(" ".join(rows[-24:]).split())
+    assert "step 7: partition" in screen
+    assert "verified fix: set discovery.zen.minimum_master_nodes: 2" in screen
+    assert "On a running cluster, follow the instructions above. verdict: violated" in screen
+    assert "0. start" not in command.out
+
+
+def test_a_drawn_run_is_abridged_to_its_decisive_steps(command, tmp_path):
+    assert command(*ELECTION, "--out", tmp_path / "run.SVG") == 12
+    assert re.findall(r"(?m)^  step (\d+):", command.out) == ["3", "5", "8"]
+    assert "campaign" not in command.out
+    assert "one_leader is violated after step 8" in command.out
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("options", [("run.svg", "--verbose"), ("run.trace",), ("folder.svg",)])
+def test_every_step_is_printed_on_request_or_without_a_diagram(
+    options, command, monkeypatch, tmp_path
+):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "folder.svg").mkdir()
+    assert command(*ELECTION, "--out", *options) == 12
+    assert "campaign" in command.out
 
 
 @pytest.mark.parametrize("columns", ["60", "80"])
