@@ -1,10 +1,11 @@
-"""Collects one finding for each symptom of a hunt, and divides the time for shortening among them."""
+"""Collects the distinct findings of a hunt, and divides the time for shortening among them."""
 
 from collections.abc import Callable, Iterator
 from itertools import count
 from math import inf
 from time import monotonic
 
+from splitbrain.search.hunt.causes import Causes, Sighting
 from splitbrain.search.hunt.findings import Investigation, StopTest
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.trial import Finding
@@ -31,18 +32,19 @@ class Findings:
     def __init__(self, watchdog: Watchdog, shortening_seconds: float) -> None:
         self._watchdog = watchdog
         self._seconds_left = shortening_seconds
-        self._investigations: dict[str, Investigation] = {}
+        self._investigations: list[Investigation] = []
+        self._causes: dict[str, Causes] = {}
         self._doubtful_findings = 0
 
     def __iter__(self) -> Iterator[str]:
-        return iter(self._investigations)
+        return (investigation.name for investigation in self._investigations)
 
     def __len__(self) -> int:
         return len(self._investigations)
 
     def __contains__(self, name: object) -> bool:
-        """Whether another finding of this name would add nothing."""
-        if name in self._investigations:
+        """Whether this name has a finding, or is that of one panic too many."""
+        if any(name == known for known in self):
             return True
         if not _is_panic(str(name)):
             return False
@@ -60,19 +62,25 @@ class Findings:
         investigation.confirm()
         if not is_doubtful:
             # It is reported even if the hunt is interrupted now.
-            self._investigations[name] = investigation
+            self._investigations.append(investigation)
         self._spend(investigation.shorten, FIRST_PASS_SHARE)
+        if is_doubtful:
+            self._investigations.append(investigation)
         if hunter.is_accepted(name, investigation.result, strictly=investigation.is_shortened):
-            self._investigations.pop(name, None)
-        else:
-            self._investigations[name] = investigation
+            self._investigations.remove(investigation)
+        elif is_stall_group(name) and not _is_panic(name):
+            self._causes.setdefault(name, Causes()).add(investigation.ingredients)
+
+    def suggests_another_cause(self, sighting: Sighting) -> bool:
+        """Whether a walk has the symptom of a finding, but none of the ingredients that it needs."""
+        causes = self._causes.get(sighting.symptom)
+        return causes is not None and causes.suggests_another(sighting.ingredients)
 
     @property
     def reserved_seconds(self) -> float:
         """The part of the time limit that `finish_shortening` may still need."""
         is_finished = all(
-            each.is_shortened and not each.wants_other_walks
-            for each in self._investigations.values()
+            each.is_shortened and not each.wants_other_walks for each in self._investigations
         )
         if is_finished or self._seconds_left == inf:
             return 0
@@ -81,11 +89,11 @@ class Findings:
     @property
     def lacked_time(self) -> bool:
         """Whether some trace may still have steps that could be removed."""
-        return not all(each.is_shortened for each in self._investigations.values())
+        return not all(each.is_shortened for each in self._investigations)
 
     def finish_shortening(self) -> None:
         """Divide the remaining time equally."""
-        investigations = self._investigations.values()
+        investigations = self._investigations
         self._spend_equally([each.shorten for each in investigations if not each.is_shortened])
         self._spend_equally([e.try_other_walks for e in investigations if e.wants_other_walks])
 
@@ -114,22 +122,36 @@ class Findings:
         requested = [prop.name for prop in properties if prop.kind == RECOVERS.kind]
         panic_names = _numbered(NO_PANIC, taken_names)
         stall_names = _numbered(RECOVERS.name, {*taken_names, *requested})
-        shown_stalls = set()
         findings = {}
-        for name, investigation in self._investigations.items():
+        for investigation in self._distinct():
+            name = investigation.name
             finding = investigation.result
             if is_panic_group(name):
                 name = next(panic_names)
                 reported[no_panic(name)] = None
             elif is_stall_group(name) and finding.stall:
-                # On fresh nodes, a stall may have turned out to be that of another group.
-                if finding.stall.group in shown_stalls:
-                    continue
-                shown_stalls.add(finding.stall.group)
                 name = requested.pop(0) if requested else next(stall_names)
                 reported[recovers(name)] = None
             findings[name] = finding
         return tuple(reported), findings
+
+    def _distinct(self) -> list[Investigation]:
+        """The findings without the stalls that have turned out to be variants of a simpler one."""
+        distinct: list[Investigation] = []
+        for new in self._investigations:
+            if not any(_explains(old, new) for old in distinct):
+                distinct = [old for old in distinct if not _explains(new, old)]
+                distinct.append(new)
+        return distinct
+
+
+def _explains(simpler: Investigation, other: Investigation) -> bool:
+    # On fresh nodes, a stall may have had another symptom than its name says.
+    stall = simpler.result.stall
+    other_stall = other.result.stall
+    if stall is None or other_stall is None or stall.group != other_stall.group:
+        return False
+    return simpler.ingredients <= other.ingredients
 
 
 def _is_panic(name: str) -> bool:

@@ -25,6 +25,7 @@ from splitbrain.host.processes import child
 from splitbrain.loading.transfer import interpreter, pickled, prepare_process
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.settings import Options
@@ -75,6 +76,7 @@ class WorkerReport(NamedTuple):
     #: The findings that did not even repeat in the worker.
     unrepeated: list[Unrepeated]
     statistics: Statistics
+    sightings: list[Sighting]
 
     def encode(self) -> str:
         """One line of JSON."""
@@ -90,6 +92,7 @@ class WorkerReport(NamedTuple):
         statistics.add(Statistics(**fields.pop("statistics")))
         for key in ("found", "unrepeated"):
             fields[key] = [Unrepeated(*values) for values in fields[key]]
+        fields["sightings"] = [Sighting(*values) for values in fields["sightings"]]
         return cls(**fields, statistics=statistics)
 
 
@@ -175,7 +178,9 @@ def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
         if found or monotonic() - reported_at >= REPORT_INTERVAL_SECONDS:
             failures = [found[each.name].failure for each in confirmed]
             message = "".join(failure.message for failure in failures if failure)
-            report = WorkerReport(number, confirmed, message, unrepeated, hunter.statistics)
+            report = WorkerReport(
+                number, confirmed, message, unrepeated, hunter.statistics, hunter.take_sightings()
+            )
             print(report.encode(), file=output, flush=True)
             hunter.statistics = Statistics(evaluated=hunter.statistics.evaluated)
             reported_at = monotonic()

@@ -28,6 +28,7 @@ from splitbrain.loading.transfer import MARK, TransferError
 from splitbrain.search.api import HUNTING, Counts, Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.findings import UnrepeatedError
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.self_test import SelfTest
@@ -104,6 +105,8 @@ class _Coordinator:
         #: The findings that wait for earlier walks, by the number of their walk and their name. Each
         #: has the form in which it is reported if its walk does not repeat.
         self._pending: dict[int, dict[str, Unrepeated]] = defaultdict(dict)
+        #: The stuck clusters that wait in the same way, by the number of their walk.
+        self._sightings: dict[int, Sighting] = {}
         #: The message of a failure in a worker, which may not recur in this process.
         self._worker_failure = ""
         self._unrepeated: dict[str, Unrepeated] = {}
@@ -175,6 +178,7 @@ class _Coordinator:
         for name, finding in self._hunter.walk(number, names, known=self.findings).items():
             objection = "its walk took other steps when it was repeated"
             self._pending[number][name] = unrepeated_finding(self._hunter, name, finding, objection)
+        self._sightings.update({each.walk: each for each in self._hunter.take_sightings()})
         self._own_walks[self._own_walks.index(number)] += self._stride
         return True
 
@@ -260,6 +264,7 @@ class _Coordinator:
         for report in worker.reports(wait_seconds):
             for found in report.found:
                 self._pending[report.last_walk][found.name] = found
+            self._sightings.update({each.walk: each for each in report.sightings})
             self.statistics.add(report.statistics)
             self._worker_failure = report.failure or self._worker_failure
             for unrepeated in report.unrepeated:
@@ -284,10 +289,12 @@ class _Coordinator:
     def _accept_before(self, first_unfinished: int) -> StopReason | None:
         """Accept the findings of the walks before this one. Returns why they end the hunt, if so."""
         may_end_early = self._wanted and self._request.until != "explored"
-        for number in sorted(self._pending):
+        for number in sorted({*self._pending, *self._sightings}):
             if number >= first_unfinished:
                 break
-            for name, fallback in sorted(self._pending.pop(number).items()):
+            if sighting := self._sightings.pop(number, None):
+                self._examine_cause(sighting)
+            for name, fallback in sorted(self._pending.pop(number, {}).items()):
                 if name not in self.findings:
                     self._accept(number, name, fallback)
             if any(map(self._is_final, self.findings)):
@@ -295,6 +302,15 @@ class _Coordinator:
             if may_end_early and all(map(self._is_decided, self._wanted)):
                 return StopReason("decided" if self._witness_names else "violated")
         return None
+
+    def _examine_cause(self, sighting: Sighting) -> None:
+        """Add a finding with a known symptom, if the earlier ones do not explain it."""
+        if not self.findings.suggests_another_cause(sighting):
+            return
+        found = self._hunter.walk(sighting.walk, self._recovery_names(), counts=False)
+        # The cluster may recover in a whole phase.
+        if finding := found.get(sighting.symptom):
+            self._confirm(sighting.symptom, finding)
 
     def _accept(self, number: int, name: str, fallback: Unrepeated) -> None:
         try:

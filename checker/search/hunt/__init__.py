@@ -13,7 +13,7 @@ A walk depends only on the seed and its number. `Hunter.walk` takes it in these 
 5. If the adapter declares a `Recovery`, the faults end, and the cluster must make progress
    (`recovery/`).
 6. A finding that the user has not accepted (`baseline.py`) is repeated on fresh nodes and shortened
-   (`findings.py`).
+   (`findings.py`). A known symptom is examined again only if it may have another cause (`causes.py`).
 
 To add a strategy, subclass `Strategy` in a new module of `strategies/`, and list it in HUNT_STRATEGIES
 in `mix.py`. A node is an index into `System.ids`, and the events are in the `EventTable`. Take steps

@@ -40,6 +40,11 @@ class Signature(NamedTuple):
         features = frozenset((*admin_families, *settings))
         return cls(name, reason, faults - _INTERCHANGEABLE_FAULTS, features)
 
+    @property
+    def ingredients(self) -> frozenset[str]:
+        """The faults and the features."""
+        return self.faults | self.features
+
     def may_explain(self, other: "Signature") -> bool:
         """Whether another finding has this symptom and all these ingredients."""
         if (self.name, self.reason) != (other.name, other.reason):

@@ -9,6 +9,7 @@ from random import Random
 from splitbrain.errors import CallError, ModelError
 from splitbrain.search.determinism import walk_again
 from splitbrain.search.failure import find_failure
+from splitbrain.search.hunt.baseline import Signature
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.recovery.endings import endings
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
@@ -47,7 +48,7 @@ class Investigation:
     def __init__(self, hunter: Hunter, name: str, finding: Finding) -> None:
         """name, finding: an item of the result of the hunter's latest walk."""
         self._hunter = hunter
-        self._name = name
+        self.name = name
         self._properties = _properties_named(hunter, name)
         #: The best finding so far, which may be reported at any time after `confirm`.
         self.result = finding
@@ -63,6 +64,12 @@ class Investigation:
         self._objection = ""
         self._extra_walks = 0
         self._alternatives = 0
+
+    @property
+    def ingredients(self) -> frozenset[str]:
+        """Those of the result: see `Signature`."""
+        draft = self._draft
+        return Signature.of("", "", draft.run, draft.settings, self._testbed.table).ingredients
 
     def confirm(self) -> None:
         """Repeat the finding on fresh nodes. Raises UnrepeatedError, or the ModelError of a phase."""
@@ -130,7 +137,7 @@ class Investigation:
         occurrences = {event: allowed.get(event.name, 0) for event in testbed.table.events}
         scale = Scale(max_occurrences=occurrences, is_binding=True)
         names = [prop.name for prop in self._properties]
-        return self._hunter.extra_walk(random, names, testbed, scale).get(self._name), testbed
+        return self._hunter.extra_walk(random, names, testbed, scale).get(self.name), testbed
 
     # -- shortening ------------------------------------------------------------------------
 
@@ -237,10 +244,10 @@ class Investigation:
             except ModelError as error:
                 self._objection = str(error)
                 continue
-            if not is_stall_group(self._name):
+            if not is_stall_group(self.name):
                 return finding._replace(run=run, system=system)
             try:
-                stall = first_stall(system, run[-1][1], lambda stall: stall.group == self._name)
+                stall = first_stall(system, run[-1][1], lambda stall: stall.group == self.name)
             except ModelError as error:
                 errors.append(error)
                 continue

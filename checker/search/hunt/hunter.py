@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 from splitbrain.search.hunt.baseline import Baseline, Signature
+from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Options, Settings, draw_settings
@@ -56,6 +57,7 @@ class Hunter:
         self.baseline = Baseline()
         #: Called after each counted walk, with its testbed and its run.
         self.after_walk: Callable[[Testbed, Run], None] = lambda testbed, run: None
+        self._sightings: list[Sighting] = []
         self._seed = seed
         self._options = options or {}
         must_rest = any(prop.kind == "at_rest" for prop in properties)
@@ -104,9 +106,19 @@ class Hunter:
         for name, finding in found.items():
             if self.is_accepted(name, finding, strictly=number < SCRUTINISED_WALKS):
                 statistics.tallies[ACCEPTED] += 1
-            elif name not in known:
+                continue
+            if finding.stall and counts:
+                ingredients = self.signature(name, finding).ingredients
+                self._sightings.append(Sighting(number, name, ingredients))
+            if name not in known:
                 new[name] = finding
         return new
+
+    def take_sightings(self) -> list[Sighting]:
+        """The stuck clusters since the last call, including those with known symptoms."""
+        sightings = self._sightings
+        self._sightings = []
+        return sightings
 
     def replay(self, testbed: Testbed, run: Run, names: Collection[str]) -> dict[str, Finding]:
         """Like `walk`, for a given run of a testbed's system. Accepted findings are included."""

@@ -11,7 +11,7 @@ Settings = Mapping[str, Any]
 
 #: A walk draws one of these as the probability with which each parameter is drawn. Most bugs need at
 #: most one unusual value, and every further one can hide them.
-VARIATION_PROBABILITIES = (0, 0.3, 0.6, 1, 1)
+VARIATION_PROBABILITIES = (0, 0.5, 1, 1, 1)
 
 
 def draw_settings(random: Random, options: Options) -> Settings:

@@ -25,6 +25,8 @@ class Steering:
         self.background = BackgroundWork(scheduler.walk)
         #: Messages that were sent before this step count as lost, until `deliver` is given one.
         self.since_step = 0
+        #: Selects further messages that an exchange leaves in flight.
+        self.is_held: Callable[[PendingMessage], bool] = lambda message: False
         #: The probability that an exchange delivers a random message instead of the oldest.
         self.reorder_probability = 0.0
 
@@ -100,6 +102,7 @@ class Steering:
             if until and until():
                 return
             messages = [m for m in walk.messages_within(group) if m.sent_at_step >= self.since_step]
+            messages = [message for message in messages if not self.is_held(message)]
             if walk.chance(self.reorder_probability):
                 walk.random.shuffle(messages)
             if not any(self.deliver(message) for message in messages):

@@ -1,5 +1,6 @@
 """One walk through a system. It calls the model only for the events that a strategy tries."""
 
+import re
 from collections.abc import Callable, Collection, Iterable
 from random import Random
 from typing import Any, NamedTuple
@@ -10,6 +11,7 @@ from splitbrain.spec.protocol import Envelope
 
 #: A strategy may undo steps. Including those, a walk takes at most this multiple of its length.
 MAX_WORK_FACTOR = 3
+_WORD = re.compile(r"[A-Za-z_]+")
 
 #: Called after each step, with the previous state, the action and the new state.
 Observer = Callable[[ClusterState, Action, ClusterState], None]
@@ -30,6 +32,13 @@ class PendingMessage(NamedTuple):
     def channel(self) -> tuple[int, int]:
         """The sender and the receiver."""
         return self.sender, self.receiver
+
+    @property
+    def type_name(self) -> str:
+        """The class of the message or, in real code, the first word of its label."""
+        message = self.envelope.message
+        word = _WORD.search(str(getattr(message, "label", "")))
+        return word[0] if word else type(message).__name__
 
 
 class Savepoint(NamedTuple):

@@ -8,6 +8,10 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 
+#: How much more often an ending is drawn if a node of its core is behind, and if it loses messages.
+LAGGING_CORE_WEIGHT = 4
+LOSS_WEIGHT = 2
+
 
 class Ending(NamedTuple):
     """The conditions of a recovery phase."""
@@ -73,7 +77,20 @@ def draw_ending(system: System, state: ClusterState, random: Random) -> Ending |
     if not possible:
         return None
     size = random.choice((len(possible[0].core), len(possible[-1].core)))
-    return random.choice([ending for ending in possible if len(ending.core) == size])
+    possible = [ending for ending in possible if len(ending.core) == size]
+    weights = [_weight(system, state, ending) for ending in possible]
+    (ending,) = random.choices(possible, weights)
+    return ending
+
+
+def _weight(system: System, state: ClusterState, ending: Ending) -> int:
+    """Prefer the endings that leave the protocol something to repair."""
+    views = system.views(state)
+    versions = {getattr(views[node], "version", None) for node in ending.core}
+    weight = LAGGING_CORE_WEIGHT if len(versions) > 1 else 1
+    if ending.loses_messages:
+        weight *= LOSS_WEIGHT
+    return weight
 
 
 def _available_nodes(system: System, state: ClusterState) -> list[int]:

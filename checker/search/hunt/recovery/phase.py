@@ -33,8 +33,6 @@ MIN_ROUNDS = 15
 SYMPTOM_ROUNDS = 20
 #: The fewest rounds for which each other timing is tried before a stall is reported.
 MIN_TIMING_ROUNDS = 20
-#: The average number of steps for each node and round at which a storm of messages ends the phase.
-MAX_STEPS_PER_NODE_ROUND = 30
 
 
 class Stall(NamedTuple):
@@ -56,6 +54,8 @@ class Phase:
     """One recovery phase. Limits on timeouts and requests, and other properties, do not apply in it."""
 
     progress_class = Progress
+    #: The average number of steps for each node and round at which a storm of messages ends the phase.
+    max_steps_per_node_round = 10
 
     def __init__(self, system: System, state: ClusterState, ending: Ending) -> None:
         assert system.subject.recovery
@@ -71,7 +71,7 @@ class Phase:
         self._lost_messages = len(state.flight) - len(start.flight)
 
         node_rounds = len(ending.core) * max(self._recovery.rounds, DEFAULT_ROUNDS)
-        max_steps = MAX_STEPS_PER_NODE_ROUND * node_rounds
+        max_steps = self.max_steps_per_node_round * node_rounds
         self.walk = Walk(system, start, Random(str(tuple(ending))), max_steps, self._notice_panic)
         self._rounds = Rounds(self.walk, self._recovery, list(ending.core), obeys_limits=False)
         self.membership = Membership(self.walk)

@@ -87,6 +87,7 @@ class PhaseV1(Phase):
     """It loses all messages or none, and tries one timing."""
 
     progress_class = _ProgressV1
+    max_steps_per_node_round = 30
 
     def initial_messages(self, state: ClusterState) -> Flight:
         return () if self.ending.loses_messages else state.flight

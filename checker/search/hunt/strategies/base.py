@@ -1,6 +1,7 @@
 """The interface of a strategy."""
 
 from abc import ABC, abstractmethod
+from itertools import product
 
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scheduler import Scheduler
@@ -30,6 +31,23 @@ class Strategy(ABC):
     @abstractmethod
     def run(self) -> None:
         """Take steps. Let WalkEndedError pass, and return if no step is possible any more."""
+
+    def probe_requests(self, nodes: list[int]) -> None:
+        """Try each kind of request at nodes that may be out of date, followed by their old messages.
+
+        Each try is undone, because the scope of a model has few requests. Real code has `Clients`.
+        """
+        # With a single kind of request there are no reads.
+        if self.table.is_live or len(self.table.requests) < 2:
+            return
+        walk = self.walk
+        for node, event in product(nodes, self.table.requests):
+            savepoint = walk.savepoint()
+            if self.scheduler.attempt(event, node):
+                for message in [*walk.delivered, *walk.deliverable(walk.nodes)]:
+                    if message.receiver == node:
+                        walk.handle(message)
+                walk.roll_back(savepoint)
 
     def maybe_reunite(self) -> None:
         """Perhaps let the whole cluster settle."""

@@ -95,7 +95,8 @@ class Factions(Strategy):
         nodes = self._principals
         if not self.walk.chance(self._pivot_probability):
             nodes = [node for node in nodes if node != self._pivot]
-        if not self._disturber.disturb(nodes):
+        event = self._disturber.disturb(nodes)
+        if event is None:
             return
         node = self._disturber.last_node
         if self.walk.chance(self._prompt_probability):
@@ -103,6 +104,8 @@ class Factions(Strategy):
             self._settle(
                 [self._pivot, *self._faction_of(node)], since_step if is_recent_only else 0
             )
+            if event.kind == "request":
+                self.probe_requests([other for other in self._principals if other != node])
         elif node != self._pivot:
             self._settle(self._faction_of(node))
 

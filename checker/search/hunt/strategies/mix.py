@@ -12,7 +12,7 @@ from splitbrain.search.hunt.strategies.failovers import Failovers
 from splitbrain.search.hunt.strategies.interleaving import Interleaving
 from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.strategies.rivals import Rivals
-from splitbrain.search.hunt.strategies.straggler import Straggler
+from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 
 #: The strategies of a hunt. A walk draws one by `Strategy.weight`.
@@ -23,6 +23,7 @@ HUNT_STRATEGIES: tuple[type[Strategy], ...] = (
     Factions,
     Failovers,
     Straggler,
+    Absence,
 )
 #: Those of `--search random` in real code.
 RANDOM_STRATEGIES: tuple[type[Strategy], ...] = (Interleaving, Phases)

@@ -76,6 +76,7 @@ class Rivals(Strategy):
             leader = self._run_term(candidate, rival, is_interrupted)
             if walk.steps_taken == steps_before:
                 return
+            self.probe_requests([rival])
 
     def _adjust_swarm(self) -> None:
         """Make every group a bare quorum, in which no election starts by itself."""
