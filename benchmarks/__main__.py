@@ -31,7 +31,7 @@ PARTS = ("shipped", "workers", "small")
 @click.option(
     "--brief",
     is_flag=True,
-    help="Only the runs that docs/development/benchmarks.md shows. Shipped models run once.",
+    help="Only the runs that docs/development/benchmarks.md shows.",
 )
 @click.option("--quick", is_flag=True, help="Smaller sizes.")
 @click.option(
@@ -94,9 +94,9 @@ def main(
         grids = [grid.select(report.BRIEF_COLUMNS) for grid in grids]
     found = [floor for rows in groups for floor in floors(rows)]
     if "shipped" in parts:
-        grids.append(shipped(1, None) if brief else shipped(repeat, before_python))
+        grids.append(shipped(repeat, before_python))
     if "workers" in parts:
-        grids.append(long_searches(1 if brief else repeat, with_bound=not brief))
+        grids.append(long_searches(repeat, with_bound=not brief))
     if "small" in parts and before_python:
         grid, floor = small_check(before_python)
         grids.append(grid)

@@ -27,8 +27,8 @@ BESIDE_STATERIGHT = "raft-5-2", "two-phase-8", "raft-3-4"
 SMALL_CHECK_GAIN = 2.0
 #: The least CPU time of SPIN / ours with --reduce.
 REDUCED_BESIDE_SPIN = 5.0
-#: The most CPU time with --reduce / without, on the default scope of a shipped model.
-REDUCED_OVERHEAD = 1.2
+#: The most CPU time with --auto-reduce / without, on the default scope of a shipped model.
+AUTOMATIC_OVERHEAD = 1.1
 
 
 @frozen

@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 import click
 
 import splitbrain
-from benchmarks.floors import REDUCED_BESIDE_SPIN, REDUCED_OVERHEAD
+from benchmarks.floors import AUTOMATIC_OVERHEAD, REDUCED_BESIDE_SPIN
 from benchmarks.measuring import ratio
 from benchmarks.report import MB
 from benchmarks.running import Ran, run
@@ -30,8 +30,8 @@ def _only(*properties: str) -> str:
 OPTIONS = "--workers=1", "--no-cache", "--json"
 #: The table of largest sizes: the CPU seconds for each check, and the most nodes that are tried.
 SECONDS, NODES = 30, 5
-#: A default scope gets several rounds if its plain check takes fewer CPU seconds than `SHORT`.
-ROUNDS, SHORT = 3, 1.0
+#: The runs behind each ratio.
+ROUNDS = 3
 UNIT = "raft --nodes 5 --max-states 20000000"
 PAXOS = _only("agreement", "integrity", "validity", "one_value_per_ballot", "ballots_never_fall")
 #: Arguments, and the most units that the search should take.
@@ -106,47 +106,66 @@ def spin() -> Lines:
         f"at least {REDUCED_BESIDE_SPIN:g}",
     )
     for size in raft(5, 2), raft(4, 3), raft(3, 5), two_phase(9):
-        ours = _check(size.model, *size.options, "--reduce")
+        ours = []
+        theirs = []
         with TemporaryDirectory() as place:
-            theirs = run(SPIN_DEPTH.prepare(size, Path(place)), Path(place))
-        if (found := SPIN_DEPTH.read(theirs).distinct) != size.distinct:
-            raise click.ClickException(f"{size.name}: SPIN finds {found} states")
-        gain = theirs.cpu / ours.cpu
-        figures = (f"{x:.1f}" for x in (ours.cpu, theirs.cpu, gain))
-        yield size.title, *figures, "met" if gain >= REDUCED_BESIDE_SPIN else "NOT MET"
+            verifier = SPIN_DEPTH.prepare(size, Path(place))
+            for _ in range(ROUNDS):
+                ours.append(_check(size.model, *size.options, "--reduce").cpu)
+                ran = run(verifier, Path(place))
+                if (found := SPIN_DEPTH.read(ran).distinct) != size.distinct:
+                    raise click.ClickException(f"{size.name}: SPIN finds {found} states")
+                theirs.append(ran.cpu)
+        gain = ratio(theirs, ours)
+        outcome = "met" if gain and gain.median >= REDUCED_BESIDE_SPIN else "NOT MET"
+        yield size.title, f"{median(ours):.1f}", f"{median(theirs):.1f}", str(gain), outcome
+
+
+def automatic() -> Lines:
+    """Automatic reductions beside --reduce, in scopes whose plain search takes far longer."""
+    yield "model", "stored states", "automatic, CPU s", "--reduce, CPU s", "automatic / --reduce"
+    for model in "paxos", "etcd", "mongodb", "two-phase-commit", "bully", "raft":
+        late = []
+        early = []
+        for _ in range(ROUNDS):
+            ran = _check(model, "--nodes=5", "--auto-reduce")
+            late.append(ran.cpu)
+            early.append(_check(model, "--nodes=5", "--reduce").cpu)
+        seconds = f"{median(late):.1f}", f"{median(early):.1f}"
+        yield f"`{model}`", _states(ran), *seconds, str(ratio(late, early))
 
 
 def defaults() -> Lines:
-    """The CPU time of each shipped model's default check, with and without --reduce."""
-    target = f"at most {REDUCED_OVERHEAD:g}"
-    yield "model", "plain, CPU s", "--reduce, CPU s", "--reduce / plain", target
+    """The CPU time of each shipped model's default check, with and without --auto-reduce."""
+    target = f"at most {AUTOMATIC_OVERHEAD:g}"
+    yield "model", "plain, CPU s", "automatic, CPU s", "automatic / plain", target
     for model in installed():
         command = [sys.executable, "-c", COMMAND, "check", model.name, *OPTIONS]
         rounds = []
         for _ in range(ROUNDS):
-            rounds.append((run(command, ROOT), run([*command, "--reduce"], ROOT)))
-            if rounds[0][0].cpu >= SHORT:
-                break
+            rounds.append((run(command, ROOT), run([*command, "--auto-reduce"], ROOT)))
         codes = {ran.code for pair in rounds for ran in pair}
-        # Times are comparable only if all runs hold, or all find a violation.
-        if codes not in ({0}, {12}, {13}):
+        # Times are comparable only if all runs have the same verdict.
+        if codes not in ({0}, {12}, {13}, {21}):
             yield f"`{model.name}`", "", "", f"exit codes {sorted(codes)}", "not measured"
             continue
         plain, reduced = ([ran.cpu for ran in runs] for runs in zip(*rounds, strict=True))
         cost = ratio(reduced, plain)
-        outcome = "met" if cost and cost.median <= REDUCED_OVERHEAD else "NOT MET"
+        outcome = "met" if cost and cost.median <= AUTOMATIC_OVERHEAD else "NOT MET"
         yield f"`{model.name}`", f"{min(plain):.2f}", f"{min(reduced):.2f}", str(cost), outcome
 
 
 def liveness() -> Lines:
     """Two-phase commit with 8 resource managers, in which over 99 % of the states lack the goal."""
     size = two_phase(8)
-    plain = _check(size.model, *size.options)
-    fair = _check(f"{MODELS / 'fair_two_phase.py'}:FairTwoPhase", "--nodes=8")
-    seconds = [json.loads(ran.out)["seconds_in"]["searching"] for ran in (plain, fair)]
-    yield "CPU time / plain", "search time / plain", "further bytes per state"
-    ratios = fair.cpu / plain.cpu, seconds[1] / seconds[0]
-    yield *(f"{x:.2f}" for x in ratios), f"{(fair.peak - plain.peak) / size.distinct:.0f}"
+    plain = []
+    fair = []
+    for _ in range(ROUNDS):
+        plain.append(_check(size.model, *size.options))
+        fair.append(_check(f"{MODELS / 'fair_two_phase.py'}:FairTwoPhase", "--nodes=8"))
+    yield "CPU time / plain", "further bytes per state"
+    cost = ratio([ran.cpu for ran in fair], [ran.cpu for ran in plain])
+    yield str(cost), f"{(fair[-1].peak - plain[-1].peak) / size.distinct:.0f}"
 
 
 def first() -> Lines:
@@ -174,7 +193,7 @@ def _new_installation() -> Iterator[tuple[str, Ran]]:
 
 
 PARTS: dict[str, Callable[[], Lines]] = {
-    "five": five, "further": lambda: five(FURTHER), "sizes": sizes,
+    "five": five, "further": lambda: five(FURTHER), "sizes": sizes, "automatic": automatic,
     "spin": spin, "defaults": defaults, "liveness": liveness, "first": first,
 }  # fmt: skip
 

@@ -4,6 +4,7 @@ import json
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from statistics import median
 
 from benchmarks.floors import SMALL_CHECK_GAIN, Floor
 from benchmarks.measuring import ratio
@@ -22,6 +23,7 @@ CHECKS = (
 )
 #: Searches that take one worker more than ten seconds.
 LONG = ("raft --nodes 5 --max-states 20000000", "raft --nodes 5 --symmetry --max-states 4000000")
+PROJECTED_CORES = 8
 #: A user's model that is so small that fixed costs dominate. Short runs vary, so it has more rounds.
 SMALL, SMALL_ROUNDS = "examples/majority_vote.py", 5
 
@@ -67,6 +69,7 @@ def small_check(before: Path) -> tuple[Grid, Floor]:
 def long_searches(repeat: int, with_bound: bool) -> Grid:
     """The gain from a second worker. Its upper bound is the gain of two independent searches."""
     columns = ["splitbrain check ...", "one worker, s", "two workers, s", "speed-up"]
+    columns += ["serial share", f"projection for {PROJECTED_CORES} cores"]
     columns += ["speed-up of two separate searches"] if with_bound else []
     rows = []
     for arguments in LONG:
@@ -75,6 +78,9 @@ def long_searches(repeat: int, with_bound: bool) -> Grid:
             raise ToolError(f"{arguments}: the counts depend on the number of workers")
         ones, twos = ([ran.seconds for ran in runs] for runs in zip(*rounds, strict=True))
         row = [f"`{arguments}`", f"{min(ones):.2f}", f"{min(twos):.2f}", str(ratio(ones, twos))]
+        # Amdahl's law, solved for the share that a second worker does not shorten.
+        serial = max(2 * median(two.seconds / one.seconds for one, two in rounds) - 1, 0)
+        row += [f"{100 * serial:.0f} %", f"{1 / (serial + (1 - serial) / PROJECTED_CORES):.1f}"]
         if with_bound:
             with ThreadPoolExecutor(2) as pool:
                 both = max(ran.seconds for ran in pool.map(_check, [arguments] * 2))
