@@ -1,17 +1,13 @@
 """The other processes of a hunt. A worker reports the numbers of its walks with findings."""
 
 import json
-import os
 import pickle
-import signal
 import sys
-from _thread import interrupt_main
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, suppress
 from itertools import count
 from subprocess import DEVNULL, PIPE
-from threading import Thread
 from time import monotonic
 from typing import Any, NamedTuple, TextIO
 
@@ -22,6 +18,7 @@ from splitbrain.errors import ModelError
 from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.pipes import await_exits, open_pipes
 from splitbrain.host.processes import child
+from splitbrain.host.signals import interrupt_at_end_of
 from splitbrain.loading.transfer import interpreter, pickled, prepare_process
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
@@ -147,19 +144,10 @@ def serve() -> None:
     files, payload, first_walk, stride = pickle.load(sys.stdin.buffer)
     output = prepare_process(files)
     job: Job = pickle.loads(payload)
-    # A process that a shell has started in the background ignores this signal.
-    signal.signal(signal.SIGINT, signal.default_int_handler)
-    # If the system refuses a thread, the worker hunts until it is killed.
-    with suppress(RuntimeError):
-        Thread(target=_interrupt_at_end_of_input, daemon=True).start()
     with suppress(KeyboardInterrupt):
+        interrupt_at_end_of(sys.stdin.fileno())
         _take_walks(job, first_walk, stride, output)
     exit_quickly(0)
-
-
-def _interrupt_at_end_of_input() -> None:
-    os.read(sys.stdin.fileno(), 1)
-    interrupt_main()
 
 
 def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:

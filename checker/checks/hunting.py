@@ -195,6 +195,8 @@ class _Coordinator:
             self._notes_on_saved_runs.append(
                 f"{saved.file} does not fail now, so it accepts nothing"
             )
+        elif not found:
+            self._notes_on_saved_runs.append(f"the saved run {saved.file} does not fail now")
         for name, finding in found.items():
             if saved.is_accepted:
                 signature = hunter.signature(name, finding)

@@ -20,4 +20,5 @@ def unevaluated(monitor: Monitor) -> Iterator[str]:
             about = (
                 f" with its precondition ({prop.about.sentence.rstrip('.')})" if prop.about else ""
             )
-            yield f"{prop.name} was never evaluated: no walk reached {state}{about}"
+            remedy = "; if one should have, check the fields of the views" if prop.about else ""
+            yield f"{prop.name} was never evaluated: no walk reached {state}{about}{remedy}"

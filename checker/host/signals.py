@@ -1,6 +1,7 @@
 """Interrupts and timers. They do nothing outside the main thread, in which Python runs handlers."""
 
 import _thread
+import os
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
@@ -54,6 +55,20 @@ def on_interrupt(handler: Handler) -> Iterator[None]:
                 if number and signal.getsignal(number) is not action:
                     stack.enter_context(handling(number, handle))
         yield
+
+
+def interrupt_at_end_of(descriptor: int) -> None:
+    """Raise KeyboardInterrupt in the main thread once a pipe ends; never, if a thread is refused."""
+
+    def wait() -> None:
+        with suppress(OSError):
+            os.read(descriptor, 1)
+        _thread.interrupt_main()
+
+    # A process that a shell has started in the background ignores this signal.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    with suppress(RuntimeError):
+        Thread(target=wait, daemon=True).start()
 
 
 @contextmanager

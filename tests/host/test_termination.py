@@ -37,3 +37,25 @@ def test_prove_stops_and_passes_on_sigterm(monkeypatch):
     ):
         prove(Raft(nodes=2, terms=1), "election_safety")
     assert received == [signal.SIGTERM]
+
+
+@pytest.mark.parametrize(
+    ("preparation", "descriptor", "is_interrupted"),
+    [
+        ("signals.signal.signal(2, signals.signal.SIG_IGN)", 0, True),
+        ("", 99, True),
+        ("def refuse(self): raise RuntimeError\nsignals.Thread.start = refuse", 0, False),
+    ],
+    ids=["empty input", "absent input", "refused thread"],
+)
+def test_the_end_of_input_interrupts_a_worker(preparation, descriptor, is_interrupted):
+    lines = [
+        "import threading; from splitbrain.host import signals",
+        preparation,
+        f"signals.interrupt_at_end_of({descriptor})",
+        "while threading.active_count() > 1: pass",
+        "print('continued')",
+    ]
+    ran = subprocess.run([sys.executable, "-c", "\n".join(lines)], input=b"", capture_output=True)
+    assert (b"KeyboardInterrupt" in ran.stderr) == is_interrupted
+    assert (b"continued" in ran.stdout) != is_interrupted

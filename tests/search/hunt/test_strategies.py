@@ -10,17 +10,18 @@ import pytest
 from benchmarks.recall.rows import plan_of
 from splitbrain import timeout
 from splitbrain.search.hunt.background import BackgroundWork
+from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.scale import EARLY_WALKS, Scale
-from splitbrain.search.hunt.scheduler import Extent
+from splitbrain.search.hunt.scheduler import Extent, Scheduler
 from splitbrain.search.hunt.steering import Steering
 from splitbrain.search.hunt.strategies import mix
 from splitbrain.search.hunt.strategies.clients import Clients
 from splitbrain.search.hunt.strategies.factions import Factions
 from splitbrain.search.hunt.strategies.failovers import Failovers
 from splitbrain.search.hunt.strategies.phases import Phases
-from splitbrain.search.hunt.strategies.straggler import Straggler
-from splitbrain.search.hunt.walk import WalkEndedError
+from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
+from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from tests.support.small_raft import SmallRaft, hunt_plan, new_scheduler
 
 
@@ -60,8 +61,21 @@ def test_failovers_find_a_bug_that_needs_four_terms(finds):
     assert not finds(Failovers, hunt_plan(SmallRaft.model()), 10)
 
 
-def test_a_straggler_misses_writes_and_an_admin_event(finds):
-    assert finds(Straggler, hunt_plan(Compacting.model()), 60)
+@pytest.mark.parametrize("strategy", [Straggler, Absence])
+def test_a_straggler_misses_writes_and_an_admin_event(finds, strategy):
+    assert finds(strategy, hunt_plan(Compacting.model()), 60)
+
+
+def test_a_probe_tries_each_request_and_spends_no_budget():
+    system = plan_of("raft-reads/deposed-leader-answers-reads", 3)[0].system()
+    start = next(system.initial_states())
+    names = []
+    walk = Walk(
+        system, start, Random(0), 9, lambda before, action, after: names.append(action.name)
+    )
+    Factions(Scheduler(walk, EventTable(system), Scale())).probe_requests(walk.nodes)
+    assert sorted(names) == ["client_request", "read"]
+    assert walk.state is start
 
 
 @pytest.mark.parametrize("row", ["raft/vote-by-term-only", "raft/entry-acknowledged-before-disk"])

@@ -31,7 +31,7 @@ class Failovers(Strategy):
     @staticmethod
     def weight(table: EventTable) -> float:
         # A larger cluster has more ways in which logs can diverge.
-        return min(table.quorum_size, 3) if table.can_be_steered else 0
+        return min(table.quorum_size + 1, 4) if table.can_be_steered else 0
 
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)

@@ -43,7 +43,8 @@ class Rivals(Strategy):
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        return 0.8
+        # `Failovers` does most of this work if the views show the leader.
+        return 0.4 if table.can_be_steered else 0.8
 
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)
