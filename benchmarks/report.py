@@ -241,8 +241,9 @@ collision can hide a state.
 
 - All tools explore the same state spaces (`benchmarks/models/`, `benchmarks/peers/`). A state count
   that differs from the known value is shown in bold.
-- The tools run in turn. Time and peak memory cover the whole process in its fastest round. With
-  `--brief`, shipped models and long searches run once.
+- The tools run in turn. Time and peak memory cover the whole process in its fastest round.
+- The serial share is the part of the time that the second worker does not shorten. The figure for
+  eight cores follows from it by Amdahl's law. It is a projection, and ignores memory bandwidth.
 - Peak memory cannot be measured below that of the benchmark's own process, so the
   smallest figures for Stateright are upper bounds.
 - splitbrain starts without cached tables, and its time includes checking that the model does not

@@ -312,13 +312,17 @@ def test_the_cost_of_reduce_is_relative_to_a_plain_check(
     monkeypatch: pytest.MonkeyPatch, cpu: float, outcome: str
 ) -> None:
     monkeypatch.setattr(
-        reduced, "run", lambda command, _: evolve(ended(), cpu=cpu if "--reduce" in command else 1)
+        reduced,
+        "run",
+        lambda command, _: evolve(ended(), cpu=cpu if "--auto-reduce" in command else 1),
     )
     assert ("`raft`", "1.00", f"{cpu:.2f}", f"{cpu:.2f}", outcome) in reduced.defaults()
 
 
 def test_a_refused_reduction_does_not_meet_the_target(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(reduced, "run", lambda command, _: ended(code=2 * ("--reduce" in command)))
+    monkeypatch.setattr(
+        reduced, "run", lambda command, _: ended(code=2 * ("--auto-reduce" in command))
+    )
     assert ("`raft`", "", "", "exit codes [0, 2]", "not measured") in reduced.defaults()
 
 

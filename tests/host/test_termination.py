@@ -1,6 +1,8 @@
 """A request to terminate during `check()` or `prove()` reaches the calling program."""
 
 import signal
+import subprocess
+import sys
 
 import pytest
 
