@@ -328,6 +328,12 @@ class HandlerTables:
             reads = bool(handler.reply)
             event = Event("meet", handler.name, i, local, run, waiting, reads=reads)
             number = -1 - self._number(event) if reads else self._number(event)
+            # The effects are the same with and without limits, so both share one event. A number
+            # is spent all the same, because the logs of released checkpoints count on that.
+            twin = self._storage.arena.get("meetings", 0 if unlimited else 1, h, i, local_id)
+            is_tabulated = twin not in (-1, 0)
+            if is_tabulated:
+                number = twin
         self._storage.arena.put("meetings", number, unlimited, h, i, local_id)
 
     def fill_join(self, number: int, j: int, local_id: int) -> None:
