@@ -1,4 +1,4 @@
-# The documentation site: `nox -s docs`, or `python docs/make_gallery.py && zensical serve` for a preview.
+# The documentation site: `nox -s docs`, or `zensical serve` for a preview.
 site_name: splitbrain
 site_description: A model checker for leader election and consensus
 docs_dir: docs

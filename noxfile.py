@@ -50,5 +50,4 @@ def docs(session: nox.Session) -> None:
     """Build the documentation; a link that leads nowhere is an error."""
     session.install(".[docs]")
     session.run("python", "docs/make_pages.py")
-    session.run("python", "docs/make_gallery.py")
     session.run("zensical", "build", "--strict")

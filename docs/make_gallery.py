@@ -1,15 +1,46 @@
-"""Writes the trace pages and diagrams that gallery.md links to. Run it before building the site."""
+"""Rewrites the interactive pages and thumbnails of gallery.md: `python docs/make_gallery.py`."""
 
 import re
 import sys
 from pathlib import Path
 
+from attrs import evolve
+
 from splitbrain.catalogue.catalogue import read
 from splitbrain.cli.bugs import bug_facts
-from splitbrain.cli.main import run
 from splitbrain.loading.registry import find
+from splitbrain.runs.rerun import rerun
+from splitbrain.traces import schedule
+from splitbrain.traces.drawing import draw
+from splitbrain.traces.render import render
+from splitbrain.traces.svg import to_svg
+from splitbrain.traces.trace import Trace
 
 PAGES = Path(__file__).resolve().parent
+MARGIN_POINTS = 6
+
+
+def thumbnail(trace: Trace) -> str:
+    """Draw the lanes of a run as SVG, without the title above them and the legend below."""
+    picture = draw(trace)
+    # Each lane has a box with its name at both ends.
+    boxes = [shape for shape in picture.shapes if shape.role == "lane"]
+    top = min(box.y - box.height / 2 for box in boxes) - MARGIN_POINTS
+    bottom = max(box.y + box.height / 2 for box in boxes) + MARGIN_POINTS
+    lines = tuple(
+        evolve(line, points=tuple((x, y - top) for x, y in line.points))
+        for line in picture.lines
+        if any(top <= y <= bottom for _, y in line.points)
+    )
+    shapes = tuple(
+        evolve(each, y=each.y - top) for each in picture.shapes if top <= each.y <= bottom
+    )
+    labels = tuple(
+        evolve(each, y=each.y - top) for each in picture.labels if top <= each.y <= bottom
+    )
+    return to_svg(
+        evolve(picture, height=bottom - top, lines=lines, shapes=shapes, labels=labels, hovers=())
+    )
 
 
 def write_gallery(folder: Path) -> None:
@@ -18,10 +49,13 @@ def write_gallery(folder: Path) -> None:
     for model, name in re.findall(r"\(traces/([\w-]+)/([\w-]+)\.html\)", page):
         rows = read(find(model))
         bug = {bug.name: bug for bug in rows.bugs}[name]
+        stored = schedule.read(bug_facts(rows, bug)["counterexample"])
+        trace, outcome = rerun(stored, find(stored.model))
+        if not outcome.ok:
+            sys.exit(f"{model}/{name} departs at step {outcome.departs}: {outcome.why}")
         (folder / model).mkdir(parents=True, exist_ok=True)
-        files = (f"--out={folder / model / name}.{extension}" for extension in ("html", "svg"))
-        if code := run(["replay", bug_facts(rows, bug)["counterexample"], "--quiet", *files]):
-            sys.exit(code)
+        render(trace, folder / model / f"{name}.html")
+        (folder / model / f"{name}.svg").write_bytes(thumbnail(trace).encode())
 
 
 if __name__ == "__main__":

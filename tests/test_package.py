@@ -59,7 +59,6 @@ def tracked_files():
 @pytest.mark.extended
 def test_the_sdist_has_every_tracked_file_and_no_build_results(tracked_files, tmp_path):
     build_results = {
-        "docs/traces/run.html",
         "examples/implementations/etcd_raft/driver",
         "examples/implementations/starters/go_threads/overlay/overlay.json",
         "examples/implementations/starters/rust/Cargo.lock",

@@ -122,11 +122,7 @@ def test_every_exit_code_is_in_the_table() -> None:
 def test_links_lead_to_files() -> None:
     for page in (*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")):
         for link in re.findall(r"\]\(([^)#]+)", page.read_text(encoding="utf-8")):
-            # tests/traces/test_html.py builds the pages of the gallery.
-            is_built = page.name == "gallery.md" and link.startswith("traces/")
-            assert "://" in link or is_built or (page.parent / link).exists(), (
-                f"{page.name}: {link}"
-            )
+            assert "://" in link or (page.parent / link).exists(), f"{page.name}: {link}"
 
 
 def test_ci_runs_the_test_command_of_the_readme() -> None:

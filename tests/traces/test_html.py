@@ -2,6 +2,7 @@
 
 import re
 import runpy
+from xml.etree import ElementTree
 
 import pytest
 from attrs import evolve
@@ -73,6 +74,26 @@ def gallery(tmp_path_factory):
     links = re.findall(r"\((traces/.*?)\)", (ROOT / "docs/gallery.md").read_text(encoding="utf-8"))
     assert {site / link for link in links} == set(site.glob("traces/*/*"))
     return {file.parent.name: file for file in site.rglob("*.html")}
+
+
+@pytest.mark.extended
+def test_the_stored_gallery_is_current(gallery):
+    for model, html in gallery.items():
+        for file in (html, html.with_suffix(".svg")):
+            is_current = (
+                file.read_bytes() == (ROOT / "docs/traces" / model / file.name).read_bytes()
+            )
+            assert is_current, f"{file.name}: run python docs/make_gallery.py"
+
+
+def test_a_thumbnail_begins_and_ends_with_the_names_of_the_lanes():
+    thumbnail = runpy.run_path(str(ROOT / "docs/make_gallery.py"))["thumbnail"]
+    svg = ElementTree.fromstring(thumbnail(split_brain()))
+    texts = sorted(svg.iterfind("{*}text"), key=lambda text: float(text.get("y")))
+    assert [text.text for text in texts[:3] + texts[-3:]] == ["n1", "n2", "n3"] * 2
+    height = float(svg.get("height").removesuffix("pt"))
+    assert 0 < float(texts[0].get("y")) < 30
+    assert height - 30 < float(texts[-1].get("y")) < height
 
 
 @pytest.mark.extended
