@@ -28,8 +28,13 @@ from splitbrain.traces.trace import Trace
 
 @attrs.frozen(repr=False)
 class CheckReport:
-    """The result of `check`. `report` has all details of the search."""
+    """The result of `check`.
 
+    In a test, call `CheckReport.assert_holds`. `assert report` tests nothing, because every report
+    is true. In Jupyter, a report displays its verdicts and diagrams.
+    """
+
+    #: All details of the search.
     report: Report
 
     def __repr__(self) -> str:
@@ -93,7 +98,12 @@ class CheckReport:
         return {r.property.name: record(self.report, r) for r in self.report.decisive}
 
     def assert_holds(self) -> None:
-        """Raise AssertionError unless every property holds: violated, vacuous and undetermined fail."""
+        """Assert that every property holds.
+
+        Raises:
+            AssertionError: A property is violated, vacuous or undetermined, or none was checked.
+                The message has the counterexample or the reason.
+        """
         self._raise_violation()
         if self.verdict is not Verdict.HOLDS:
             failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
@@ -105,9 +115,15 @@ class CheckReport:
             raise AssertionError("no property was checked: list some in the model's `properties`")
 
     def assert_passes(self) -> None:
-        """For a hunt: raise AssertionError unless it found nothing new and did exercise the code.
+        """Assert that a hunt exercised the code and found nothing new, as `--ci` does.
 
-        This is `--ci`. The verdict stays undetermined.
+        A hunt only samples runs, so its verdict stays "undetermined". `Implementation` has an
+        example.
+
+        Raises:
+            AssertionError: The hunt has a finding that is not accepted, did not exercise the code,
+                or ended abnormally.
+            UsageError: The search was not a hunt.
         """
         if self.report.plan.request.search != "hunt":
             raise UsageError('assert_passes() needs search="hunt": otherwise use assert_holds()')
@@ -116,7 +132,12 @@ class CheckReport:
             raise AssertionError("\n".join([*reasons, *traces, *self.report.notes]))
 
     def raise_if_violated(self) -> None:
-        """Deprecated in favour of `assert_holds`: this passes on vacuous and undetermined results."""
+        """Deprecated: use `CheckReport.assert_holds`. This passes on vacuous and undetermined
+        results.
+
+        Raises:
+            AssertionError: A property is violated.
+        """
         advice = (
             "raise_if_violated() passes on vacuous and undetermined results: use assert_holds()"
         )
@@ -155,15 +176,66 @@ def check_model(
     findings: str | Path | None = None,
     **world: Any,
 ) -> CheckReport:
-    """Check every interleaving of a model, as `splitbrain check` does.
+    """Search the runs of a model for violations of its properties, as `splitbrain check` does.
 
-    The options are those of the command line. properties: names; the model's defaults if empty.
-    time_limit: seconds. max_memory: bytes. go_on: `--continue`. world: changes to the model's
-    environment, such as crashes=1. spill, checkpoint, resume: directories. cluster: "local", "auto"
-    or "HOST:PORT". reduce: True, or some of "symmetry", "dead-messages" and "deferred-replies".
-    findings: the folder of a hunt's saved and accepted findings. Tables are never cached on disk.
+    A violation does not raise an exception. If a limit ends the search early, the properties that
+    are still open are "undetermined". Unlike the command, this function never caches tables on
+    disk.
 
-    Raises UsageError for an invalid option and ModelError for an invalid model.
+    Args:
+        model: An instance of a model, such as `Raft(terms=1)`. For real code, pass the result of
+            `Implementation.model` or `Subprocess.model`.
+        properties: The names of the properties to check. If it is empty, the model's default
+            properties are checked.
+        search: `"bfs"` (breadth-first) and `"dfs"` (depth-first) visit every state. `"random"`
+            takes random walks, and `"hunt"` takes walks that aim at bugs. Walks can find a
+            violation, but cannot show that there is none.
+        symmetry: Store only one of the states that differ by a renaming of the processes in
+            `Protocol.symmetric`.
+        max_states: Stop after this many distinct states.
+        time_limit: Stop after this many seconds. By default a hunt stops after 60, and other
+            searches have no limit.
+        go_on: Continue after the first violation until every property is decided, like
+            `--continue`.
+        all_properties: Also check the properties that are not among the model's defaults.
+        engine: `"reference"` runs in Python, and `"table"` is compiled. `"auto"` starts with the
+            first, and changes to the second for a large search.
+        workers: The number of threads, or of processes in a hunt.
+        depth: The maximum number of steps in a run. By default an exhaustive search has no limit, a
+            random walk takes 100 steps, and a hunt chooses.
+        seed: The seed of random walks or a hunt. The same seed gives the same walks.
+        walks: The number of walks. The default is 100 for `"random"`, and no limit for a hunt.
+        max_memory: Stop at this memory use, in bytes. The default is 80% of the available memory.
+        spill: A directory in which the search continues when it reaches `max_memory`.
+        cluster: The Ray cluster on which a large search continues: `"local"`, `"auto"` or
+            `"HOST:PORT"`. This needs the `cluster` extra.
+        checkpoint: A directory in which to save the search, periodically and when it stops early.
+        resume: A directory with a checkpoint from which to continue.
+        reduce: The reductions, which skip equivalent states. `True` applies every sound one.
+            `"auto"` starts without them, and begins again with them once the search proves large.
+            You can also list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
+        findings: A directory in which a hunt saves its findings. The hunt first replays those that
+            are already there, and does not report those in the subdirectory `accepted`.
+        **world: Changes to the model's fault model. The keywords are the fields of `Budget` and
+            `Environment`, as in `crashes=1` or `network="fifo"`.
+
+    Returns:
+        The verdict on each property, the counterexamples and the size of the search.
+
+    Raises:
+        UsageError: An argument is invalid.
+        UnsoundError: The options could give a wrong verdict on this model.
+        ModelError: The model is invalid.
+
+    Example:
+        ```python
+        from splitbrain import check
+        from splitbrain.models.raft.model import Raft
+
+        report = check(Raft(nodes=2, terms=1), properties=("election_safety",), crashes=1)
+        report.assert_holds()
+        assert report.complete
+        ```
     """
     if isinstance(model, type):
         call = ".model()" if hasattr(model, "__protocol__") else "()"

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import chdir, contextmanager, redirect_stdout
 from importlib import import_module
 from importlib.metadata import entry_points
-from inspect import Signature, cleandoc, getdoc, isclass, isfunction, signature
+from inspect import cleandoc, getdoc
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from textwrap import fill
@@ -24,7 +24,6 @@ from unittest.mock import patch
 import attrs
 import click
 
-from splitbrain import Protocol
 from splitbrain.audit.rules import RULES
 from splitbrain.catalogue.catalogue import KINDS, read
 from splitbrain.checks.combinations import REFUSED, Rule
@@ -321,42 +320,6 @@ def _commands(parent: click.Context, described: dict[tuple[str, str], str]) -> I
         yield from _commands(context, described)
 
 
-def api(name: str) -> str:
-    """Write the signature and docstring of every name that a module exports."""
-    module, entries = import_module(name), []
-    for member in sorted(module.__all__, key=str.lower):
-        value = getattr(module, member)
-        if isclass(value) or isfunction(value):
-            entries.append(_api_entry("##", member, value))
-        if value is Protocol:
-            entries += (
-                _api_entry("###", f"{member}.{name}", method)
-                for name, method in vars(value).items()
-                if isfunction(method) and not name.startswith("_")
-            )
-    return "\n".join(entries)
-
-
-def plugins(paths: str) -> str:
-    """Write the docstrings of these classes."""
-    entries = []
-    for path in paths.split():
-        module, _, name = path.rpartition(".")
-        cls = getattr(import_module(module), name)
-        entries.append(f"### {name}\n\n{code(path)}\n\n```text\n{getdoc(cls)}\n```\n")
-    return "\n".join(entries)
-
-
-def _api_entry(heading: str, name: str, value: Any) -> str:
-    call = ""
-    if isfunction(value) or attrs.has(value) or hasattr(value, "_fields"):
-        parameters = signature(value).parameters.values()
-        public = (p for p in parameters if p.name != "is_id")
-        call = str(Signature([p.replace(annotation=p.empty) for p in public]))
-        call = re.sub(r"<[^<>]*(?:<[^<>]*>[^<>]*)?>|NOTHING", "...", call)
-    return f"{heading} {name}\n\n`{name}{call}`\n\n```text\n{getdoc(value)}\n```\n"
-
-
 @contextmanager
 def _tutorial_folder() -> Iterator[None]:
     """Change to a folder with the file that a reader of the tutorial writes."""
@@ -384,8 +347,8 @@ MODEL_PARTS = {part.__name__: part for part in (knobs, catalogue, views)}
 PARTS = {
     part.__name__: part
     for part in (
-        settings, rules, totals, claim, commands, api, output,
-        counterexample, diagram, ordinary, guesses, plugins, causes, exceptions,
+        settings, rules, totals, claim, commands, output,
+        counterexample, diagram, ordinary, guesses, causes, exceptions,
         messages, combinations, source, start,
     )
 }  # fmt: skip

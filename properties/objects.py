@@ -17,7 +17,14 @@ _Results = Mapping[str, tuple[type, ...]]
 
 
 class Register(SequentialObject):
-    """One value, which is initially 0."""
+    """A single value.
+
+    `read` returns the value, and `write` returns `True`. `compare_and_set` returns whether it
+    replaced the value.
+
+    Args:
+        initial: The value before the first write.
+    """
 
     reads: ClassVar[tuple[str, ...]] = ("read",)
     results: ClassVar[_Results] = {
@@ -43,7 +50,12 @@ class Register(SequentialObject):
 
 
 class KeyValue(Register):
-    """A register for each key, with `get`, `put` and `compare_and_set`. A missing key reads None."""
+    """A `Register` for each key, with `get`, `put` and `compare_and_set`. A missing key reads
+    `None`.
+
+    Args:
+        keys: The keys that clients use.
+    """
 
     reads = ("get", "read")
     results: ClassVar[_Results] = {**Register.results, "get": (int, NoneType), "put": (bool,)}
@@ -55,7 +67,7 @@ class KeyValue(Register):
 
 
 class Log(SequentialObject):
-    """A sequence that only grows."""
+    """A sequence that only grows. `read` returns all entries, and `append` the new index, from 1."""
 
     initial = ()
     reads = ("read",)
@@ -79,14 +91,23 @@ class Log(SequentialObject):
 
 @attrs.frozen(cache_hash=True)
 class Get:
-    """In a model, the operation `get` of a `KeyValue`."""
+    """In a model, the operation `get` of a `KeyValue`.
+
+    Args:
+        key: The key to read.
+    """
 
     key: Any
 
 
 @attrs.frozen(cache_hash=True)
 class Put:
-    """In a model, the operation `put` of a `KeyValue`."""
+    """In a model, the operation `put` of a `KeyValue`.
+
+    Args:
+        key: The key to write.
+        value: Its new value.
+    """
 
     key: Any
     value: Any
@@ -112,9 +133,16 @@ def client_history(seen: History, before: OperationView | None, after: Operation
 
 
 def linearizable(service: SequentialObject) -> Property:
-    """The property `linearizable` for a model whose views are `OperationView`s.
+    """State that a model is linearizable. Its views must be instances of `OperationView`.
 
     An operation `CompareAndSet(a, b)` calls the method `compare_and_set(state, a, b)`. Its field
-    `key`, if it has one, selects the state. States contain the whole history, so bound the operations.
+    `key`, if it has one, selects the state. States contain the whole history, so bound the
+    operations.
+
+    Args:
+        service: The object that the model implements.
+
+    Returns:
+        A property for the model's `properties`.
     """
     return linearizability(service, client_history)

@@ -20,7 +20,29 @@ from splitbrain.traces.trace import Trace
 
 
 def render(trace: Trace, path: Path | str, *, all_fields: bool = False) -> None:
-    """Write `trace` to `path`: the whole file, or none. all_fields: diagrams omit no change."""
+    """Write a trace to a file. If this fails, no partial file remains.
+
+    Args:
+        trace: A run from `CheckReport.traces` or `Simulation.trace`.
+        path: The file. Its extension selects the format, as for `--out`: for example `.svg`,
+            `.html`, `.txt` or `.trace`.
+        all_fields: Draw every change of a local state, even in a crowded step.
+
+    Raises:
+        TraceError: The extension is unknown, the file cannot be written, or the format needs
+            Graphviz and that is not installed.
+
+    Example:
+        ```python
+        from splitbrain import check
+        from splitbrain.models.bully.model import Bully
+        from splitbrain.traces.render import render
+
+        report = check(Bully(votes="off"), properties=("election_safety",))
+        assert report.verdict == "violated"
+        render(report.traces["election_safety"], "two-leaders.svg")
+        ```
+    """
     writable(path)
     if all_fields:
         trace = evolve(

@@ -253,16 +253,24 @@ class Claim:
 
 @frozen
 class Trace:
-    """A run of a model that breaks (or, for a witness, reaches) a property.
+    """A recorded run, usually a counterexample. `render` draws or stores it.
 
-    model: the name under which `splitbrain check` finds it.
-    knobs, scope: settings and bounds, as `check` prints them.
-    property: its name, or MODEL_ERROR. sentence: its description. reason: why it is false.
-    culprits: the lanes that break it. trap: as in `Claim`.
-    lanes: every process, left to right.
-    chosen: the names of the knobs that are not at their default. ending: the result for the property
-    in the last state; "open" if a replayed run ended early. renamed: the lanes have other names than
-    in the model, for people.
+    Attributes:
+        model: The name under which `splitbrain check` finds the model.
+        knobs: The values of the model's parameters.
+        scope: The fault model and the bounds.
+        property: The name of the property that the run violates or reaches, or `MODEL_ERROR`.
+        sentence: The description of that property.
+        reason: Why the property is false.
+        culprits: The processes that violate it.
+        lanes: All processes, from left to right in a diagram.
+        steps: The initial state, followed by the steps.
+        length: The number of steps.
+        chosen: The names of the parameters that are not at their defaults.
+        trap: The part of the run in which a goal is missed forever, if there is one.
+        ending: The result for the property in the last state. It is `"open"` if a replay ended
+            early.
+        renamed: Whether the processes have display names instead of those in the model.
     """
 
     model: str

@@ -24,7 +24,14 @@ class Adapter:
 
     @classmethod
     def model(cls, **parameters: Any) -> Protocol:
-        """The model with these parameters, for `splitbrain.check` and `Simulation`."""
+        """Make a model that runs this adapter on every node.
+
+        Args:
+            **parameters: Values of `nodes` and of the adapter's own parameters.
+
+        Returns:
+            A model for `check` or `Simulation`.
+        """
         model = cls.__protocol__()(**parameters)
         vars(model)["given_parameters"] = tuple(parameters)
         return model

@@ -31,7 +31,11 @@ class Clock:
         self.now = START_SECONDS
 
     def advance(self, seconds: float) -> None:
-        """Move the clock forward, usually past a deadline."""
+        """Move the clock forward, usually past a deadline.
+
+        Args:
+            seconds: The duration, which must not be negative.
+        """
         if seconds < 0:
             raise ValueError(f"a clock cannot advance by {seconds} seconds")
         # Without rounding, the order of the additions would make different states.

@@ -17,11 +17,57 @@ from splitbrain.spec.signatures import check_signature
 
 
 class Implementation(Adapter):
-    """One node of real code, as a mutable object. Subclass it; `model()` returns its model.
+    """The base class of adapters for Python code. An instance is one node, and may be mutable.
 
-    Methods with `@timeout` or `@request` are its local events. They take `self`, and perhaps a `target`
-    or an `operation`, whose outcome the node reports by `self.answer(id, result)` or `self.refuse(id)`.
-    While they run, the functions of `time` read `self.clock`, and those of `random` are seeded.
+    The checker calls the constructor at each start and restart. Annotated class attributes with a
+    default are parameters. Set `recovery` to a `Recovery` to check progress, and `clients` to a
+    `SequentialObject` to check linearizability.
+
+    Methods with `timeout` or `request` are the node's local events. They take `self`, and
+    optionally a `target` or an `operation`. The node reports the outcome of an operation with
+    `self.answer(id, result)` or `self.refuse(id)`. While its code runs, the functions of `time`
+    read `self.clock`, and those of `random` are seeded.
+
+    Args:
+        id: The name of this node: `"n1"`, `"n2"` and so on.
+        peers: The names of the other nodes.
+        disk: A dictionary that survives crashes.
+        send: A function `send(dst, message)`, which sends a copy of any picklable object.
+
+    Example:
+        ```python
+        from splitbrain import Implementation, check, timeout
+        from splitbrain.properties.election import one_leader
+        from splitbrain.properties.views.leaders import LeaderView
+
+        class Voter(Implementation):
+            properties = (one_leader,)
+
+            def __init__(self, id, peers, disk, send):
+                self.peers = peers
+                self.disk = disk
+                self.send = send
+                self.votes = set()
+
+            @timeout(when=lambda self: "vote" not in self.disk)
+            def campaign(self):
+                self.disk["vote"] = self.id
+                self.votes.add(self.id)
+                for peer in self.peers:
+                    self.send(peer, "request")
+
+            def receive(self, src, message):
+                if message == "vote":
+                    self.votes.add(src)
+                elif "vote" not in self.disk:
+                    self.disk["vote"] = src
+                    self.send(src, "vote")
+
+            def view(self):
+                return LeaderView(id=self.id, leads=2 * len(self.votes) > self.nodes)
+
+        check(Voter.model(), search="hunt", walks=20).assert_passes()
+        ```
     """
 
     #: The node's clock, which only `self.clock.advance(seconds)` and `time.sleep` move.
@@ -35,15 +81,27 @@ class Implementation(Adapter):
         """Start or restart the node. `disk` survives crashes. `send(dst, message)` sends a copy."""
 
     def receive(self, src: str, message: Any) -> None:
-        """Handle a message."""
+        """Handle a message.
+
+        Args:
+            src: The name of the sender.
+            message: The message.
+        """
         raise NotImplementedError("add a method receive(self, src, message)")
 
     def view(self) -> Any:
-        """The state for properties and traces: an instance of a view class, such as `LeaderView`."""
+        """Return the state that properties and traces see, such as a `LeaderView`."""
         raise NotImplementedError("add a method view(self)")
 
     def label(self, message: Any) -> str:
-        """The text of a message in traces."""
+        """Describe a message. Overriding this is optional.
+
+        Args:
+            message: The message.
+
+        Returns:
+            Its text in traces.
+        """
         return label_of(message)
 
     @classmethod

@@ -18,10 +18,40 @@ from splitbrain.spec.protocol import Protocol
 
 
 class Subprocess(Adapter):
-    """One node of real code, which a driver program runs. Subclass it; `model()` returns its model.
+    """The base class of adapters for code in any language, which a driver program runs.
 
-    Methods with `@timeout` or `@request` name the driver's local events, and are never called. Their
-    guards take `self`, which has `view`, `id` and the parameters.
+    Methods with `timeout` or `request` name the driver's local events, and are never called. Their
+    guards take `self`, which has `view`, `id` and the parameters. Parameters, `recovery` and
+    `clients` are declared as in an `Implementation`. `splitbrain new NAME --adapter go` writes a
+    complete project.
+
+    Example:
+        ```python
+        import sys
+
+        from splitbrain import Subprocess, check, timeout
+        from splitbrain.properties.election import one_leader
+        from splitbrain.properties.views.leaders import LeaderView
+
+        # A driver whose node leads after any timeout, without asking for votes.
+        DRIVER = '''
+        import json, sys
+        for line in sys.stdin:
+            leads = json.loads(line)["inputs"][-1]["type"] == "timeout"
+            print(json.dumps({"key": str(leads), "view": {"leads": leads}}), flush=True)
+        '''
+
+        class Server(Subprocess):
+            command = (sys.executable, "-c", DRIVER)
+            view_class = LeaderView
+            properties = (one_leader,)
+
+            @timeout(times=1)
+            def campaign(self):
+                pass
+
+        assert check(Server.model()).verdicts["one_leader"] == "violated"
+        ```
     """
 
     #: The driver and its arguments. It runs in the folder of the file that sets this.
@@ -32,7 +62,8 @@ class Subprocess(Adapter):
     process_per_node: ClassVar[bool] = False
     #: The class whose fields the driver reports as its view, such as `LeaderView`.
     view_class: ClassVar[Any] = None
-    #: The seconds that the driver may take for one reply. The first includes its start.
+    #: The seconds that the driver may take for one reply; 30 by default. The first includes its
+    #: start.
     reply_timeout: ClassVar[float] = 30.0
     #: A regular expression. If the driver exits and it matches in stderr, a panic begins there.
     panic_pattern: ClassVar[str] = ""
@@ -41,7 +72,14 @@ class Subprocess(Adapter):
 
     @classmethod
     def model(cls, **parameters: Any) -> Protocol:
-        """The model with these parameters. Its first use runs `build_command`."""
+        """Make a model that runs the driver for every node. Its first use runs `build_command`.
+
+        Args:
+            **parameters: Values of `nodes` and of the adapter's own parameters.
+
+        Returns:
+            A model for `check` or `Simulation`.
+        """
         forget_build(cls)
         return super().model(**parameters)
 

@@ -16,19 +16,52 @@ from splitbrain.search.request import SearchRequest
 
 @frozen
 class Contenders(LockModel):
-    """Processes that compete for a lock or for leadership through a store.
+    """The base class of checks in which processes compete for a lock or for leadership.
 
-    A subclass declares `stores`, and defines `main(self, node)`, which each contender runs.
+    A subclass declares `stores` and defines `Contenders.main`. The other attributes are keyword
+    arguments of the constructor. To combine faults in one search, set their numbers and pass the
+    instance to `check`.
+
+    Example:
+        ```python
+        import time
+
+        from splitbrain import Contenders
+        from splitbrain.stores import Redis
+
+        class Job(Contenders):
+            stores = {"redis": Redis()}
+
+            def main(self, node):
+                client = node.redis(socket_timeout=1)
+                while not client.set("job", node.name, nx=True, ex=2):
+                    time.sleep(1)
+                with node.holding():
+                    time.sleep(3)  # The work outlasts the lease.
+
+        table = Job(nodes=2).check_faults(races=0, late_starts=0, repeats=1)
+        assert table.verdict == "violated"
+        assert table.rows["no fault"].cells["exclusive"].grade == "bug"
+        ```
     """
 
     __subject__ = LockSubject
 
     def check_faults(self, *, time_limit: float | None = None, **bounds: int | None) -> FaultTable:
-        """Check the lock under each fault, as `splitbrain check` does. Raises ModelError.
+        """Check the lock under each fault in turn, as `splitbrain check` does.
 
-        time_limit: the seconds for the whole table.
-        bounds: fixed values of `races`, `late_starts` and `repeats`. The others rise until the time
-            is used up, so fix all three for a result that is the same on every machine.
+        Args:
+            time_limit: The seconds for the whole table.
+            **bounds: Fixed values of `races`, `late_starts` and `repeats`. The others rise until
+                the time is used up, so fix all three for a result that is the same on every
+                machine.
+
+        Returns:
+            The result of each property under each fault. In a test, call `FaultTable.assert_holds`.
+
+        Raises:
+            UsageError: A keyword is unknown, or the instance already has a number of faults.
+            ModelError: The class is incomplete, or its code cannot be simulated.
         """
         if unknown := sorted(bounds.keys() - {"races", "late_starts", "repeats"}):
             raise UsageError(f"{unknown[0]} is not one of races, late_starts and repeats")

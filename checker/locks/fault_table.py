@@ -17,13 +17,17 @@ COLUMNS = {"exclusive": "two holders", "taken_over": "no holder", "no_error": "e
 
 
 class Grade(StrEnum):
-    """The content of a cell."""
+    """The result in a `Cell`. The members are strings."""
 
+    #: The property holds within the bounds of the row.
     HOLDS = "holds"
-    #: Violated, but correct code of this design would be too.
+    #: The property is violated, but correct code of this design would violate it too.
     LIMIT = "limit"
+    #: The runs do not test the property.
     VACUOUS = "vacuous"
+    #: The search did not finish.
     UNDETERMINED = "undetermined"
+    #: The property is violated, and the code is at fault.
     BUG = "bug"
 
 
@@ -31,8 +35,11 @@ class Grade(StrEnum):
 class Cell:
     """One property under one fault."""
 
+    #: The result.
     grade: Grade = Grade.UNDETERMINED
+    #: The explanation of a result other than "holds".
     reason: str = "not searched"
+    #: The counterexample, if there is one.
     trace: Trace | None = None
     #: The parameters of the search that has found the trace.
     parameters: dict[str, int | None] = field(factory=dict)
@@ -40,12 +47,14 @@ class Cell:
 
 @define
 class Row:
-    """One fault."""
+    """The results under one fault, in a `FaultTable`."""
 
     fault: Fault
+    #: The cells of the properties `"exclusive"`, `"taken_over"` and `"no_error"`.
     cells: dict[str, Cell] = field(factory=lambda: {name: Cell() for name in COLUMNS})
     #: The largest bounds under which a search has finished; empty if none has.
     bounds: dict[str, int | None] = field(factory=dict)
+    #: The number of states of the search under `bounds`.
     states: int = 0
 
 
@@ -56,9 +65,11 @@ class FaultTable:
     #: The rows, by the names of their faults.
     rows: dict[str, Row]
     timing: Timing
-    #: The contenders and the horizon, and the durations, in words.
+    #: The number of contenders and the horizon, in words.
     size: str
+    #: The lease, the grace period and the takeover time, in words.
     durations: str
+    #: The remarks that the command prints below the table.
     notes: tuple[str, ...]
     is_interrupted: bool = False
 
@@ -70,7 +81,14 @@ class FaultTable:
         return self.verdict is Verdict.HOLDS
 
     def graded(self, *grades: Grade) -> Iterator[tuple[Row, str, Cell]]:
-        """The cells of each grade in turn, with their rows and the names of their properties."""
+        """Find the cells with certain results.
+
+        Args:
+            *grades: The results to look for, in the order in which to return them.
+
+        Returns:
+            The row, the name of the property and the cell of each match.
+        """
         for grade in grades:
             for row in self.rows.values():
                 for name, cell in row.cells.items():
@@ -90,7 +108,12 @@ class FaultTable:
         return 130 if self.is_interrupted else EXIT[self.verdict]
 
     def assert_holds(self) -> None:
-        """Raise AssertionError unless every cell holds or is a limit."""
+        """Assert that every cell holds or is a limit.
+
+        Raises:
+            AssertionError: A cell is a bug, vacuous or undetermined. The message has the
+                counterexample or the reason.
+        """
         for row, name, cell in self.graded(Grade.BUG, Grade.UNDETERMINED, Grade.VACUOUS):
             if cell.trace:
                 raise AssertionError(trace_text(cell.trace))

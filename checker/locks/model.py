@@ -85,7 +85,14 @@ class LockModel(Protocol[RunState]):
     properties = (exclusive, taken_over, no_error, strictly_exclusive)
 
     def main(self, node: Node) -> Any:
-        """The program of one contender. It may block, be async and start threads."""
+        """Run the program of one contender. It may block, be async and start threads.
+
+        Args:
+            node: The contender, which provides the clients of the stores and `Node.holding`.
+
+        Returns:
+            A coroutine if the method is async. Any other result is ignored.
+        """
         raise NotImplementedError
 
     def promises(self) -> tuple[Any, ...]:

@@ -24,14 +24,33 @@ def prove(
 ) -> ProofReport:
     """Prove an invariant of a model for every number of nodes from 2, as `splitbrain prove` does.
 
-    property: its name; by default, the only invariant among the model's default properties.
-    proof: a proof file to check, instead of inferring lemmas. infer: ignore the shipped proofs.
-    seed: selects the random runs. time_limit: seconds. progress: receives short status texts.
-    world: changes to the model's environment, as in `check`. `storage` is part of the proof's
-    scope. The others apply to the ordinary check that runs first.
+    Args:
+        model: An instance of a model.
+        property: The name of the invariant. It can be omitted if the model's default properties
+            have only one.
+        proof: A proof file to check, instead of inferring lemmas.
+        infer: Infer lemmas even if splitbrain ships a proof.
+        seed: The seed of the random runs.
+        time_limit: Stop after this many seconds.
+        progress: A function that receives short status messages.
+        **world: Changes to the fault model, as for `check`. `storage` is part of the proof's scope.
+            The others apply to the ordinary check that runs first.
 
-    Raises RefusedError if a proof cannot cover the model or the request, UsageError for an invalid
-    argument, and ModelError for an invalid model.
+    Returns:
+        The verdict, with the lemmas or the reason for the failure.
+
+    Raises:
+        RefusedError: A proof cannot cover the model or the request.
+        UsageError: An argument is invalid, or Z3 is not installed.
+        ModelError: The model is invalid.
+
+    Example:
+        ```python
+        from splitbrain.models.bully_election.model import BullyElection
+        from splitbrain.proofs import prove
+
+        prove(BullyElection(), "election_safety").assert_proved()
+        ```
     """
     if find_spec("z3") is None:
         raise UsageError('proofs need the Z3 solver: pip install "splitbrain[proofs]"')

@@ -8,10 +8,13 @@ from splitbrain.traces.trace import Trace
 
 
 class Verdict(StrEnum):
-    """The outcome of `prove`. "not proved" does not mean that the property is violated."""
+    """The outcome of `prove`. The members are strings."""
 
+    #: The invariant holds for every number of nodes, within the `Scope`.
     PROVED = "proved"
+    #: No proof was found. The invariant may still hold.
     NOT_PROVED = "not proved"
+    #: A run violates the invariant.
     VIOLATED = "violated"
 
 
@@ -19,8 +22,10 @@ class Verdict(StrEnum):
 class Counterexample:
     """A counterexample to induction. Its state may be unreachable.
 
-    processes: the relevant fields of each process before the event. An empty set is omitted.
-    relations: the relevant messages that were sent, and the majorities that were counted.
+    Attributes:
+        event: The event that breaks the lemma.
+        processes: The relevant fields of each process before the event. An empty set is omitted.
+        relations: The relevant messages that were sent, and the majorities that were counted.
     """
 
     event: str
@@ -30,9 +35,12 @@ class Counterexample:
 
 @attrs.frozen
 class Scope:
-    """The coverage and exclusions of a proof.
+    """The coverage of a proof.
 
-    untracked: the fields that hold arbitrary values, each with the location that caused it.
+    Attributes:
+        covers: The cases that the proof covers, in words.
+        excludes: The cases that it does not cover.
+        untracked: The fields that hold arbitrary values, each with the location that caused it.
     """
 
     covers: tuple[str, ...]
@@ -44,15 +52,22 @@ class Scope:
 class ProofReport:
     """The result of `prove`.
 
-    reason: why the property is not proved, or how it is violated.
-    lemmas: with the property, the inductive invariant.
-    source: where the lemmas came from: "inferred", "shipped" or "file".
-    obligations: the number of queries that the solver refuted.
-    validated_steps: the number of real steps that were compared with the translation.
-    lemma, handler: the obligation that failed. The handler is None for the initial state.
-    trace: the run that violates the property.
-    notes: the lines that may have prevented a proof, or a warning that it may be vacuous.
-    proof, smtlib: the text of the proof file, and of the obligations in SMT-LIB.
+    Attributes:
+        verdict: Whether the property is proved.
+        property: The name of the property.
+        reason: Why the property is not proved, or how it is violated.
+        scope: The coverage of the proof.
+        lemmas: The lemmas that form an inductive invariant together with the property.
+        source: The origin of the lemmas: `"inferred"`, `"shipped"` or `"file"`.
+        obligations: The number of queries that the solver refuted.
+        validated_steps: The number of real steps that were compared with the translation.
+        lemma: The lemma of the obligation that failed.
+        handler: The handler of that obligation, or `None` for the initial state.
+        counterexample: The state and event for which it failed.
+        trace: The run that violates the property.
+        proof: The text of the proof file.
+        smtlib: The obligations in SMT-LIB.
+        notes: The lines that may have prevented a proof, or a warning that it may be vacuous.
     """
 
     verdict: Verdict
@@ -72,7 +87,11 @@ class ProofReport:
     notes: tuple[str, ...] = ()
 
     def assert_proved(self) -> None:
-        """Raise AssertionError unless the property is proved."""
+        """Assert that the property is proved.
+
+        Raises:
+            AssertionError: It is violated or not proved. The message has the reason.
+        """
         if self.verdict is not Verdict.PROVED:
             summary = f"{self.property} is {self.verdict}: {self.reason}"
             raise AssertionError("\n".join([summary, *self.notes]))

@@ -18,15 +18,16 @@ from splitbrain.traces.schedule import with_choice
 
 @attrs.frozen(repr=False)
 class Step:
-    """A transition that is enabled in some state. `state` is the state after it."""
+    """A transition that is enabled in some state of a `Simulation`."""
 
     action: Action
+    #: The state after the step.
     state: ClusterState
     origin: "Position" = attrs.field(eq=False)
 
     @property
     def kind(self) -> str:
-        """deliver, timeout, request, crash, cut and so on."""
+        """The kind of event, such as `"deliver"`, `"timeout"`, `"request"`, `"crash"` or `"cut"`."""
         return self.action.kind
 
     @property

@@ -56,14 +56,35 @@ _TIMERS = ("timeout", "poll", "meet")
 
 
 class Simulation:
-    """One run of a model, which the caller extends step by step.
+    """One run of a model, which you extend step by step.
 
-    environment: the fault model; the model's own by default. properties: names or properties; the
-    model's defaults if None. start: the index of the initial state, if there are several.
-    world: changes to the environment, such as crashes=1.
+    If a method is to take a step, and no enabled step or several match, it raises `StepError` and
+    changes nothing. Faults and client requests need a budget, as in a search.
 
-    A method that takes a step returns it. If no enabled step or several match, it raises StepError
-    and changes nothing. Raises UsageError for an invalid option and ModelError if the model fails.
+    Args:
+        model: An instance of a model.
+        environment: The fault model. The default is the model's own.
+        properties: The properties to evaluate, or their names. If omitted, the model's default
+            properties are used.
+        start: The index of the initial state, if there are several.
+        **world: Changes to the fault model, as for `check`.
+
+    Raises:
+        UsageError: An argument is invalid.
+        ModelError: The model is invalid, or a handler fails.
+
+    Example:
+        ```python
+        from splitbrain import Simulation
+        from splitbrain.models.raft.model import Raft, RequestVote, Vote
+
+        simulation = Simulation(Raft())
+        simulation.timeout("n1")
+        simulation.deliver(RequestVote, to="n2")
+        simulation.deliver(Vote, to="n1")
+        assert simulation.views["n1"].leads
+        simulation.assert_holds()
+        ```
     """
 
     def __init__(
@@ -107,11 +128,19 @@ class Simulation:
         model: type[Protocol] | Model | None = None,
         properties: Iterable[str | Property] | None = None,
     ) -> "Simulation":
-        """A simulation at the end of a stored run, with its parameters and fault model.
+        """Replay a stored run, with its parameters and fault model.
 
-        model: the class; needed unless the trace names an installed model. properties: by default,
-        the one that the trace names and the model's defaults. Raises StepError if the run is not
-        possible in the model.
+        Args:
+            trace: A trace, or the path of a `.trace` or `.json` file.
+            model: The class of the model. It is required unless the trace names an installed model.
+            properties: The properties to evaluate, or their names. If omitted, the property of the
+                trace and the model's default properties are used.
+
+        Returns:
+            A simulation at the end of the run.
+
+        Raises:
+            StepError: The run is not possible in the model.
         """
         name = "the trace"
         if not isinstance(trace, Trace | Schedule):
@@ -178,7 +207,7 @@ class Simulation:
     # -- branching -------------------------------------------------------------------------
 
     def copy(self) -> "Simulation":
-        """An independent simulation with the same run so far, in constant time."""
+        """Return an independent simulation with the same run so far. This takes constant time."""
         return copy(self)
 
     def _at(self, position: Position) -> "Simulation":
@@ -187,11 +216,18 @@ class Simulation:
         return simulation
 
     def initial_states(self) -> list["Simulation"]:
-        """A simulation in each initial state."""
+        """Return a new simulation for each initial state."""
         return [self._at(position) for position in self._starts]
 
     def back(self, steps: int = 1) -> None:
-        """Undo the last steps."""
+        """Undo the last steps.
+
+        Args:
+            steps: The number of steps to undo.
+
+        Raises:
+            StepError: The run has fewer steps.
+        """
         if not 0 <= steps <= self.length:
             raise StepError(f"cannot go back {steps} steps: the run has {self.length}")
         for _ in range(steps):
@@ -236,7 +272,14 @@ class Simulation:
         return {str(view.id): view for view in self.system.views(self.state)}
 
     def local(self, process: Process) -> Any:
-        """The local state of a process."""
+        """Read the current state of one process.
+
+        Args:
+            process: The process, or its name.
+
+        Returns:
+            Its whole local state, including the fields that its view omits.
+        """
         return memory(self.state.locals[self.processes.index(self._id(process))])
 
     @property
@@ -269,7 +312,7 @@ class Simulation:
         return tuple(p.name for p in kept if p.name in decided)
 
     def decided_at(self) -> dict[str, int]:
-        """For each property that the run violates or reaches, the first step that does."""
+        """Return, for each property that the run violates or reaches, the first step that does so."""
         first: dict[str, int] = {}
         for position in self._position.path():
             for name in self._decided(position):
@@ -291,8 +334,13 @@ class Simulation:
         return position.decided
 
     def assert_holds(self) -> None:
-        """Raise AssertionError, with the trace, if any state or step of the run is a violation, or if
-        the run is stuck: it owes the goal of a liveness property, and no fair step is enabled."""
+        """Assert that the run so far violates no property.
+
+        Raises:
+            AssertionError: A state or step of the run is a violation, or the run is stuck: the goal
+                of a liveness property is outstanding, and no fair step is enabled. The message has
+                the trace.
+        """
         from splitbrain.traces.text import trace_text
 
         for simulation in map(self._at, self._position.path()):
@@ -318,9 +366,17 @@ class Simulation:
                 raise AssertionError(trace_text(trace))
 
     def trace(self, property: str | None = None) -> Trace:
-        """The run as a trace, to draw or store with `splitbrain.traces.render.render`.
+        """Record the run so far.
 
-        property: the claim of the trace, or "" for none; by default the first of `violations`.
+        Args:
+            property: The name of the property that the end of the run violates or reaches, or `""`
+                for none. The default is the first of `violations`.
+
+        Returns:
+            A trace, which `render` can draw or store.
+
+        Raises:
+            UsageError: The end of the run neither violates nor reaches that property.
         """
         name = next(iter(self.violations), "") if property is None else property
         decided = self._decided(self._position) if name else {}
@@ -345,10 +401,21 @@ class Simulation:
         outcome: str | None = None,
         **fields: Any,
     ) -> tuple[Step, ...]:
-        """The enabled steps, faults and self-loops included, that match all given arguments.
+        """List the steps that can be taken next.
 
-        message: a message, its class or the name of its class. outcome: a part of the step's label.
-        fields: values of the message's fields.
+        Args:
+            kind: The kind of step, such as `"deliver"`, `"timeout"`, `"crash"` or `"pause"`.
+            process: The process that takes the step.
+            handler: The name of the step in a trace; see `Step.handler`.
+            message: A message, its class or the name of its class.
+            sender: The sender of the message.
+            peer: The process that is suspected, trusted, expired or met.
+            outcome: A part of the step's label.
+            **fields: Values of the message's fields, such as `term=2`.
+
+        Returns:
+            The steps that match all given arguments, including faults and steps that change
+            nothing.
         """
         wanted: dict[str, Hashable] = {"kind": kind, "handler": handler}
         for name, id in ("process", process), ("sender", sender), ("peer", peer):
@@ -366,13 +433,20 @@ class Simulation:
         )
 
     def iter_enabled(self) -> Iterator[Step]:
-        """All enabled steps, one at a time. Partitions come last: there can be millions."""
+        """Return an iterator over all enabled steps. Partitions come last, as there can be
+        millions.
+        """
         return chain(self._position.steps, self._position.cuts())
 
     def step(self, which: Step | str | None = None, /, **selection: Any) -> Step:
-        """Take one of `enabled()`, the step with a label, or the step that the keywords select.
+        """Take one step. A step that changes the state is preferred to one that does not.
 
-        The keywords are those of `enabled`. A step that changes the state is preferred to self-loops.
+        Args:
+            which: A step from `Simulation.enabled`, or its label.
+            **selection: Instead of `which`, arguments of `Simulation.enabled` that select the step.
+
+        Returns:
+            The step that was taken.
         """
         if which is None:
             given = (f"{n}={_text(value)}" for n, value in selection.items() if value is not None)
@@ -399,23 +473,66 @@ class Simulation:
         raise StepError(f"{where}, no enabled step matches {wanted}; {enabled}")
 
     def deliver(self, message: Any = None, to: Process | None = None, **selection: Any) -> Step:
-        """Deliver a message: `deliver(Vote, to="n1", sender="n2", term=2)`."""
+        """Deliver a message, as in `deliver(Vote, to="n1", sender="n2", term=2)`.
+
+        Args:
+            message: A message, its class or the name of its class.
+            to: The receiver.
+            **selection: Further arguments of `Simulation.enabled`, if several steps match.
+
+        Returns:
+            The step that was taken.
+        """
         return self.step(kind="deliver", message=message, process=to, **selection)
 
     def timeout(self, process: Process, handler: str | None = None, **selection: Any) -> Step:
-        """Fire a timer."""
+        """Fire a timer.
+
+        Args:
+            process: The process whose timer fires.
+            handler: The name of the timer's method, if several are enabled.
+            **selection: Further arguments of `Simulation.enabled`, if several steps match.
+
+        Returns:
+            The step that was taken.
+        """
         return self.step(kind="timeout", process=process, handler=handler, **selection)
 
     def request(self, process: Process, handler: str | None = None, **selection: Any) -> Step:
-        """Make a client request."""
+        """Make a client request.
+
+        Args:
+            process: The process that receives it.
+            handler: The name of the request's method, if several are enabled.
+            **selection: Further arguments of `Simulation.enabled`, if several steps match.
+
+        Returns:
+            The step that was taken.
+        """
         return self.step(kind="request", process=process, handler=handler, **selection)
 
     def crash(self, process: Process, **selection: Any) -> Step:
-        """Crash a process."""
+        """Crash a process.
+
+        Args:
+            process: The process, or its name.
+            **selection: Further arguments of `Simulation.enabled`, if several steps match.
+
+        Returns:
+            The step that was taken.
+        """
         return self.step(kind="crash", process=process, **selection)
 
     def restart(self, process: Process, **selection: Any) -> Step:
-        """Restart a crashed process."""
+        """Restart a crashed process.
+
+        Args:
+            process: The process, or its name.
+            **selection: Further arguments of `Simulation.enabled`, if several steps match.
+
+        Returns:
+            The step that was taken.
+        """
         return self.step(kind="restart", process=process, **selection)
 
     def partition(
@@ -425,9 +542,15 @@ class Simulation:
         *,
         one_way: bool = False,
     ) -> Step:
-        """Cut the links between two sides; `other` defaults to all other processes.
+        """Cut the links between two sides. `Environment.cuts` must allow the shape.
 
-        one_way: block only the messages from `side`. The environment's `cuts` must allow the shape.
+        Args:
+            side: One or more processes.
+            other: The other side. The default is all other processes.
+            one_way: Block only the messages from `side` to `other`.
+
+        Returns:
+            The step that was taken.
         """
         here = self._ids(side)
         everyone = (*self.system.model_cache.ids, *parted(type(self.plan.protocol)))
@@ -443,15 +566,27 @@ class Simulation:
         return [self._id(side)] if isinstance(side, Id | str) else [*map(self._id, side)]
 
     def heal(self) -> Step:
-        """End all partitions."""
+        """End all partitions.
+
+        Returns:
+            The step that was taken.
+        """
         return self.step(kind="heal")
 
     def run_until_quiescent(self, *, timers: bool = True, max_steps: int = 1_000) -> list[Step]:
-        """Take steps without faults or requests until none changes the state. Returns these steps.
+        """Take steps without faults or client requests, until none changes the state.
 
         Messages are delivered before anything else happens, and older steps come before newer ones.
-        timers: False leaves out timeouts, polls and meetings. Raises StepError, and keeps the steps
-        taken, if the run enters a cycle or reaches `max_steps`.
+
+        Args:
+            timers: Whether to take timeouts, polls and joint steps too.
+            max_steps: The maximum number of steps to take.
+
+        Returns:
+            The steps that were taken.
+
+        Raises:
+            StepError: The run enters a cycle or reaches `max_steps`. The steps taken are kept.
         """
         taken: list[Step] = []
         visited = {self.state}
@@ -472,7 +607,14 @@ class Simulation:
             taken.append(self.step(step))
 
     def random_step(self, random: Random) -> Step | None:
-        """Take a random step that changes the state, faults included. None if there is none."""
+        """Take a random step that changes the state. It may be a fault.
+
+        Args:
+            random: The random number generator, such as `random.Random(1)`.
+
+        Returns:
+            The step that was taken, or `None` if no step changes the state.
+        """
         kinds: dict[str, Sequence[Any]] = {}
         for step in self._position.steps:
             if step.changes_state:

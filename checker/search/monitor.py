@@ -18,11 +18,15 @@ from splitbrain.spec.values import Exact, same_items
 
 
 class Verdict(StrEnum):
-    """The result for one property, in increasing order of severity."""
+    """The result for one property. The members are strings, in increasing order of severity."""
 
+    #: The property is true within the scope of the check.
     HOLDS = "holds"
+    #: The check shows nothing, because the situation that the property is about never occurs.
     VACUOUS = "vacuous"
+    #: The search did not decide the property, for example because a limit ended it.
     UNDETERMINED = "undetermined"
+    #: The property is false within the scope of the check.
     VIOLATED = "violated"
 
 

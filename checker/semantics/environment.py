@@ -69,35 +69,45 @@ class _Fixed:
 
 @attrs.frozen(cache_hash=True)
 class Budget(_Fixed):
-    """The remaining number of faults of each kind, and of client requests.
+    """The maximum number of faults of each kind, and of client requests, in one run.
 
-    Process faults may be given per role or process, `crashes={"server": 1, "client2": 1}`, and
-    partitions per link, `partitions={("lock", "client"): 1}`. Anything not named has no such fault.
-    Any number may be "unlimited".
+    Process faults may be given for each role or process, as in
+    `crashes={"server": 1, "client2": 1}`, and partitions for each link, as in
+    `partitions={("lock", "client"): 1}`. Anything not named then has no such fault. Any number may
+    be `UNLIMITED`.
+
+    Args:
+        crashes: Crashes, in which a process loses its volatile state.
+        restarts: Restarts of crashed processes.
+        lost_disks: Disks that crashed processes lose; see `DiskLost`.
+        damaged_disks: Disks that are corrupted while their process is down; see `DiskDamaged`.
+        failed_disks: Disks that accept no writes until their process crashes; see `DiskFailed`.
+        partitions: Network partitions. `Environment.heal` says when they may end.
+        drops: Lost messages, or lost replies to a `poll`.
+        duplicates: Messages that are delivered twice.
+        pauses: Pauses. A paused process keeps its state, and may resume at any time or never.
+        suspicions: False suspicions of an eventually perfect failure detector.
+        expiries: Session expiries of healthy processes. The session of a crashed, paused or
+            unreachable process can expire without this budget.
+        drifts: Clock drifts; see `Drift`.
+        requests: Client requests; see `request`.
+        rollouts: Rolling restarts, which stop and restart every process in turn. They spend no
+            crashes or restarts.
     """
 
-    #: A crashed process loses its volatile state.
     crashes: Times = budget("Crashes of nodes.", "crash", "role")
     restarts: Times = budget("Restarts of crashed nodes.", "restart", "role")
-    #: For crashed processes, which restart empty or with the remains that the model defines.
     lost_disks: Times = budget("Disks lost by crashed nodes.", "disk-lost", "role")
     damaged_disks: Times = budget("Disks damaged while a node is down.", "disk-damaged", "role")
-    #: A failed disk accepts no writes until its process crashes.
     failed_disks: Times = budget("Disks on which writes fail.", "disk-failed", "role")
-    #: `Environment.heal` says when they may heal.
     partitions: Times = budget("Network partitions; each may heal.", "cut", "link")
-    #: Messages, or replies to a poll.
     drops: int = budget("Messages lost.", "drop")
     duplicates: int = budget("Messages delivered twice.", "duplicate")
-    #: A paused process keeps its state, and may resume at any time or never.
     pauses: Times = budget("Node pauses.", "pause", "role")
-    #: False suspicions of an eventually perfect failure detector.
     suspicions: int = budget("False suspicions of the failure detector.")
-    #: The session of a crashed, paused or unreachable process can expire without this budget.
     expiries: int = budget("Session expiries of healthy nodes.")
     drifts: int = budget("Clock-drift faults.", "drift")
     requests: int = budget("Client requests.")
-    #: A rollout stops and restarts every process in turn, and spends no crashes or restarts.
     rollouts: Times = budget("Rolling restarts of all nodes.", "stop", "role")
 
     @property
@@ -138,26 +148,43 @@ class Budget(_Fixed):
 
 @attrs.frozen
 class Environment(_Fixed):
-    """A fault model. The budget bounds an execution; the other fields define its semantics.
+    """A fault model: the behaviour of timers, the network and disks, and a budget of faults.
 
-    timing: asynchronous: a timeout or poll can occur at any time; synchronous: only when no message
-        can be delivered.
-    detector: none; perfect: suspects exactly the peers that are down, paused or unreachable (for
-        one-way cuts, see `link` of `upon`), and trusts the others; eventually-perfect: can also
-        suspect falsely, within the `suspicions` budget.
-    network: bag reorders messages; set also loses and duplicates them; fifo keeps the order between
-        two processes.
-    storage: write-through: durable fields are on disk at once; write-back: only after a flush,
-        which can occur at any time (with synchronous timing, when no message can be delivered) or
-        not before a crash. Messages can overtake the flush unless the outcome sets `sync`.
-    cuts: the allowed partition shapes. symmetric: two sides cannot reach each other; one-way:
-        messages from one process to one other are blocked; intersecting: two processes cannot reach
-        each other, but both reach the rest; into: one process receives nothing; out-of: nothing
-        that one process sends arrives; star: only the links of one process work.
-    gate: when a rollout stops the next process. started: as soon as the previous one runs;
-        rejoined: once that has passed its `ReadinessProbe`.
-    heal: when partitions may heal. any: at any time; at-rest: only in a quiescent state; never.
-        The last two check fewer executions, and can miss bugs.
+    Args:
+        timing: With `"asynchronous"`, a timeout or poll can occur at any time. With
+            `"synchronous"`, it can occur only when no message can be delivered.
+        detector: The failure detector. `"perfect"` suspects exactly the peers that are down, paused
+            or unreachable; see `upon` for one-way partitions. `"eventually-perfect"` can also
+            suspect a healthy peer, within `Budget.suspicions`.
+        network: `"bag"` reorders messages, and `"set"` also loses and duplicates them. `"fifo"`
+            keeps the order between two processes.
+        storage: With `"write-through"`, durable fields are on disk at once. With `"write-back"`,
+            they need a flush, which can occur whenever a timeout can, or not before a crash.
+            Messages can overtake the flush unless their `Outcome` sets `sync`.
+        cuts: The shapes that a partition may have:
+
+            - `"symmetric"`: two sides cannot reach each other.
+            - `"one-way"`: messages from one process to one other are blocked.
+            - `"intersecting"`: two processes cannot reach each other, but both reach the rest.
+            - `"into"`: one process receives nothing.
+            - `"out-of"`: nothing that one process sends arrives.
+            - `"star"`: only the links of one process work.
+        budget: The number of faults in a run. The default allows none.
+        gate: When a rollout stops the next process. `"started"` waits until the previous one runs,
+            and `"rejoined"` until it has passed its `ReadinessProbe`.
+        heal: When a partition may end: at `"any"` time, only in a quiescent state (`"at-rest"`), or
+            `"never"`. The last two check fewer runs, and can miss bugs.
+
+    Example:
+        ```python
+        from splitbrain import Budget, Environment, Simulation
+        from splitbrain.models.raft.model import Raft
+
+        one_crash = Environment(network="fifo", budget=Budget(crashes=1))
+        simulation = Simulation(Raft(), one_crash)
+        simulation.crash("n1")
+        assert not simulation.enabled(kind="crash")
+        ```
     """
 
     timing: Timing = attrs.field(default="asynchronous", validator=_word)

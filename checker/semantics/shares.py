@@ -28,6 +28,7 @@ class Unlimited(int):
         return "unlimited"
 
 
+#: A number for a `Budget` that is never used up. The string `"unlimited"` means the same.
 UNLIMITED = Unlimited(2**62)
 
 

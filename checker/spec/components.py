@@ -41,13 +41,18 @@ class Share(NamedTuple):
 
 
 def shared(cut: bool = True) -> Callable[[F], F]:
-    """Declare a shared component: (self, id) returns its initial state, or a tuple of choices.
+    """Declare a shared component, such as a store that handlers read and write in one step.
 
-    A handler takes it as its last argument, under the method's name. The event is disabled while
-    the process cannot reach the component; with `lock: Lock | None = None` it is enabled and
-    receives None.
+    The method takes `(self, id)`, and returns the initial state or a tuple of alternatives. A
+    handler takes the component as its last argument, under the method's name. Its event is disabled
+    while the process cannot reach the component. With a default, as in `lock: Lock | None = None`,
+    the event stays enabled and the handler receives `None`.
 
-    cut: whether a partition can separate processes from the component.
+    Args:
+        cut: Whether a partition can separate processes from the component.
+
+    Returns:
+        A decorator for a method of the model.
     """
 
     def decorate(function: F) -> F:

@@ -17,10 +17,11 @@ FAR = 10**9
 @total_ordering
 @attrs.frozen(eq=False, repr=False)
 class Epoch:
-    """A term or ballot: it can be compared and incremented, but has no visible value.
+    """A term or ballot that can be compared and incremented, but has no visible value.
 
-    Write `Epoch()` only in initial states, and None for "never". A model that declares `epoch_spread`
-    is searched modulo raising all epochs, so an endless election is a cycle.
+    Write `Epoch()` only in initial states, and `None` for "never". If the model declares an
+    `epoch_spread`, states that differ only by a shift of all epochs are merged, so an endless
+    election is a cycle.
     """
 
     is_epoch: ClassVar[bool] = True
@@ -31,7 +32,14 @@ class Epoch:
     _ancient: bool = False
 
     def next(self, owner: Id | None = None) -> "Epoch":
-        """The next term or, given a process, the least higher ballot that this process owns."""
+        """Increment the epoch.
+
+        Args:
+            owner: For a ballot, the process that starts it.
+
+        Returns:
+            The next term, or the lowest higher ballot that belongs to `owner`.
+        """
         if self._ancient:
             raise ValueError("the successor of an arbitrarily old epoch is unknown")
         same_round = owner is not None and self._owner is not None and owner > self._owner
@@ -62,9 +70,16 @@ class Epoch:
 
 
 def epoch_spread(default: int) -> Any:
-    """Declare the parameter that bounds how many rounds the epochs of a state may be apart.
+    """Declare the parameter that bounds how far apart the epochs of one state may be.
 
-    `spread: Count = epoch_spread(1)`. A state beyond it is checked, but not explored further.
+    Write `spread: Count = epoch_spread(1)`. A state beyond the bound is checked, but its successors
+    are not explored.
+
+    Args:
+        default: The default distance, in rounds.
+
+    Returns:
+        An attrs field.
     """
     return attrs.field(default=default, metadata={BOUND: True, SPREAD: True})
 

@@ -19,16 +19,33 @@ class Condition:
 
 
 def weak(*handlers: str | Callable[..., Any], processes: Iterable[Id] | None = None) -> Condition:
-    """TLA+'s WF: if some of these steps is enabled forever, one of them is taken again and again.
+    """Assume weak fairness for a group of steps (`WF` in TLA+).
 
-    handlers: methods or their names; all that are fair by default if none is given.
-    processes: all if not given. Return conditions from `Protocol.fairness`.
+    If some step of the group is always enabled, steps of the group are taken infinitely often.
+
+    Args:
+        *handlers: The handlers, as methods or names. The default is all that are fair by default.
+        processes: The processes whose steps count. The default is all.
+
+    Returns:
+        A condition for `Protocol.fairness`.
     """
     return _condition(False, handlers, processes)
 
 
 def strong(*handlers: str | Callable[..., Any], processes: Iterable[Id] | None = None) -> Condition:
-    """TLA+'s SF: like `weak`, but it suffices that a step is enabled again and again."""
+    """Assume strong fairness for a group of steps (`SF` in TLA+).
+
+    If some step of the group is enabled infinitely often, steps of the group are taken infinitely
+    often.
+
+    Args:
+        *handlers: The handlers, as methods or names. The default is all that are fair by default.
+        processes: The processes whose steps count. The default is all.
+
+    Returns:
+        A condition for `Protocol.fairness`.
+    """
     return _condition(True, handlers, processes)
 
 

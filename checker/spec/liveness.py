@@ -14,7 +14,49 @@ from splitbrain.spec.properties import (
 
 @with_parentheses
 def eventually(*, folds: Iterable[Fold] = (), fields: Iterable[str] | None = None) -> Decorator:
-    """Declare a goal that every fair execution reaches (<>P): (views, *histories, messages, world)."""
+    """Declare a goal that every fair run reaches (`<>P` in TLA+).
+
+    The function takes the same arguments as an `invariant`, and returns whether the goal is met.
+
+    Args:
+        folds: The `history` variables whose values the function takes after the views.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
+
+    Example:
+        ```python
+        from attrs import frozen
+
+        from splitbrain import Id, Outcome, Protocol, check, eventually, timeout
+
+        @frozen
+        class Worker:
+            id: Id
+            done: bool = False
+
+        @eventually()
+        def all_finish(workers):
+            "Every worker finishes."
+            return all(worker.done for worker in workers)
+
+        @frozen
+        class Job(Protocol[Worker]):
+            properties = (all_finish,)
+
+            def initial(self, id):
+                return Worker(id)
+
+            @timeout(when=lambda s: not s.done)
+            def finish(self, s):
+                return Outcome(Worker(s.id, done=True))
+
+        check(Job()).assert_holds()
+        assert check(Job(), crashes=1).verdict == "violated"
+        ```
+    """
     return lambda function: make_property("eventually", function, folds=folds, fields=fields)
 
 
@@ -22,7 +64,16 @@ def eventually(*, folds: Iterable[Fold] = (), fields: Iterable[str] | None = Non
 def infinitely_often(
     *, folds: Iterable[Fold] = (), fields: Iterable[str] | None = None
 ) -> Decorator:
-    """Declare a goal that every fair execution reaches again and again ([]<>P)."""
+    """Declare a goal that every fair run reaches infinitely often (`[]<>P` in TLA+).
+
+    Args:
+        folds: The `history` variables whose values the function takes after the views.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
+    """
     return lambda function: make_property("infinitely_often", function, folds=folds, fields=fields)
 
 
@@ -30,7 +81,16 @@ def infinitely_often(
 def eventually_always(
     *, folds: Iterable[Fold] = (), fields: Iterable[str] | None = None
 ) -> Decorator:
-    """Declare a goal that every fair execution finally keeps (<>[]P)."""
+    """Declare a goal that stays true from some point of every fair run (`<>[]P` in TLA+).
+
+    Args:
+        folds: The `history` variables whose values the function takes after the views.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
+    """
     return lambda function: make_property("eventually_always", function, folds=folds, fields=fields)
 
 
@@ -40,10 +100,19 @@ def leads_to(
     folds: Iterable[Fold] = (),
     fields: Iterable[str] | None = None,
 ) -> Decorator:
-    """Declare a goal that holds in or after every state with the cause, in every fair execution (~>).
+    """Declare a goal that follows a cause in every fair run (`P ~> Q` in TLA+).
 
-    cause: a @reachable() property, or a function of the views. If it never holds, the verdict is
-    vacuous.
+    Whenever the cause is true, the goal must be true in that state or a later one.
+
+    Args:
+        cause: A `reachable` property, or a function of the views. If it is never true, the verdict
+            is "vacuous".
+        folds: The `history` variables whose values the function takes after the views.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
     """
     if not isinstance(cause, Property):
         if not callable(cause):

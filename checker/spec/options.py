@@ -20,11 +20,18 @@ class Option(NamedTuple):
 
 
 def option(*values: Any) -> Any:
-    """Declare a parameter of an adapter, with the values that a hunt may choose for each walk.
+    """Declare a parameter of an adapter that a hunt varies, as in
+    `pre_vote: bool = option(False, True)`.
 
-    In `pre_vote: bool = option(False, True)`, the first value is the default, which every other
-    search uses. A value that is listed twice is drawn twice as often. A hunt does not vary a parameter
-    that the user sets, or that a subclass overrides with a plain value.
+    A hunt does not vary a parameter that the user sets, or that a subclass overrides with a plain
+    value.
+
+    Args:
+        *values: At least two values, of which each walk uses one. The first is the default, which
+            every other search uses. A value that is listed twice is drawn twice as often.
+
+    Returns:
+        An attrs field.
     """
     caller = sys._getframe(1)
     location = f"{caller.f_code.co_filename}:{caller.f_lineno}"

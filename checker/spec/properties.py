@@ -67,9 +67,12 @@ class Fold:
 
 @attrs.frozen(cache_hash=True)
 class Situation:
-    """The `world` argument of a property.
+    """The faults in effect, which a property receives as `world`.
 
-    down, paused: the crashed and the paused nodes. cut: the blocked (source, destination) pairs.
+    Attributes:
+        down: The crashed processes.
+        paused: The paused processes.
+        cut: The blocked links, as pairs of a source and a destination.
     """
 
     down: frozenset[Id] = frozenset()
@@ -79,11 +82,16 @@ class Situation:
 
 @attrs.frozen(cache_hash=True)
 class Event:
-    """The `action` argument of a step property.
+    """The event of a transition, which a `step` property receives as `action`.
 
-    kind: deliver, timeout, poll, meet, suspect, trust, request, restart, or a fault: crash, drop,
-    duplicate, cut, heal, pause, resume. name: the message class, the handler of a timeout, poll, joint
-    step or request, or else the kind. process: the node, if any. message: the delivered message.
+    Attributes:
+        kind: `"deliver"`, `"timeout"`, `"poll"`, `"meet"`, `"suspect"`, `"trust"`, `"request"`,
+            `"restart"`, or a fault such as `"crash"`, `"drop"`, `"duplicate"`, `"cut"`, `"heal"`,
+            `"pause"` or `"resume"`.
+        name: The class of the message, the handler of a timeout, poll, joint step or request, or
+            else the kind.
+        process: The process that takes the step, if there is one.
+        message: The delivered message, if there is one.
     """
 
     kind: str
@@ -289,9 +297,41 @@ def invariant(
     over: Over = "cluster",
     fields: Iterable[str] | None = None,
 ) -> Decorator:
-    """Declare a property of every reachable state: (views, *histories, messages, world).
+    """Declare a property that must be true in every reachable state.
 
-    `messages` and `world` are optional and matched by name. With either, `views` can be omitted.
+    The function takes the views of all processes. It returns `True` if the property holds, and
+    otherwise `False` or a string that explains the violation. It needs a docstring, which reports
+    quote.
+
+    It may also take last parameters named `messages` (each an `Envelope`) and `world` (a
+    `Situation`). With either of these, it can omit the views.
+
+    Args:
+        about: A `reachable` property that describes the situation of interest. If that never
+            occurs, the verdict is "vacuous" instead of "holds".
+        folds: The `history` variables whose values the function takes after the views.
+        over: `"cluster"` passes all views at once, `"process"` one view at a time, and `"pair"`
+            each ordered pair of different processes. The last two are faster to check.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
+
+    Example:
+        ```python
+        from splitbrain import Simulation, invariant
+        from splitbrain.models.raft.model import Raft
+
+        @invariant(over="pair", fields=["term"])
+        def same_term(first, second):
+            "All servers are in the same term."
+            return first.term <= second.term or f"{first.id} is ahead of {second.id}"
+
+        simulation = Simulation(Raft(nodes=2), properties=[same_term])
+        simulation.timeout("n1")
+        assert simulation.violations == {"same_term": "n1 is ahead of n2"}
+        ```
     """
     return lambda function: make_property(
         "invariant", function, about, folds, over=over, fields=fields
@@ -306,11 +346,24 @@ def step(
     over: Over = "cluster",
     fields: Iterable[str] | None = None,
 ) -> Decorator:
-    """Declare a property of every transition: (before, after, *histories, action, messages, world).
+    """Declare a property that must be true of every transition.
 
-    `before` and `after` are views. `action` (an `Event`), `messages` and `world` are optional and
-    matched by name. Histories, messages and world are those before the step. A property that takes
-    none of the three is not evaluated on steps that change no view.
+    The function takes the views before and after the step, and returns the same as an `invariant`.
+    It may also take last parameters named `action` (an `Event`), `messages` and `world`. If it
+    takes none of these, it is not evaluated on steps that change no view. Histories, messages and
+    faults are those before the step.
+
+    Args:
+        about: A `reachable` property that describes the situation of interest. If that never
+            occurs, the verdict is "vacuous" instead of "holds".
+        folds: The `history` variables whose values the function takes after the views.
+        over: `"cluster"` passes all views at once. `"process"` passes the old and the new view of
+            each process that changed, which is faster to check. `"pair"` is not allowed.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
     """
     return lambda function: make_property("step", function, about, folds, over=over, fields=fields)
 
@@ -324,9 +377,23 @@ def at_rest(
     over: Over = "cluster",
     fields: Iterable[str] | None = None,
 ) -> Decorator:
-    """Declare a property of every reachable quiescent state: (views, *histories).
+    """Declare a property that must be true in every quiescent state.
 
-    healed: check only states without a partition.
+    A state is quiescent if the cluster can take no step of its own. The function is written like an
+    `invariant`.
+
+    Args:
+        about: A `reachable` property that describes the situation of interest. If that never
+            occurs, the verdict is "vacuous" instead of "holds".
+        folds: The `history` variables whose values the function takes after the views.
+        healed: Check only states without a partition.
+        over: `"cluster"` passes all views at once, `"process"` one view at a time, and `"pair"`
+            each ordered pair of different processes. The last two are faster to check.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
     """
     return lambda function: make_property(
         "at_rest", function, about, folds, healed, over=over, fields=fields
@@ -337,7 +404,18 @@ def at_rest(
 def reachable(
     *, folds: Iterable[Fold] = (), over: Over = "cluster", fields: Iterable[str] | None = None
 ) -> Decorator:
-    """Declare a property that must hold in some reachable state: (views, *histories)."""
+    """Declare a goal that must be true in some reachable state. The function takes the views.
+
+    Args:
+        folds: The `history` variables whose values the function takes after the views.
+        over: `"cluster"` passes all views at once, `"process"` one view at a time, and `"pair"`
+            each ordered pair of different processes. The last two are faster to check.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
+    """
     return lambda function: make_property(
         "reachable", function, folds=folds, over=over, fields=fields
     )
@@ -351,14 +429,21 @@ def recoverable(
     folds: Iterable[Fold] = (),
     fields: Iterable[str] | None = None,
 ) -> Decorator:
-    """Declare a goal that must remain reachable (AG EF): (views, *histories).
+    """Declare a goal that must remain reachable (`AG EF` in CTL). The function takes the views.
 
-    From every reachable state, some execution without further faults or client requests must reach
-    a state in which the function is true. Other executions need not.
+    From every reachable state, some run without further faults or client requests must reach the
+    goal. Other runs need not.
 
-    healed: check only states without a partition.
-    after: the repairs that recovery may use. "restart" restarts crashed processes, within the
-        budget; "heal" ends partitions, so `healed` has no effect.
+    Args:
+        healed: Check only states without a partition.
+        after: The repairs that a run to the goal may use. `"restart"` restarts crashed processes
+            within the budget. `"heal"` ends partitions, so `healed` then has no effect.
+        folds: The `history` variables whose values the function takes after the views.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a property.
     """
     helps = tuple(after)
     for word in helps:
@@ -381,9 +466,39 @@ def recoverable(
 def history(
     initial: Any, *, fields: Iterable[str] | None = None
 ) -> Callable[[Callable[[Any, Any, Any], Any]], Fold]:
-    """Declare a history variable: (seen, view before or None, view after) -> seen.
+    """Declare a history variable, which lets a property remember earlier states.
 
-    fields: the fields that it reads besides `id`.
+    The function takes `(seen, before, after)` and returns the next value of `seen`. It is called
+    whenever the view of a process changes. For the initial view, `before` is `None`.
+
+    Args:
+        initial: The first value, which must be immutable.
+        fields: The fields of the views that the function reads, besides `id`. Naming them makes the
+            check faster.
+
+    Returns:
+        A decorator that turns the function into a variable for the `folds` of a property.
+
+    Example:
+        ```python
+        from splitbrain import Simulation, history, invariant
+        from splitbrain.models.raft.model import Raft
+
+        @history(frozenset())
+        def past_leaders(seen, before, after):
+            return seen | {after.id} if after.leads else seen
+
+        @invariant(folds=[past_leaders])
+        def leader_never_changes(views, leaders):
+            "Only one server ever leads."
+            return len(leaders) <= 1
+
+        simulation = Simulation(Raft(), properties=[leader_never_changes])
+        for candidate in ("n1", "n2"):
+            simulation.timeout(candidate)
+            simulation.run_until_quiescent(timers=False)
+        assert "leader_never_changes" in simulation.violations
+        ```
     """
     inspect(initial)
     names = declared_fields(fields)

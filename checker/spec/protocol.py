@@ -64,14 +64,27 @@ else:
 
 @attrs.frozen
 class Send:
-    """An outgoing message and its destination."""
+    """An outgoing message, for an `Outcome`.
+
+    Args:
+        dst: The process that receives it.
+        message: An immutable value, usually an instance of a frozen attrs class.
+    """
 
     dst: Id
     message: Any
 
 
 def to(dsts: Iterable[Id], message: Any) -> tuple[Send, ...]:
-    """Send one message to several processes."""
+    """Address one message to several processes, as in `to(self.others(s), Ping())`.
+
+    Args:
+        dsts: The processes that receive it.
+        message: The message.
+
+    Returns:
+        One `Send` for each process.
+    """
     return tuple(Send(dst, message) for dst in dsts)
 
 
@@ -79,15 +92,19 @@ def to(dsts: Iterable[Id], message: Any) -> tuple[Send, ...]:
 class Outcome:
     """One possible result of an event: the next local state and the messages sent.
 
-    note: the deciding condition, shown in diagrams, as in "votes 1 >= minimum_master_nodes 1". It
-        does not affect behaviour.
-    label: the name of this outcome in a trace if the event has several, as in "votes no". It does
-        not affect behaviour.
-    sync: flush the durable fields before sending. Otherwise, with write-back storage, messages can
-        overtake the flush.
-    others: other states that the step changes, by handler argument name. A handler `pull(self, s,
-        source)` returns `Outcome(s, source=source)`, or `Outcome(s, source=Outcome(source, sends))`
-        if the peer also sends. States that are not named are unchanged.
+    Args:
+        state: The next local state of the process.
+        sends: The messages that it sends.
+        note: The reason for this outcome, which diagrams show. It does not affect behaviour.
+        sync: Flush the durable fields before sending. Otherwise, with write-back storage, messages
+            can overtake the flush.
+        others: The same as `named`, as pairs of a name and a state.
+        label: The name of this outcome in a trace if the event has several, such as "votes no". It
+            does not affect behaviour.
+        **named: The next states of peers and shared components, under the names of the handler's
+            arguments. A handler `pull(self, s, source)` returns `Outcome(s, source=source)`, or
+            `Outcome(s, source=Outcome(source, sends))` if the peer also sends. States that are not
+            named stay unchanged.
     """
 
     state: Any
@@ -122,6 +139,8 @@ _set_state, _set_sends, _set_note, _set_sync, _set_others, _set_label = (
 )
 
 
+#: The result of a handler: one `Outcome`, a tuple of alternatives, or `()` if the event is
+#: disabled.
 Outcomes = Outcome | tuple[Outcome, ...]
 
 
@@ -129,7 +148,10 @@ Outcomes = Outcome | tuple[Outcome, ...]
 class Envelope:
     """A message in flight.
 
-    src: None if the sender is irrelevant; see `upon`.
+    Args:
+        src: The sender, or `None` if it is irrelevant; see `upon`.
+        dst: The receiver.
+        message: The message.
     """
 
     src: Id | None
@@ -155,10 +177,11 @@ def _all(values: Iterable[Any]) -> tuple[Any, ...]:
 
 @attrs.frozen
 class Cluster:
-    """An initial state of the whole cluster; see `Protocol.clusters`.
+    """An initial state of the whole cluster, for `Protocol.clusters`.
 
-    states: the local states of all processes.
-    messages: the messages initially in flight.
+    Args:
+        states: The local states of all processes.
+        messages: The messages that are in flight at the start.
     """
 
     states: tuple[Any, ...] = attrs.field(converter=_all)
@@ -247,20 +270,26 @@ _BEFALLING: dict[type, Kind] = {
 def upon(
     *events: type, anonymous: bool = False, fairness: Fair = "weak", link: Link | None = None
 ) -> Callable[[F], F]:
-    """Declare a handler of the given message classes: (self, s, msg, src).
+    """Declare the handler of a message, with the signature `(self, s, msg, src)`.
 
-    It also accepts Suspect, Trust, Restart, DiskLost, DiskDamaged, DiskFailed, Expire, Drift,
-    Terminate and ReadinessProbe.
+    If the handler omits `src`, states that differ only in the message's sender are merged, unless
+    the network has partitions or is FIFO, or a property reads messages. `Protocol` has an example.
 
-    With the signature (self, s, msg), states that differ only in the message's sender are merged,
-    unless the network has partitions or is FIFO, or a property reads messages.
+    Args:
+        *events: The classes of the messages. These events are accepted too, each with its own
+            signature: `Suspect`, `Trust`, `Restart`, `DiskLost`, `DiskDamaged`, `DiskFailed`,
+            `Expire`, `Drift`, `Terminate` and `ReadinessProbe`.
+        anonymous: Hide the sender from properties too. `Envelope.src` is then `None`, unless the
+            network has partitions or is FIFO.
+        fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
+            is eventually taken. With `"strong"`, so is one that is enabled infinitely often. With
+            `"none"`, it need never be taken.
+        link: For `Suspect` and `Trust`, how the failure detector treats a one-way partition. With
+            `"incoming"` it listens for heartbeats, and with `"round-trip"` it pings. By default
+            both are explored.
 
-    anonymous: hide the sender from properties too; `Envelope.src` is then None under the same
-    network conditions.
-    fairness: for liveness properties, in this and the other decorators. "weak": a step that stays
-    enabled is taken; "strong": so is one that is enabled again and again; "none": it need never be.
-    link: for Suspect and Trust, how the detector treats a one-way cut. "incoming": it listens for
-    heartbeats; "round-trip": it pings. By default both are explored.
+    Returns:
+        A decorator for a method of the model.
     """
     wrong = [event for event in events if not isinstance(event, type)]
     if wrong or not events:
@@ -288,12 +317,22 @@ def timeout(
     times: int | str | None = None,
     fairness: Fair = "weak",
 ) -> Callable[[F], F]:
-    """Declare a local event, (self, s), enabled while `when(s)` holds, within `limit(self, s)`.
+    """Declare a timer or another local event, with the signature `(self, s)`.
 
-    In every decorator, `when` may also take (self, s).
+    `Protocol` has an example. In an adapter, the method and its guards take `self` without `s`.
 
-    times: in an `Implementation` or `Subprocess`, how often the event may occur at each node, as a
-    number or the name of a parameter.
+    Args:
+        when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
+        limit: A bound of the scope, `limit(self, s)`. It disables the event like `when`, but a
+            process that only a limit stops does not count as quiescent.
+        times: How often the event may occur at each node, as a number or the name of a parameter.
+            Only an `Implementation` or a `Subprocess` can use it.
+        fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
+            is eventually taken. With `"strong"`, so is one that is enabled infinitely often. With
+            `"none"`, it need never be taken.
+
+    Returns:
+        A decorator for a method of the model.
     """
     return _mark(
         lambda name: [Handler("timeout", name, when=when, limit=limit, times=times)], fairness
@@ -301,7 +340,14 @@ def timeout(
 
 
 def request(when: Callable[..., bool] | None = None) -> Callable[[F], F]:
-    """Declare a client request, (self, s), which spends the `requests` budget."""
+    """Declare a client request, with the signature `(self, s)`. Each spends `Budget.requests`.
+
+    Args:
+        when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
+
+    Returns:
+        A decorator for a method of the model.
+    """
     return _mark(lambda name: [Handler("request", name, when=when)])
 
 
@@ -313,20 +359,33 @@ def poll(
     link: Link | None = None,
     select: Callable[..., Any] | None = None,
 ) -> Callable[[F], F]:
-    """Declare a request-reply round as one atomic step: (self, s, replies).
+    """Declare a round of requests and replies as one step, with the signature `(self, s, replies)`.
 
-    `replies` maps each peer that is up, not paused and reachable in both directions to `reply(self,
-    its local state)`; None means no reply. Replies can be lost within the `drops` budget. This is
-    sound if replying changes no state and the algorithm allows all replies to be simultaneous.
+    `replies` maps each peer that is up, not paused and reachable in both directions to its reply.
+    Replies can be lost within `Budget.drops`. A poll is sound if replying changes no state, and the
+    algorithm allows all replies to be simultaneous.
 
-    Without `reply`, it is a joint step of many processes: (self, s, peers) receives the peers'
-    local states and returns those that change, as in `Outcome(s, peers={t.id: t})`.
+    Without `reply`, the handler is a joint step of many processes, `(self, s, peers)`. It receives
+    the peers' local states and returns those that change, as in `Outcome(s, peers={t.id: t})`.
 
-    link: "incoming" if the peers send these values unasked, as heartbeats; a one-way cut towards
-    them then has no effect. Under one-way cuts, a joint step gives "holds" only with "round-trip",
-    which states that a request without a reply changes nothing.
-    select: a method (self, s, peer, reply) whose result the handler receives in place of each reply;
-    None omits the peer. The handler runs once per distinct selection.
+    Args:
+        reply: A method that takes a peer's local state and returns its reply, or `None` for no
+            reply.
+        when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
+        limit: A bound of the scope, `limit(self, s)`. It disables the event like `when`, but a
+            process that only a limit stops does not count as quiescent.
+        fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
+            is eventually taken. With `"strong"`, so is one that is enabled infinitely often. With
+            `"none"`, it need never be taken.
+        link: Use `"incoming"` if the peers send these values unasked, as heartbeats. A one-way
+            partition towards them then has no effect. `"round-trip"` states that a request without
+            a reply changes nothing. A joint step needs it for "holds" under one-way partitions.
+        select: A method `(self, s, peer, reply)` whose result the handler receives in place of each
+            reply. A result of `None` omits the peer. The handler runs once for each distinct
+            selection.
+
+    Returns:
+        A decorator for a method of the model.
     """
     if select and not reply:
         raise ModelError(f"select={select.__name__} has no replies to select from: add reply=")
@@ -336,10 +395,16 @@ def poll(
 
 
 def not_inherited(select: F) -> F:
-    """Restrict the `select` method of a poll to the classes that define or assign it.
+    """Restrict the `select` method of a `poll` to the classes that define or assign it.
 
-    The handler of any other subclass receives whole replies, because its rules may read more of them.
-    A poll that a subclass declares with `select=Base.method` always keeps that selection.
+    The handler of any other subclass receives whole replies, because its rules may read more of
+    them. A poll that a subclass declares with `select=Base.method` always keeps that selection.
+
+    Args:
+        select: The decorated method.
+
+    Returns:
+        That method.
     """
     setattr(select, _NOT_INHERITED, True)
     return select
@@ -352,15 +417,27 @@ def meet(
     fairness: Fair = "weak",
     link: Link | None = None,
 ) -> Callable[[F], F]:
-    """Declare a joint step of two processes, (self, s, t), enabled while `when(s)` holds.
+    """Declare a joint step of two processes, with the signature `(self, s, t)`.
 
-    `t` ranges over the processes that are up, not paused and reachable in both directions. The
-    outcome holds the next state of `s`, and that of the peer under its argument name: `Outcome(s,
-    t=t)`. This is sound if the real step is atomic or its interleavings are irrelevant.
+    `t` is the local state of any peer that is up, not paused and reachable in both directions. The
+    handler returns both next states, as in `Outcome(s, t=t)`. A joint step is sound if the real
+    exchange is atomic, or if its interleavings do not matter.
 
-    reply: if `s` only reads from the peer, the method that returns the value read, as in `poll`.
-    link: by default, a one-way cut can let the request through and lose the reply, so that only `t`
-    changes. "round-trip": nothing happens then. "incoming": as in `poll`.
+    Args:
+        when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
+        limit: A bound of the scope, `limit(self, s)`. It disables the event like `when`, but a
+            process that only a limit stops does not count as quiescent.
+        reply: If the process only reads from the peer, the method that returns the value read, as
+            in `poll`.
+        fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
+            is eventually taken. With `"strong"`, so is one that is enabled infinitely often. With
+            `"none"`, it need never be taken.
+        link: By default, a one-way partition can let the request through and lose the reply, so
+            that only `t` changes. With `"round-trip"`, nothing happens in that case. `"incoming"`
+            has the same meaning as in `poll`.
+
+    Returns:
+        A decorator for a method of the model.
     """
     asked = reply.__name__ if reply else ""
     return _mark(
@@ -374,16 +451,30 @@ def _mark_bound(method: F) -> F:
 
 
 def setting(name: str, default: Any) -> Any:
-    """Declare a parameter that is a setting of the real system, where its full name is `name`."""
+    """Declare a parameter that stands for a setting of the real system.
+
+    Args:
+        name: The full name of the setting, such as `"min.insync.replicas"`.
+        default: The default value.
+
+    Returns:
+        An attrs field.
+    """
     return attrs.field(default=default, metadata={SETTING: name})
 
 
 def bound(default: Any = attrs.NOTHING) -> Any:
     """Declare a bound of the scope, as opposed to a rule of the algorithm.
 
-    `terms: int = bound(2)` declares a bounding parameter. `@bound()` on a method (self, views)
-    declares a state constraint, which can take `messages` and `world` like a property. A state in
-    which it is False is checked, but its successors are not explored.
+    `terms: int = bound(2)` declares a parameter. `@bound()` on a method `(self, views)` declares a
+    state constraint, which can take `messages` and `world` like an `invariant`. A state that fails
+    the constraint is checked, but its successors are not explored.
+
+    Args:
+        default: The default value of the parameter. Omit it to declare a state constraint.
+
+    Returns:
+        An attrs field, or a decorator if there is no default.
     """
     if default is attrs.NOTHING:
         return _mark_bound
@@ -396,7 +487,11 @@ def bound(default: Any = attrs.NOTHING) -> Any:
 
 @attrs.frozen
 class AtLeast:
-    """The minimum value of a parameter, as in `Annotated[int, AtLeast(1)]`."""
+    """The minimum of a parameter, as in `Annotated[int, AtLeast(1)]`.
+
+    Args:
+        value: The lowest valid value.
+    """
 
     value: int
 
@@ -407,9 +502,52 @@ Count = Annotated[int, AtLeast(0)]
 
 @attrs.frozen
 class Protocol(Generic[State]):
-    """Base class of models. Decorate a subclass with attrs.frozen; its fields are its parameters.
+    """The base class of models.
 
-    Subclass `Protocol[State]`, with the local state class, to give `s` a static type.
+    Decorate a subclass with `attrs.frozen`. Its fields are its parameters, and its decorated
+    methods are its handlers. A handler is a pure function from the local state `s` of one process
+    to `Outcomes`. Subclass `Protocol[State]` to give `s` a static type.
+
+    Example:
+        ```python
+        from attrs import evolve, frozen
+
+        from splitbrain import Id, Outcome, Protocol, check, invariant, timeout, to, upon
+
+        @frozen
+        class Node:
+            id: Id
+            leader: Id | None = None
+
+        @frozen
+        class Claim:
+            pass
+
+        @invariant()
+        def one_leader(nodes):
+            "At most one node leads."
+            return len([node for node in nodes if node.leader == node.id]) <= 1
+
+        @frozen
+        class FirstClaimWins(Protocol[Node]):
+            properties = (one_leader,)
+
+            def initial(self, id):
+                return Node(id)
+
+            @timeout(when=lambda s: s.leader is None)
+            def claim(self, s):
+                return Outcome(evolve(s, leader=s.id), to(self.others(s), Claim()))
+
+            @upon(Claim)
+            def follow(self, s, msg, src):
+                return Outcome(evolve(s, leader=src))
+
+        # Two nodes time out before either claim arrives.
+        report = check(FirstClaimWins())
+        assert report.verdict == "violated"
+        assert report.traces["one_leader"].length == 2
+        ```
     """
 
     #: Number of nodes (with several roles, of the role that the model's description names).
@@ -431,38 +569,58 @@ class Protocol(Generic[State]):
             setattr(cls, BODY, {k: v for k, v in vars(cls).items() if not k.startswith("__")})
 
     def processes(self) -> tuple[Id, ...]:
-        """The ids of all processes, in a fixed order."""
+        """Return the ids of all processes in a fixed order. The default is `ids("n", self.nodes)`."""
         return ids("n", self.nodes)
 
     def initial(self, id: Id) -> State | tuple[State, ...]:
-        """The initial local state of a process, or a tuple of choices."""
+        """Define how a process starts.
+
+        Args:
+            id: The process.
+
+        Returns:
+            Its local state, or a tuple of alternatives that are all explored.
+        """
         raise ModelError(f"{type(self).__name__} has no method initial(self, id): add one")
 
     def clusters(self) -> Iterable[Cluster]:
-        """The initial states of the whole cluster, replacing the combinations that `initial`
-        allows.
+        """Return the initial states of the whole cluster.
 
-        Override it if initial local states depend on each other, or if messages start in flight.
+        They replace the combinations that `Protocol.initial` allows. Override this if initial local
+        states depend on each other, or if messages start in flight.
         """
         return ()
 
     def boot(self, id: Id) -> State | tuple[State, ...]:
-        """The local state that supplies the volatile fields after a crash.
+        """Define the values of the volatile fields after a crash.
 
         The default is `initial(id)`. Override it if the model starts with a running cluster.
+
+        Args:
+            id: The process.
+
+        Returns:
+            A local state with those values, or a tuple of alternatives.
         """
         return self.initial(id)
 
     def world(self) -> Any:
-        """The default fault model for these parameters.
+        """Return the default `Environment` for these parameters.
 
-        The default is `environment`. Override it if some parameter values need other faults; each
-        fault enlarges the search.
+        The default is the attribute `environment`. Override this if only some parameter values need
+        a fault, because each fault enlarges the search.
         """
         return self.environment
 
     def objection(self, environment: Any) -> str:
-        """The reason why the model is invalid under a fault model, or "" if it is valid."""
+        """Reject a fault model under which the model is invalid.
+
+        Args:
+            environment: The `Environment` of the check.
+
+        Returns:
+            The reason for the rejection, or `""` to accept it.
+        """
         return ""
 
     def search_advice(self) -> str:
@@ -470,27 +628,50 @@ class Protocol(Generic[State]):
         return ""
 
     def exits_on_failed_disk(self, id: Id) -> bool:
-        """Whether settings make a process stop on a failed write, despite a handler of DiskFailed."""
+        """Let a setting stop a process on a failed write, although the model handles `DiskFailed`.
+
+        Args:
+            id: The process.
+
+        Returns:
+            Whether it stops. The default is `False`.
+        """
         return False
 
     def view(self, s: State) -> Any:
-        """The part of a local state that properties read; by default, all of it."""
+        """Select the part of a local state that properties read.
+
+        Args:
+            s: The local state.
+
+        Returns:
+            The view. The default is the whole local state.
+        """
         return s
 
     def symmetric(self) -> tuple[tuple[Id, ...], ...]:
-        """Groups of interchangeable processes, for symmetry reduction. Verified when used."""
+        """Return the groups of interchangeable processes. Symmetry reduction verifies this claim."""
         return ()
 
     def fairness(self) -> tuple[Condition, ...]:
-        """Conditions made with `weak` and `strong`. They replace the default ones of their steps."""
+        """Return conditions made with `weak` and `strong`, which replace the defaults of their
+        steps.
+        """
         return ()
 
     def promises(self) -> tuple[Any, ...]:
-        """The default properties: the documented guarantees, checked unless others are named."""
+        """Return the default properties, which are checked unless others are named."""
         return self.properties
 
     def others(self, s: Any) -> tuple[Id, ...]:
-        """The ids of all processes except `s.id`."""
+        """List the peers of a process.
+
+        Args:
+            s: Its local state.
+
+        Returns:
+            The ids of all processes except `s.id`.
+        """
         return tuple(id for id in self.processes() if id != s.id)
 
 

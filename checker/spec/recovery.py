@@ -20,21 +20,26 @@ def _names(value: str | Iterable[str]) -> tuple[str, ...]:
 
 @attrs.frozen(kw_only=True)
 class Recovery:
-    """Declares the recovery phase of a hunt, as the attribute `recovery` of an adapter.
+    """The progress that a hunt requires once the faults end. Assign it to `recovery` in an adapter.
 
     The running nodes must agree on a leader. If `write` is given, they must then catch up while the
-    cluster is idle, apply a new write and, if the adapter has `clients`, answer it and a read.
+    cluster is idle, and apply a new write. If the adapter has `clients`, they must also answer that
+    write and a read.
 
-    periodic: the timers that fire in every round.
-    election: the timers that fire at a node that has not heard from its leader.
-    write: the request that every member must apply.
-    read: the request that members must answer. The default is any read of `clients`.
-    goal: a further condition on the views of the running nodes.
-    voters: given a view, the sets of nodes of which that node needs a majority. The default is all.
-    learners: given the leader's view, the members that do not vote.
-    waive: the stages that the library does not promise: "catch_up", "write", "answer" or "read".
-    needs_all: whether progress needs every node. This is assumed if there is no election timer.
-    rounds: how long recovery may take.
+    Args:
+        periodic: The names of the timers that fire in every round.
+        election: The names of the timers that fire at a node that has not heard from its leader.
+        write: The name of the request that every member must apply.
+        read: The name of the request that members must answer. The default is any read of
+            `clients`.
+        goal: A further condition on the views of the running nodes.
+        voters: A function from a node's view to the sets of nodes of which it needs a majority. The
+            default is one set of all nodes.
+        learners: A function from the leader's view to the members that do not vote.
+        waive: The stages that the library does not promise: `"catch_up"`, `"write"`, `"answer"` or
+            `"read"`.
+        needs_all: Whether progress needs every node. This is assumed if there is no election timer.
+        rounds: The number of rounds that recovery may take.
     """
 
     periodic: tuple[str, ...] = attrs.field(default=(), converter=_names)

@@ -44,12 +44,20 @@ class Refinement(Property):
 def refines(
     spec: Any, mapping: Callable[..., Any], *, folds: Iterable[Fold] = (), name: str = ""
 ) -> Property:
-    """The property that a model refines a specification. Its default name is `refines_SPEC`.
+    """State that a model implements a more abstract specification.
 
-    spec: an object with `initial()`, which yields states, and either `steps(state)`, which yields
-    (action, next state), or `allows(old, new)`. A class or function is called to make one. It gets
-    the model in its only required parameter, or in `model=None`; other parameters keep their defaults.
-    mapping: (views, *histories) -> a state. A last parameter `spec` gets the specification.
+    Args:
+        spec: An object with `initial()`, which yields states, and either `steps(state)`, which
+            yields pairs of an action and a next state, or `allows(old, new)`. A class or function
+            is called to make that object. It receives the model in its only required parameter, or
+            in `model=None`.
+        mapping: A function from the views to a state of the specification. If its last parameter is
+            named `spec`, that receives the specification.
+        folds: The `history` variables whose values the mapping takes after the views.
+        name: The name of the property. The default is `refines_` and the name of the specification.
+
+    Returns:
+        A property for the model's `properties`.
     """
     folds = tuple(folds)
     title = getattr(spec, "__name__", type(spec).__name__)

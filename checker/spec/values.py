@@ -27,9 +27,12 @@ T = TypeVar("T")
 
 
 class Id(NamedTuple):
-    """A process id: a kind ("n", "rm") and a number from 1, or 0 for a singleton.
+    """The id of a process. Ids are ordered by kind and then by number.
 
-    Ids are ordered by kind and number, for algorithms that compare them (Bully, Zen).
+    Args:
+        kind: The role of the process, such as `"n"` or `"client"`.
+        number: Its number from 1, or 0 if it is the only one of its kind.
+        is_id: Never pass this. It keeps an id from being equal to a plain pair.
     """
 
     kind: str
@@ -46,12 +49,30 @@ class Id(NamedTuple):
 
 @lru_cache(maxsize=256, typed=True)
 def ids(kind: str, count: int) -> tuple[Id, ...]:
-    """The ids of several processes of one kind: `ids("rm", 2)` returns rm1 and rm2."""
+    """Make the ids of several processes with one role.
+
+    Args:
+        kind: The role.
+        count: The number of processes.
+
+    Returns:
+        The ids, numbered from 1. `ids("rm", 2)` gives `rm1` and `rm2`.
+    """
     return tuple(Id(kind, number) for number in range(1, count + 1))
 
 
 def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
-    """Declare a local state field that survives a crash. Other fields are reset."""
+    """Declare a field of a local state that survives a crash, as in `term: int = durable(0)`.
+
+    A crash resets all other fields except `id`.
+
+    Args:
+        default: The default value. Without one, the field is required.
+        kw_only: Make the field a keyword-only argument of the class.
+
+    Returns:
+        An attrs field.
+    """
     options: dict[str, Any] = {"kw_only": True} if kw_only else {}
     return attrs.field(default=default, metadata={_DURABLE: True}, **options)
 

@@ -141,20 +141,29 @@ class CommandLine:
 
 @frozen(eq=False, kw_only=True)
 class SystemSpec:
-    """A system that people run. Patterns are regular expressions. Any hook may raise InputError."""
+    """The description of a product for `audit` and `check --config`.
+
+    A package registers one in the entry-point group `splitbrain.systems`. Patterns are regular
+    expressions. Any of its functions may raise `InputError`.
+    """
 
     #: The name in reports, as in "ZooKeeper".
     title: str
-    #: Found, in any case, in the path or text of every file that concerns the system.
+    #: A pattern that occurs, in any case, in the path or text of every file that concerns the
+    #: system.
     keywords: str
     #: Further names by which the shared readers recognise its files, charts and resources.
     vocabulary: Vocabulary = field(factory=Vocabulary)
+    #: The settings of the system.
     schema: Schema
+    #: The models on which its clusters are checked.
     models: tuple[ModelSpec, ...]
-    #: (cluster, `--set` values) -> what to check; nothing for a client or a lone cache. It is called
-    #: only if no node has unknown input, an unresolved deciding setting or a misspelt one.
+    #: Takes a cluster and the `--set` values, and returns its checks: none for a client or a lone
+    #: cache. It is called only if no node has unknown input, an unresolved deciding setting or a
+    #: misspelt one.
     checks: Callable[[Cluster, Values], Sequence[CheckSpec]]
-    #: (cluster, `--set` values) -> the facts about each server, to which the shared rules apply.
+    #: Takes a cluster and the `--set` values, and returns the facts about each server, to which the
+    #: shared rules apply.
     facts: Callable[[Cluster, Values], Iterable[Facts]] = lambda cluster, given: ()
     #: The ids of the shared rules that do not apply, each with the reason.
     exempt: Mapping[str, str] = field(factory=dict)
@@ -165,11 +174,13 @@ class SystemSpec:
     storage: Callable[[Node], Storage | None] = lambda node: None
     #: False for nodes that are no cluster whatever their unknown input says, such as a lone cache.
     is_cluster: Callable[[Cluster], bool] = lambda cluster: True
-    #: Found in every unread text that deploys a cluster, if the system usually runs without one.
+    #: If the system usually runs as a single server, a pattern that occurs in every unread text
+    #: that deploys a cluster.
     cluster_hint: str = ""
-    #: Found in a text of any format, in lower case, only if it configures a member of a cluster.
+    #: A pattern that occurs in a lower-cased text of any format only if that text configures a
+    #: member of a cluster.
     member_sign: str = ""
-    #: The parts of such a text in which the sign belongs to another program.
+    #: A pattern for the parts of a text in which `member_sign` belongs to another program.
     foreign_sign: str = ""
     #: The guesses on which the reading of a server's process rests.
     guesses: Callable[[Process], Iterable[Guess]] = lambda process: ()
@@ -181,7 +192,7 @@ class SystemSpec:
     renamed: Callable[[Node], Mapping[str, str]] = lambda node: {}
     #: A node's identity and peers, for grouping.
     membership: Callable[[Node], Membership] = lambda node: Membership()
-    #: Refines grouping: (all nodes, the shared grouping) -> the nodes of each cluster.
+    #: Takes all nodes and the shared grouping function, and returns the nodes of each cluster.
     grouping: Callable[[Sequence[Node], Grouping], Iterable[Sequence[Node]]] = (
         lambda nodes, shared: shared(nodes)
     )

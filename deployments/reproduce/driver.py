@@ -61,6 +61,7 @@ class Driver(ABC, Generic[P]):
     Queries must return within a few seconds, and must not raise if a server does not answer.
     """
 
+    #: The server program, and how to identify it.
     server: ClassVar[Server]
     #: Parameters that are staged, or only bound the search. Any other must have its default value.
     parameters: ClassVar[frozenset[str]]
@@ -82,9 +83,11 @@ class Driver(ABC, Generic[P]):
     #: Why `silences` blocks links, for the report.
     silence_purpose: ClassVar[str] = "to let a timeout expire"
 
-    #: Set inside the sandbox: the hosts, and the server's path and version.
+    #: The hosts. Like `program` and `version`, this is set inside the sandbox.
     hosts: Hosts
+    #: The path of the server's executable.
     program: str
+    #: The version of the server.
     version: tuple[int, ...]
 
     def __init__(self, model: P) -> None:

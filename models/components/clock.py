@@ -23,9 +23,11 @@ OVERDUE = -1
 
 @frozen
 class Clock:
-    """The running timers.
+    """The running timers, which the handlers of a `Timed` model take as `clock`.
 
-    timers: those that their owner must handle. ttls: those that end without an event.
+    Attributes:
+        timers: The timers that their owner must handle.
+        ttls: The timers that end without an event.
     """
 
     id: Id
@@ -38,24 +40,24 @@ class Clock:
         return all(left for _, _, left in self.timers)
 
     def is_due(self, owner: Id, name: str) -> bool:
-        """Whether this timer has ended and has not been handled."""
+        """Return whether the timer `name` of `owner` has ended and has not been handled."""
         return (owner, name, 0) in self.timers or (owner, name, OVERDUE) in self.timers
 
     def ttl(self, owner: Id, name: str) -> int:
-        """The remaining seconds of a TTL; 0 if it has ended or was never set."""
+        """Return the remaining seconds of the TTL `name` of `owner`, or 0 if it is not running."""
         return next((ttl[2] for ttl in self.ttls if ttl[:2] == (owner, name)), 0)
 
     def start(self, owner: Id, name: str, seconds: int) -> "Clock":
-        """Return the clock with this timer started or restarted."""
+        """Return the clock with the timer `name` of `owner` set to end after `seconds`."""
         return evolve(self, timers=_without(self.timers, owner, name) | {(owner, name, seconds)})
 
     def set_ttl(self, owner: Id, name: str, seconds: int) -> "Clock":
-        """Return the clock with this TTL set; 0 ends it."""
+        """Return the clock with the TTL `name` of `owner` set to `seconds`. A value of 0 ends it."""
         ttls = _without(self.ttls, owner, name)
         return evolve(self, ttls=ttls | {(owner, name, seconds)} if seconds else ttls)
 
     def cancel(self, owner: Id, *names: str) -> "Clock":
-        """Return the clock without these timers and TTLs; without names, all of the owner's."""
+        """Return the clock without the timers and TTLs of `owner` that have these `names`, or all."""
         return Clock(
             self.id, _without(self.timers, owner, *names), _without(self.ttls, owner, *names)
         )

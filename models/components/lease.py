@@ -25,11 +25,13 @@ from splitbrain import Drift, Id, Outcome, Outcomes, Protocol, shared, timeout, 
 
 @frozen
 class Lease:
-    """A lease.
+    """The state of a lease, which the handlers of a `Leased` model take as `lease`.
 
-    granted: whose it is, as the clocks of all others say; None once it is over for them.
-    running: the processes that still hold it by their own clocks. These are several only
-    where a clock has drifted.
+    Attributes:
+        granted: The holder according to the clocks of the other processes, or `None` once the lease
+            has expired for them.
+        running: The processes that still hold it by their own clocks. There are several only after
+            a clock has drifted.
     """
 
     id: Id
@@ -42,16 +44,16 @@ class Lease:
         return self.granted is None
 
     def is_held_by(self, process: Id) -> bool:
-        """Whether it goes on, as the clock of this process says."""
+        """Return whether `process` still holds the lease by its own clock."""
         return process in self.running
 
     def grant(self, process: Id) -> "Lease":
-        """Grant the lease, or renew it for its current holder."""
+        """Return the lease after it is granted to `process`, or renewed for it."""
         assert self.granted in (None, process), f"it is granted to {self.granted}"
         return evolve(self, granted=process, running=self.running | {process})
 
     def release(self, process: Id) -> "Lease":
-        """The lease given back before its end."""
+        """Return the lease after `process` has released it early."""
         granted = None if self.granted == process else self.granted
         return evolve(self, granted=granted, running=self.running - {process})
 

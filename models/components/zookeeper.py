@@ -92,11 +92,16 @@ class Watch:
 
 @frozen
 class ZooKeeper:
-    """The store.
+    """The state of ZooKeeper, which the handlers of a `Coordinated` model take as `zk`.
 
-    events: the pending notifications of each client, in order. left: sessions that their
-    client has left.
-    counters: how many sequential nodes have been created under each name.
+    An operation takes the client's `session` and the `path` of a node. If ZooKeeper would refuse
+    it, it raises `NodeExistsError`, `NoNodeError`, `BadVersionError` or `SessionExpiredError` from
+    this module.
+
+    Attributes:
+        events: The pending notifications of each client, in order.
+        left: The sessions that their clients have abandoned.
+        counters: The number of sequential nodes that were created under each path.
     """
 
     id: Id
@@ -110,7 +115,7 @@ class ZooKeeper:
     # -- sessions --------------------------------------------------------------------------
 
     def connect(self, client: Id) -> tuple[Session, "ZooKeeper"]:
-        """A new session. The client's earlier sessions expire some time later."""
+        """Return a new session of `client`, and the next state. Its earlier sessions expire later."""
         former = frozenset(s for s in self.sessions if s.client == client)
         taken = {session.number for session in former}
         number = next(n for n in range(len(taken) + 1) if n not in taken)
@@ -118,14 +123,14 @@ class ZooKeeper:
         return session, evolve(self, sessions=self.sessions | {session}, left=self.left | former)
 
     def leave(self, client: Id) -> "ZooKeeper":
-        """The store once a client has forgotten its sessions in a crash.
+        """Return the state after `client` has forgotten its sessions in a crash.
 
-        For models in which it does something after its restart and before it connects.
+        Use it if a client acts between its restart and its next connection.
         """
         return evolve(self, left=self.left | {s for s in self.sessions if s.client == client})
 
     def expire(self, session: Session) -> "ZooKeeper":
-        """The store once a session has run out, and all its nodes with it, in one step."""
+        """Return the state without `session` and its ephemeral nodes."""
         store = evolve(
             self,
             sessions=self.sessions - {session},
@@ -144,26 +149,28 @@ class ZooKeeper:
     # -- nodes -----------------------------------------------------------------------------
 
     def find(self, session: Session | None, path: Path) -> Node | None:
-        """The node of this name, if there is one (`exists`)."""
+        """Return the node at `path`, or `None`, like ZooKeeper's `exists`."""
         self._check(session)
         return next((node for node in self.nodes if node.path == path), None)
 
     def get(self, session: Session | None, path: Path) -> Node:
-        """The node of this name."""
+        """Return the node at `path`, which has `data`, a `version` and an `owner`."""
         node = self.find(session, path)
         if node is None:
             raise NoNodeError(path)
         return node
 
     def children(self, session: Session | None, path: Path) -> frozenset[Node]:
-        """The nodes right below a name."""
+        """Return the nodes directly below `path`."""
         self._check(session)
         return frozenset(node for node in self.nodes if _parent(node.path) == path)
 
     def create(
         self, session: Session | None, path: Path, data: Any = None, *, ephemeral: bool = False
     ) -> "ZooKeeper":
-        """Create a node. ephemeral: it goes with the session."""
+        """Return the state with a new node that holds `data`. An `ephemeral` one ends with its
+        session.
+        """
         if self.find(session, path) is not None:
             raise NodeExistsError(path)
         node = Node(path, data, owner=session if ephemeral else None)
@@ -172,7 +179,10 @@ class ZooKeeper:
     def create_sequential(
         self, session: Session | None, path: str, data: Any = None, *, ephemeral: bool = False
     ) -> tuple[str, "ZooKeeper"]:
-        """Create a node whose name ends with a number that none before it had. Returns its name too."""
+        """Return the path of a new node, which is `path` with an unused number, and the next state.
+
+        `data` and `ephemeral` are as for `ZooKeeper.create`.
+        """
         count = dict(self.counters).get(path, 0)
         counters = self.counters - {(path, count)} | {(path, count + 1)}
         name = f"{path}{count}"
@@ -183,20 +193,22 @@ class ZooKeeper:
     def set(
         self, session: Session | None, path: Path, data: Any, version: int | None = None
     ) -> "ZooKeeper":
-        """Change the data of a node, if it has this version."""
+        """Return the state with new `data` in a node. If a `version` is given, the node must have
+        it.
+        """
         node = self._expected(session, path, version)
         after = evolve(node, data=data, version=node.version + 1)
         return evolve(self, nodes=self.nodes - {node} | {after})._tell("changed", path)
 
     def check(self, session: Session | None, path: Path, version: int) -> "ZooKeeper":
-        """Only see whether a node has this version, as part of a transaction."""
+        """Return the unchanged state if a node has this `version`. Use it in a transaction."""
         self._expected(session, path, version)
         return self
 
     def delete(
         self, session: Session | None, path: Path, version: int | None = None
     ) -> "ZooKeeper":
-        """Delete a node, if it has this version."""
+        """Return the state without a node. If a `version` is given, the node must have it."""
         self._expected(session, path, version)
         return self._without(path)
 
@@ -213,14 +225,13 @@ class ZooKeeper:
     # -- watches ---------------------------------------------------------------------------
 
     def watch(self, session: Session | None, path: Path, *, children: bool = False) -> "ZooKeeper":
-        """Notify the client once of the next change of a node or of its children."""
+        """Return the state with a one-time watch on a node, or on its `children`."""
         self._check(session)
         assert session is not None
         return evolve(self, watches=self.watches | {Watch(session, path, children)})
 
     def next_event(self, session: Session | None) -> tuple[Event | None, "ZooKeeper"]:
-        """The client's next notification, if there is one. It hears all in the order in which it
-        happened."""
+        """Return the client's oldest pending notification or `None`, and the next state."""
         self._check(session)
         told = next((events for other, events in self.events if other == session), ())
         if session is None or not told:

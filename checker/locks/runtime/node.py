@@ -26,11 +26,15 @@ class Endpoint:
 
 
 class Node:
-    """One contender. Each store is an attribute: `node.redis()` is a client of the store "redis"."""
+    """One contender, as `Contenders.main` receives it.
+
+    Each store is an attribute. For a store named `"redis"`, `node.redis()` makes a client. If a
+    library makes its own client, give it `node.redis.url` or `node.redis.host`.
+    """
 
     def __init__(self, process: Process) -> None:
         self._process = process
-        #: "n1", "n2" and so on.
+        #: The name of the contender: "n1", "n2" and so on.
         self.name = process.identity.name
 
     def __getattr__(self, name: str) -> Endpoint:
@@ -41,9 +45,11 @@ class Node:
 
     @contextmanager
     def holding(self, seconds: float | None = None) -> Iterator[None]:
-        """Mark the block in which the contender relies on being the only holder.
+        """Mark the `with` block in which the contender relies on being the only holder.
 
-        seconds: for code that knows its own deadline, the time after which it no longer does.
+        Args:
+            seconds: For code that knows its own deadline, the time after which it no longer relies
+                on the lock.
         """
         process = self._process
         start_ms = process.now_ms

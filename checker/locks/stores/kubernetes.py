@@ -58,7 +58,12 @@ def _status(code: int, reason: str) -> bytes:
 
 
 class Kubernetes(Store):
-    """An API server that creates, reads, replaces, patches and deletes Leases and ConfigMaps."""
+    """A simulated API server that creates, reads, replaces, patches and deletes Leases and
+    ConfigMaps.
+
+    `node.NAME(**settings)` replaces `load_config()`, and returns an `ApiClient`. The settings are
+    attributes of its `Configuration`, such as `retries`.
+    """
 
     initial = _Data()
     scheme = "http"

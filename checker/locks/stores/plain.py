@@ -22,13 +22,17 @@ class _Request(NamedTuple):
 
 
 class Plain(Store):
-    """A picklable object, each of whose methods is one atomic call.
+    """A Python object as a store. Each of its methods is one atomic call.
 
-    A method may read the clock, and its exceptions reach the caller. A failed assertion violates
-    `no_error`, even if the caller catches it.
+    `node.NAME(timeout=None, aio=False)` returns a client with the object's methods. A method may
+    read the clock, and its exceptions reach the caller. A failed assertion violates `no_error`,
+    even if the caller catches it.
 
-    error: converts the OSError of a failed call to the exception that the real client raises.
-    loses_writes: whether a failover can lose the last write, as with asynchronous replication.
+    Args:
+        value: The object in its initial state. It must be picklable.
+        error: A function that converts the `OSError` of a failed call to the exception that the
+            real client raises.
+        loses_writes: Whether a failover can lose the last write, as with asynchronous replication.
     """
 
     def __init__(

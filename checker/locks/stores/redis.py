@@ -33,7 +33,11 @@ class _Data(NamedTuple):
 
 
 class Redis(Store):
-    """A Redis server with Lua, behind its wire protocol. For Redlock, declare several."""
+    """A simulated Redis server with Lua. For Redlock, declare several.
+
+    `node.NAME(**options)` returns `redis.Redis(**options)`. With `aio=True`, it returns the client
+    of `redis.asyncio`.
+    """
 
     initial = _Data()
     scheme = "redis"

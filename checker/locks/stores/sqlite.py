@@ -38,9 +38,10 @@ class Rows(list[Any]):
 
 
 class SQLite:
-    """A database in which each statement commits by itself. Its time functions are simulated.
+    """An SQL database for `Plain`. Each statement commits by itself, and time is simulated.
 
-    script: the statements that create the tables and their first rows.
+    Args:
+        script: The statements that create the tables and their first rows.
     """
 
     def __init__(self, script: str) -> None:
@@ -50,7 +51,15 @@ class SQLite:
             self._file = database.serialize()
 
     def execute(self, statement: str, parameters: Any = ()) -> Rows:
-        """Execute one statement, like `sqlite3.Connection.execute`."""
+        """Execute one statement, like `sqlite3.Connection.execute`.
+
+        Args:
+            statement: The SQL text.
+            parameters: The values of its placeholders.
+
+        Returns:
+            A list of rows, which also has `fetchone()`, `fetchall()`, `rowcount` and `lastrowid`.
+        """
         with self._opened() as database:
             cursor = database.execute(statement, parameters)
             rows = Rows(cursor)

@@ -36,12 +36,15 @@ BACKUP = "a backup or sample; name it to check it"
 class PlatformSpec:
     """A deployment format. A package registers one in the entry-point group `splitbrain.platforms`.
 
-    claims: whether a text is in the format. It must be cheap.
-    read: returns the nodes of the claimed texts. `Discovery.resolve` gives those of containers and
-        processes, and `Discovery.workspace` the files that the texts refer to.
-    files: glob patterns for the names of its files, unless their extension is a usual one.
-    shares: the later platforms get its texts too, apart from those in `Found.covered`.
-    searches: it is offered every text, also those that are taken, and source code.
+    Args:
+        claims: A function that tells whether a text is in the format. It must be cheap.
+        read: A function that returns the nodes of the claimed texts. `Discovery.resolve` gives
+            those of containers and processes, and `Discovery.workspace` the files that the texts
+            refer to.
+        files: Glob patterns for the names of its files, unless their extension is a usual one.
+        shares: Whether later platforms get its texts too, apart from those in `Found.covered`.
+        searches: Whether it is offered every text, including source code and texts that another
+            platform has claimed.
     """
 
     claims: Callable[[Source], object]
