@@ -43,6 +43,15 @@ OMITTED = {
     "Register": {"read", "write", "compare_and_set"},
     "Simulation": {"from_plan", "with_plan", "follow", "retrace"},
     "Trace": {"claim", "length", "inputs", "auxiliary", "timeline", "harness", "log"},
+    "SystemSpec": {
+        "model",
+        "image",
+        "mentioned",
+        "is_subject_of",
+        "is_name",
+        "may_be_cluster",
+        "is_started_by",
+    },
     "Timed": {"advance", "miss_timers"},
 }
 #: A longer signature gets one line for each parameter.

@@ -22,7 +22,7 @@ MARKS = {
     "prove": pytest.mark.slow,
 }
 #: The methods in these packages have a typed signature and a sentence, but no list of parameters.
-BRIEF_PACKAGES = ("splitbrain.models.", "splitbrain.configuration.", "splitbrain.reproduce.")
+BRIEF_PACKAGES = ("splitbrain.models.", "splitbrain.reproduce.")
 
 
 def examples():
