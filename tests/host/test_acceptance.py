@@ -35,8 +35,11 @@ def test_acceptance_of_the_first_check(splitbrain, tmp_path):
     finding = re.search(r"(?s)```text\n(.*?)```", readme)[1]
     assert " ".join(finding.split()) in " ".join(output.split())
     assert re.search(r"partition +violated +violated +holds", output)
-    assert "→" in output and "\r" not in output
     assert "<svg" in (tmp_path / "split-brain.svg").read_text("utf-8")
+
+    # Only the whole trace has characters outside ASCII, which test the encoding of a pipe.
+    whole_trace = splitbrain(re.search(r"rerun: splitbrain (.*)", output)[1])
+    assert "→" in whole_trace and "\r" not in whole_trace
 
 
 def test_acceptance_of_the_audit_of_the_examples(splitbrain, tmp_path):
