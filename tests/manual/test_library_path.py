@@ -76,8 +76,8 @@ def test_a_go_command_of_the_table_shows_its_bug(line, tmp_path):
     require(["go", "mod", "download"], tmp_path / ("etcd_raft" if is_etcd else "hashicorp_raft"))
     for part in line.split(" && "):
         result = run([sys.executable if w == "python" else w for w in part.split()], tmp_path)
-    expected = r"stuck:|stale read:" if is_etcd else r"^ok .*\ds$"
-    assert re.search(expected, result.stdout), result.stdout + result.stderr
+    assert "BUG:" in result.stdout, result.stdout + result.stderr
+    assert result.returncode == 1
 
 
 def test_the_base_class_for_asyncio_runs_timers_and_raises_errors():
