@@ -228,8 +228,7 @@ class ChunkExpansion:
         side_work_end = 0 if is_repetition else SIDE_WORK_SHARE * count
 
         def has_spare_time() -> bool:
-            # A worker needs the interpreter's lock to begin, which side work would keep from it.
-            return 0 < taken[0] < side_work_end and not any(w.is_blocked for w in others)
+            return taken[0] < side_work_end and not any(w.is_blocked for w in others)
 
         def work() -> int:
             if not others:

@@ -40,7 +40,7 @@ class WorkerPool:
 
     def run(self, function: Callable[..., Any], calls: Sequence[tuple[Any, ...]]) -> list[Any]:
         """Make the calls, the first of them in this thread, and wait for all. Returns their results."""
-        return self.run_beside(function, calls[1:], lambda: function(*calls[0]))
+        return self._run(function, calls[1:], lambda: function(*calls[0]))
 
     def run_beside(
         self,
@@ -50,6 +50,26 @@ class WorkerPool:
     ) -> list[Any]:
         """Make the calls in other threads while `here` runs in this one, and wait for all. Returns the
         results, that of `here` first."""
+        started = SimpleQueue[None]()
+
+        def start(*arguments: Any) -> Any:
+            started.put(None)
+            return function(*arguments)
+
+        def run_here() -> Any:
+            # A thread needs the interpreter's lock to start, which `here` may keep for milliseconds.
+            for _ in calls:
+                started.get()
+            return here()
+
+        return self._run(start, calls, run_here)
+
+    def _run(
+        self,
+        function: Callable[..., Any],
+        calls: Sequence[tuple[Any, ...]],
+        here: Callable[[], Any],
+    ) -> list[Any]:
         if not calls:
             return [here()]
         with apart(self._threads):
