@@ -38,10 +38,10 @@ class CheckReport:
     report: Report
 
     def __repr__(self) -> str:
-        details = [
-            f"{self.distinct:,} distinct states",
-            "complete" if self.complete else "not complete",
-        ]
+        size = f"{self.distinct:,} distinct states"
+        if not self.report.kind.counts_states:
+            size = f"{self.report.exploration.counts.walks:,} walks"
+        details = [size, "complete" if self.complete else "not complete"]
         broken = [name for name, verdict in self.verdicts.items() if verdict is Verdict.VIOLATED]
         return f"<{self.verdict}: {', '.join([*broken, *details])}>"
 
@@ -125,11 +125,14 @@ class CheckReport:
                 or ended abnormally.
             UsageError: The search was not a hunt.
         """
+        # pytest then shows the message without this method's source.
+        __tracebackhide__ = True
         if self.report.plan.request.search != "hunt":
             raise UsageError('assert_passes() needs search="hunt": otherwise use assert_holds()')
         if reasons := gate(self.report).reasons:
             traces = map(trace_text, self.traces.values())
-            raise AssertionError("\n".join([*reasons, *traces, *self.report.notes]))
+            notes = [note for note in self.report.notes if note not in reasons]
+            raise AssertionError("\n".join([*reasons, *traces, *notes]))
 
     def raise_if_violated(self) -> None:
         """Deprecated: use `CheckReport.assert_holds`. This passes on vacuous and undetermined

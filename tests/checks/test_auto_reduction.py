@@ -1,7 +1,6 @@
 """A check that changes to reductions once it proves large."""
 
 import json
-from itertools import islice
 
 import pytest
 from attrs import evolve, frozen
@@ -10,13 +9,13 @@ from splitbrain import Id, Outcome, Protocol, check, invariant, timeout
 from splitbrain.catalogue import catalogue
 from splitbrain.checks import auto_reduction
 from splitbrain.checks.check import check as check_plan
-from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.plan import Plan
 from splitbrain.errors import SplitbrainError
-from splitbrain.loading.registry import Model, installed
+from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos
-from splitbrain.search.request import SearchRequest
-from tests.oracle.test_reductions import ALL, small
+from splitbrain.search.request import REDUCTIONS
 
+ALL = frozenset(REDUCTIONS)
 PAXOS = ("check", "paxos", "--set=ballots=1", "--property=agreement")
 
 
@@ -208,19 +207,6 @@ def test_a_sweep_obeys_no_reduce(command, monkeypatch):
     monkeypatch.setattr("splitbrain.cli.sweep.LARGE", 8)
     assert command("sweep", "paxos", "--over=ballots=2", "--no-reduce", "--json") == 0
     assert "17593" in command.out
-
-
-def verdicts_of(plan):
-    return {result.property.name: result.verdict for result in check_plan(plan).results}
-
-
-@pytest.mark.parametrize("models", [3, pytest.param(300, marks=pytest.mark.slow)])
-def test_random_models_keep_their_verdicts(early, models):
-    for case, _ in islice(small(0), models):
-        environment = change_environment(None, case.scope)
-        model = Model("random", type(case.model))
-        plan = Plan(model, case.model, environment, case.properties, SearchRequest(until="decided"))
-        assert verdicts_of(plan.searched(reduce_when_large=ALL)) == verdicts_of(plan), case.seed
 
 
 @pytest.mark.slow

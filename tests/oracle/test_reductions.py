@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 import pytest
 
+from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.loading.registry import Model
@@ -102,6 +103,20 @@ def test_a_tabulated_step_that_no_state_has_decides_nothing():
 @pytest.mark.parametrize("batch", range(1, 21))
 def test_five_thousand_models(batch):
     assert_agreement(batch * 10_000, 250)
+
+
+def verdicts_of(plan):
+    return {result.property.name: result.verdict for result in check(plan).results}
+
+
+@pytest.mark.parametrize("models", [3, pytest.param(300, marks=pytest.mark.slow)])
+def test_a_change_to_reductions_keeps_the_verdicts(monkeypatch, models):
+    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] >= 8)
+    for case, _ in islice(small(0), models):
+        environment = change_environment(None, case.scope)
+        model = Model("random", type(case.model))
+        plan = Plan(model, case.model, environment, case.properties, SearchRequest(until="decided"))
+        assert verdicts_of(plan.searched(reduce_when_large=ALL)) == verdicts_of(plan), case.seed
 
 
 def disable(condition, monkeypatch):
