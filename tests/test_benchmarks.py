@@ -8,7 +8,7 @@ from resource import RUSAGE_SELF, getrusage
 import pytest
 from attrs import evolve
 
-from benchmarks import measuring, reduced, report, shipped
+from benchmarks import measuring, model_calls, reduced, report, shipped
 from benchmarks.floors import floors
 from benchmarks.machine import facts
 from benchmarks.measuring import Ratio, Row, measure
@@ -360,3 +360,12 @@ def test_elasticsearch_has_no_twin() -> None:
     assert "TLA+" in Tlc(Path(sys.executable)).missing(ELASTICSEARCH)
     rows = [evolve(row(name, 1.0), size=ELASTICSEARCH) for name in (TABLE.name, TABLE_2.name)]
     assert not floors(rows)
+
+
+def test_models_are_ranked_by_calls_per_state(monkeypatch, capsys):
+    monkeypatch.setattr(model_calls, "MAX_STATES", 1000)
+    model_calls.main(["kafka-controller", "paxos", "etcd-locks"])
+    rows = [line.split() for line in capsys.readouterr().out.splitlines()[1:]]
+    # The search of kafka-controller ends before the limit.
+    assert [row[0] for row in rows] == ["etcd-locks", "paxos", "kafka-controller"]
+    assert all("0" not in row for row in rows)
