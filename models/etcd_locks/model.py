@@ -82,20 +82,20 @@ def _clients(before: Views, after: Views) -> list[tuple[Client, Client]]:
     return list(zip(_all(before, Client), _all(after, Client), strict=True))
 
 
-@reachable()
+@reachable(fields=["token"])
 def a_second_holder_writes(views: Views) -> bool:
     """A client that was not the first to ask for the lock writes."""
     return bool(_all(views, Resource)[0].token > 1)
 
 
-@step(about=a_second_holder_writes)
+@step(about=a_second_holder_writes, fields=["token"])
 def writes_follow_lock_order(before: Views, after: Views) -> bool | str:
     """No former holder writes to the resource after a later holder has."""
     old, new = (_all(views, Resource)[0].token for views in (before, after))
     return old <= new or f"resource accepts a write with revision {new} after one with {old}"
 
 
-@step(about=a_second_holder_writes)
+@step(about=a_second_holder_writes, fields=["phase", "renewal", "leases"])
 def success_implies_a_lease(before: Views, after: Views) -> bool | str:
     """A lock is granted, and a renewal confirmed, only while the lease exists."""
     for old, new in _clients(before, after):
@@ -105,7 +105,7 @@ def success_implies_a_lease(before: Views, after: Views) -> bool | str:
     return True
 
 
-@step(about=a_second_holder_writes)
+@step(about=a_second_holder_writes, fields=["phase", "leases", "expired"])
 def live_leases_are_kept(before: Views, after: Views) -> bool | str:
     """A lease ends only if it has expired or its client has unlocked."""
     old, new = (_all(views, Store)[0] for views in (before, after))
@@ -115,7 +115,7 @@ def live_leases_are_kept(before: Views, after: Views) -> bool | str:
     return True
 
 
-@invariant(about=a_second_holder_writes)
+@invariant(about=a_second_holder_writes, fields=["phase"])
 def one_lock_holder(views: Views) -> bool | str:
     """At most one client believes that it holds the lock. etcd does not guarantee this."""
     holders = [client.id for client in _all(views, Client) if client.phase == "holding"]

@@ -78,9 +78,10 @@ def test_a_checkpoint_of_0_3_0_resumes_without_starting_again(name, model, mode,
         ("kafka", "f064d743e594a89cde3d9d6d1ff2bc887de4ab3a48ee94ef04ae7594f7ba83ec"),
         ("kafka-isr", "b1573b99888441a001943c1aaa3192a0a1dbf789a1395fd5aa9da922cc96a18a"),
         ("raft-membership", "309673b50fcb59f3e4831a2ac4393f1dbe998347c453eafb13c821b5a2115ada"),
+        ("etcd-locks", "24ba5ef9e3762400dd287c4157763cfc69821f1cfaeb7e28dca90fc5ed6ad7df"),
     ],
 )
-def test_naming_the_default_properties_outdated_no_checkpoint(model, released):
+def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, released):
     """If this fails after an edit of a model's code, see "Edit a model" in CONTRIBUTING.md."""
     protocol = find(model).protocol
     code = ModelCode(protocol)
