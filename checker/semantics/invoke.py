@@ -246,9 +246,13 @@ class HandlerCall:
         peers: dict[Id, Any] = {}
         if self._peers:
             peers = event[0]
-            event = ({id: memory(peer) for id, peer in peers.items()}, *event[1:])
+            if self._fresh:
+                event = ({id: memory(peer) for id, peer in peers.items()}, *event[1:])
+            else:
+                # The handler may change its dict, and `peers` must keep the states before the step.
+                peers = peers.copy()
             for peer in peers.values():
-                parts += self._parts(peer)
+                parts += self._held.get(id(peer)) or self._parts(peer)
         for observe in self.observers:
             observe(method, (now, *event))
         # `call`, inlined, because it costs as much as a typical handler.
