@@ -176,11 +176,6 @@ class Monitor:
         )
 
     @property
-    def is_fresh(self) -> bool:
-        """Whether no property is decided or known to be non-vacuous yet."""
-        return not (self.decided or self.non_vacuous)
-
-    @property
     def violated(self) -> bool:
         """Whether a property is violated."""
         return any(p.name in self.decided and p.kind != "reachable" for p in self.properties)

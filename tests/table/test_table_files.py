@@ -193,7 +193,7 @@ def test_cached_tables_give_the_same_verdicts(place: Path) -> None:
 
 
 def test_cached_tables_give_the_same_verdicts_on_messages_in_flight(place: Path) -> None:
-    """Rows are repacked after a property is decided, which discards the cached property results."""
+    """Rows are repacked after a property is decided, and cached results must keep its bit."""
     names = "two_messages_are_on_their_way", "nobody_is_cut_off_at_two", "few_values"
     properties = tuple(prop for prop in ALL + WIDE if prop.name in names)
     budget = Budget(crashes={"n": 1}, restarts={"n": 1}, lost_disks=1, partitions={("n", "n"): 1})

@@ -74,8 +74,20 @@ def list_unsaid(
 
 
 @kernel
+def copy_results(said: Int64_2D, repacked: Int64_2D) -> None:
+    """Complete the entries of `repacked`, which has the keys of `said` in another layout."""
+    old_words = said.shape[1] - 2
+    new_words = repacked.shape[1] - 2
+    for at in range(said.shape[0]):
+        if said[at, 0] != 0:
+            repacked[at, 0] |= OCCUPIED
+            repacked[at, new_words] = said[at, old_words]
+            repacked[at, new_words + 1] = said[at, old_words + 1]
+
+
+@kernel
 def move_said(said: Int64_2D, larger: Int64_2D) -> None:
-    """Rehash into a larger, empty map."""
+    """Insert the entries of `said` into a map that has room for them, and none of their keys."""
     words = said.shape[1] - 2
     last = larger.shape[0] - 1
     for at in range(said.shape[0]):

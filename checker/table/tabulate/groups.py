@@ -7,10 +7,10 @@ from typing import Any, NamedTuple
 
 from splitbrain.errors import ModelError
 from splitbrain.search.monitor import Monitor
-from splitbrain.spec.properties import Property
+from splitbrain.spec.properties import Property, Situation
 from splitbrain.table.encoding import schema as a
-from splitbrain.table.encoding.packing import RowLayout
-from splitbrain.table.kernels.groups import list_unsaid, move_said
+from splitbrain.table.encoding.packing import RowLayout, repack_rows
+from splitbrain.table.kernels.groups import copy_results, list_unsaid, move_said
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.tabulate.sights import footprint_of, is_sample
 from splitbrain.table.tabulate.tables import SystemTables
@@ -19,6 +19,8 @@ from splitbrain.table.tabulate.tables import SystemTables
 SPAN = 1 << 12
 #: The time limit for speculative property evaluation, in seconds.
 LONG = 0.2
+#: The most results that are memoised by their views, which bounds the memory of that memo.
+MEMO_ENTRIES = 1 << 16
 
 
 class Question(NamedTuple):
@@ -42,8 +44,10 @@ class Asking(NamedTuple):
 class GroupTables:
     """Results of property groups, cached by input: see splitbrain.table.kernels.groups.
 
-    used: occupied slots. lasting: whether the results may be saved. They may not if they were cleared
-    after a decision, because recomputed words lack the bits of decided properties.
+    Kernels find a result by the local states and the world. Many of those give the same views and
+    situation, so a second memo with that key saves most calls.
+
+    used: occupied slots.
     """
 
     def __init__(
@@ -65,11 +69,15 @@ class GroupTables:
             asking = Asking(bit, prop, wanted, footprint, places)
             self._groups.setdefault(footprint, []).append(asking)
         self._calls = self._asked = 0
-        self.lasting = True
-        self._clear()
+        #: Recent results of `_memoised_word`. Views and situations are interned, and keyed by `id()`.
+        self._memo: dict[tuple[int, ...], int] = {}
+        self._situation_by_world: dict[int, Situation] = {}
+        self._situations: dict[Situation, Situation] = {}
+        self.used = 0
+        self._allocate()
 
-    def _clear(self, places: int = 1 << 10) -> None:
-        """Clear the results, and compute each group's mask for the current layout."""
+    def _allocate(self, places: int = 1 << 10) -> None:
+        """Allocate an empty map, and compute each group's mask for the current layout."""
         tables = self._tables
         n = self._tables.interners.n
         layout = tables.layout
@@ -80,26 +88,33 @@ class GroupTables:
             seen.append(footprint & a.SEES_HISTORY)
             seen += [footprint & a.SEES_MESSAGES] * (n * n)
             masks += layout.mask(seen)
-        self.used = 0
         said = Block("int64", places if self._groups else 0, layout.words + 2)
         group_masks = Block.from_values("int64", masks, len(self._groups), layout.words)
         tables.storage.arena.update(said=said, group_masks=group_masks)
 
     def repack(self, old: RowLayout, new: RowLayout) -> None:
-        """Discard the results, because their keys depend on the layout."""
-        self.lasting &= not self.used or self._monitor.is_fresh
-        self._clear(len(self._tables.storage.arena.tables.said))
+        """Convert the keys to a new layout. Goals are looked up again after the search."""
+        arena = self._tables.storage.arena
+        said = arena.tables.said
+        self._allocate(len(said))
+        if not self.used:
+            return
+        # In pieces, to avoid a third copy of the map.
+        for begin in range(0, len(said), SPAN):
+            piece = said.part(begin, min(begin + SPAN, len(said)))
+            repacked = Block("int64", len(piece), new.words + 2)
+            repack_rows(piece, 0, len(piece), old.places, repacked, new.places)
+            copy_results(piece, repacked)
+            move_said(repacked, arena.tables.said)
 
     def contents(self) -> dict[str, Any]:
-        """The map and its counters, for the table cache. Empty unless `lasting`."""
-        said = self._tables.storage.arena.tables.said if self.lasting else Block("int64", 0)
+        """The map and its counters, for the table cache."""
+        said = self._tables.storage.arena.tables.said
         return {"said": said.flat, "said_of": array("q", (len(said), self.used, self._calls))}
 
     def refill(self, contents: Mapping[str, memoryview]) -> None:
         """Load the bytes that `contents` produced with the same layout."""
         places, used, calls = array("q", bytes(contents["said_of"]))
-        if not places:
-            return
         self.used = used
         self._calls = calls
         said = Block("int64", places, self._tables.layout.words + 2)
@@ -113,9 +128,15 @@ class GroupTables:
             return
         end = min(end, begin + SPAN)
         until = monotonic() + LONG
-        fields = len(self._tables.layout.bits)
-        found = Block("int64", end - begin, 2 + fields)
-        for group, questions in enumerate(self._groups.values()):
+        for group, (footprint, questions) in enumerate(self._groups.items()):
+            if footprint & a.SEES_MESSAGES:
+                fields = len(self._tables.layout.bits)
+                evaluate = self._word
+            else:
+                # The channels follow the local states, the world and the history.
+                fields = self._tables.interners.n + 2
+                evaluate = self._memoised_word
+            found = Block("int64", end - begin, 2 + fields)
             self._make_room(end - begin)
             self._calls += 1
             tables = self._tables.storage.arrays
@@ -125,8 +146,9 @@ class GroupTables:
             said = tables.said.flat
             width = tables.said.shape[1]
             for at in range(0, len(numbers), 2 + fields):
+                self._asked += 1
                 try:
-                    word = self._word(questions, numbers[at + 2 : at + 2 + fields], is_open)
+                    word = evaluate(questions, numbers[at + 2 : at + 2 + fields], is_open)
                 except ModelError:
                     if numbers[at + 1] == begin:
                         raise
@@ -144,6 +166,21 @@ class GroupTables:
             move_said(said, larger)
             self._tables.storage.arena.update(said=larger)
 
+    def _memoised_word(self, questions: list[Asking], fields: list[int], is_open: int) -> int:
+        """`_word` for a group that reads the world, but no messages."""
+        footprint = questions[0].footprint
+        views = self._tables.sights.views(fields) if footprint & a.SEES_VIEWS else ()
+        history = fields[-1] if footprint & a.SEES_HISTORY else 0
+        key = (footprint, is_open, id(self._situation(fields[-2])), history, *map(id, views))
+        word = self._memo.get(key)
+        # The memo must not shrink the sample of calls that confirmation repeats.
+        if word is None or is_sample(self._asked):
+            if len(self._memo) >= MEMO_ENTRIES:
+                self._memo.clear()
+            word = self._word(questions, fields, is_open)
+            self._memo[key] = word
+        return word
+
     def _word(self, questions: list[Asking], fields: list[int], is_open: int) -> int:
         """The bits of these questions in a state with these fields."""
         # This is a hot path, so only the inputs in the footprint are built.
@@ -157,12 +194,17 @@ class GroupTables:
             self._situation(fields[n]) if footprint & a.SEES_WORLD else None,
             *(interners.histories.items[fields[n + 1]] if footprint & a.SEES_HISTORY else ()),
         )
-        self._asked += 1
         ask = self._monitor.evaluate if self._keep or is_sample(self._asked) else self._monitor.ask
         for bit, prop, wanted, _, places in questions:
             if bit & is_open and (ask(prop, *map(seen.__getitem__, places)) is True) == wanted:
                 word |= bit
         return word
 
-    def _situation(self, world: int) -> Any:
-        return self._tables.system.situation_of(self._tables.interners.worlds.items[world])
+    def _situation(self, world: int) -> Situation:
+        """The interned situation of a world. Worlds that differ only in their budgets share it."""
+        situation = self._situation_by_world.get(world)
+        if situation is None:
+            situation = self._tables.system.situation_of(self._tables.interners.worlds.items[world])
+            situation = self._situations.setdefault(situation, situation)
+            self._situation_by_world[world] = situation
+        return situation

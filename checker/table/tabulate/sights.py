@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from operator import getitem
 from typing import Any
 
 from splitbrain.errors import ModelError
@@ -55,22 +56,26 @@ class Sights:
         self._objects: tuple[list[dict[int, Any]], ...] = tuple(
             [{} for _ in range(interners.n)] for _ in range(2)
         )
+        #: For each world, the dict of `_objects` that applies to each process.
+        self._objects_in_world: dict[int, list[dict[int, Any]]] = {}
         #: For each process, the number of local states that `_fill_views` has scanned.
         self._looked_through = [0] * interners.n
 
     def views(self, fields: Sequence[int]) -> tuple[Any, ...]:
         """The views of all processes in the state that has these fields."""
         n = self._interners.n
-        down = self._down.get(fields[n]) or self._down_processes(fields[n])
+        world = fields[n]
         try:
-            found = [self._objects[down[i]][i][fields[i]] for i in range(n)]
+            found = tuple(map(getitem, self._objects_in_world[world], fields))
         except KeyError:
+            down = self._down.get(world) or self._down_processes(world)
+            self._objects_in_world[world] = [self._objects[down[i]][i] for i in range(n)]
             view = self._system.model_cache.view
             for i in range(n):
                 local = self._interners.locals[i].items[fields[i]]
                 self._objects[down[i]][i][fields[i]] = view(local, not down[i])
             return self.views(fields)
-        return tuple([view for view in found if view is not UNSEEN] if self._hidden else found)
+        return tuple([view for view in found if view is not UNSEEN]) if self._hidden else found
 
     def arguments(
         self, prop: Property, views: tuple[Any, ...], fields: Sequence[int]
