@@ -38,6 +38,10 @@ STATES_PER_STEP = 400
 LARGE_CLUSTER = 6
 EARLY_STATES = 1 << 14
 EARLY_STEPS = 40_000
+#: A reduced search can take long to reach a bug. Before it, the hunt therefore gets one step for this
+#: many states, up to MAX_LAST_STEPS.
+STATES_PER_LAST_STEP = 80
+MAX_LAST_STEPS = 5_000
 #: After a finding, the search continues until it has grown by this factor, and then while it is
 #: projected to complete within the same factor.
 GROWTH_AFTER_FINDING = 4
@@ -172,7 +176,7 @@ class Companion:
         if self._scout.walk(due.steps, suffice):
             return True
         self._due = None
-        self._findings = self._scout.findings(due.steps) or self._findings
+        self._findings |= self._scout.findings(due.steps)
         if suffice({*self._findings}):
             self._enough = GROWTH_AFTER_FINDING * due.states
         return False
@@ -182,8 +186,16 @@ class Companion:
             pass
 
     def needs_more_levels(self) -> bool:
-        """Whether a finding will soon end the search, or the hunt of a large cluster is unfinished."""
+        """Hunt before the search changes to reductions. Returns whether it should not change yet.
+
+        It should not if a finding will soon end it, or if the hunt of a large cluster is unfinished.
+        """
         self._catch_up()
+        if not self._enough:
+            states = self._totals[-1]
+            steps = min(states // STATES_PER_LAST_STEP, MAX_LAST_STEPS)
+            self._due = _Allowance(steps, states, frozenset(self._monitor.decided))
+            self._catch_up()
         return bool(self._enough) or (self._scout.is_hopeless and self._totals[-1] < EARLY_STEPS)
 
     def _cover_all(self, names: set[str]) -> bool:

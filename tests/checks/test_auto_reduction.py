@@ -13,6 +13,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos
+from splitbrain.search import portfolio
 from splitbrain.search.request import REDUCTIONS
 
 ALL = frozenset(REDUCTIONS)
@@ -95,6 +96,7 @@ def reduce_after(monkeypatch, states):
         if name.startswith("STATES_"):
             monkeypatch.setattr(auto_reduction, name, states)
     monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
+    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
 
 
 @pytest.fixture
@@ -139,6 +141,13 @@ def test_a_wrong_claim_of_symmetry_gives_the_plain_result(early, model):
 def test_an_error_in_the_model_is_still_reported(early):
     with pytest.raises((SplitbrainError, AssertionError), match="turn"):
         check(FailingLate(), reduce="auto").assert_holds()
+
+
+def test_a_hunt_precedes_the_change(early, monkeypatch):
+    monkeypatch.setattr(portfolio, "STATES_PER_LAST_STEP", 0.01)
+    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 500)
+    report = check(Dials(), reduce="auto", properties=["is_never_full"])
+    assert (report.verdict, report.reductions) == ("violated", [])
 
 
 def test_a_violation_before_the_change_is_kept(early):
