@@ -36,6 +36,7 @@ def test_it_serves_clients_and_its_runs_repeat(folder, adapter):
         ("diverge", "[Some(2), Some(1), Some(1)]"),
         ("restart", "invalid state"),
         ("remove", "Only leader is allowed"),
+        ("snapshot", "expect submitted"),
     ],
 )
 def test_a_finding_occurs_without_the_checker(folder, scenario, symptom):

@@ -16,7 +16,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::VoteOf;
-use openraft::{Config, Raft, RaftNetworkFactory};
+use openraft::{Config, Raft, RaftLogReader, RaftNetworkFactory};
 use state_machine::StateMachine;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -172,6 +172,25 @@ async fn remove(is_control: bool) -> Option<String> {
     Some(format!("the removed leader has stopped: {}", result.err()?.into_fatal()?))
 }
 
+/// Sends a follower what a leader sends if it compacts its log before an acknowledgement arrives.
+async fn snapshot(is_control: bool) -> Option<String> {
+    let [mut disk, ..] = cluster().await;
+    node(1).trigger().snapshot().await.expect("setup");
+    let wait = node(1).wait(TIMEOUT);
+    let vote =
+        wait.metrics(|metrics| metrics.snapshot.is_some(), "built").await.expect("setup").vote;
+    if !is_control {
+        node(1).client_write("x=1".into()).await.expect("setup");
+    }
+    start(4, Disk::default()).await;
+    let entries = disk.log.try_get_log_entries(..).await.expect("setup");
+    let append = AppendEntriesRequest { vote, prev_log_id: None, entries, leader_commit: None };
+    node(4).append_entries(append).await.expect("setup");
+    let snapshot = node(1).get_snapshot().await.expect("setup").expect("setup");
+    let result = node(4).install_full_snapshot(vote, snapshot).await;
+    Some(format!("the follower has stopped: {}", result.err()?))
+}
+
 fn main() -> ExitCode {
     let is_control = std::env::args().any(|argument| argument == "control");
     let scenario = async {
@@ -179,7 +198,8 @@ fn main() -> ExitCode {
             Some("diverge") => diverge(is_control).await,
             Some("restart") => restart(is_control).await,
             Some("remove") => remove(is_control).await,
-            _ => panic!("setup: name a scenario: diverge, restart or remove"),
+            Some("snapshot") => snapshot(is_control).await,
+            _ => panic!("setup: name a scenario: diverge, restart, remove or snapshot"),
         }
     };
     let runtime =
