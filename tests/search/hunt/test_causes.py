@@ -55,13 +55,15 @@ class Jamming(SmallRaft):
             super().propose(value, id)
 
 
-@pytest.mark.parametrize("workers", [1, pytest.param(2, marks=pytest.mark.slow)])
-@pytest.mark.extended
+@pytest.mark.parametrize(
+    "workers",
+    [pytest.param(1, marks=pytest.mark.extended), pytest.param(2, marks=pytest.mark.slow)],
+)
 def test_each_cause_of_a_symptom_gets_a_trace(monkeypatch, workers):
     monkeypatch.setattr(findings, "EXTRA_WALKS", 0)
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     monkeypatch.delenv(MARK)
-    options = {"walks": 25, "time_limit": 3600, "crashes": 0, "workers": workers}
+    options = {"walks": 70, "time_limit": 3600, "crashes": 0, "workers": workers}
     result = check(Jamming.model(), search="hunt", **options)
     causes = []
     for finding in result.report.decisive:
