@@ -128,6 +128,8 @@ def test_pending_table_entries_are_written_before_results_take_effect(
             run_before(worker, "grow", count)
 
     monkeypatch.setattr(expansion, "LEAST", 2)
+    # Buffers of the usual size would never overflow here.
+    monkeypatch.setattr(expansion.ChunkExpansion, "_room_per_state", 1.0)
     question = evolve(PLAIN, workers=2, capacities=Capacities(chunk=2))
     for _ in range(10):
         assert spoilt(question, nothing, watch) == expected(question)
