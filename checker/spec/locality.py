@@ -31,7 +31,8 @@ class Projection:
     __slots__ = ("__dict__", "_class", "_fields")
 
     def __init__(self, view: Any, fields: tuple[str, ...]) -> None:
-        self._class = type(view)
+        # Not `type`: the view may itself be a projection, or another proxy.
+        self._class = view.__class__
         self._fields = fields
         values = self.__dict__
         for name in fields:

@@ -75,6 +75,12 @@ def test_the_table_has_the_fields_that_were_read_and_an_idle_fault_is_not_decisi
     assert story(trace).deciding() == {3} and not trace.explanation.untested
 
 
+def test_a_property_with_declared_fields_can_select_views_by_class():
+    trace = stored("etcd_locks", "paused-holder-overwrites")
+    assert table(trace)["token after step 8"][-1] == "*2"
+    assert table(trace)["token"][-1] == "*1"
+
+
 def test_figure_8_shows_the_logs_and_the_wrong_commit():
     trace = stored("raft", "counting-commits-earlier-term")
     assert table(trace)["log entry 1"] == ["term 1", "*term 2", "term 1"]

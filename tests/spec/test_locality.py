@@ -54,6 +54,21 @@ def test_the_function_still_takes_the_whole_cluster():
     assert "n2 goes back" in terms_never_fall.function(before=views, after=fallen)
 
 
+@engines
+def test_a_view_keeps_its_class_when_one_property_calls_another(engine):
+    @invariant(fields=["term"])
+    def inner(views):
+        """Terms stay at 0."""
+        return all(view.term == 0 for view in views if isinstance(view, Node))
+
+    @invariant(fields=["term"])
+    def outer(views):
+        """The inner property holds."""
+        return inner.function(views)
+
+    assert check(variant(properties=(outer,))(), engine=engine).verdict == "violated"
+
+
 def test_a_history_is_updated_also_when_its_fields_stay():
     update = history(0, fields=["term"])(lambda seen, before, after: seen + 1).update
     assert update(0, LeaderView(id=N1), LeaderView(id=N1, leads=True)) == 1
