@@ -122,17 +122,31 @@ def spin() -> Lines:
 
 
 def automatic() -> Lines:
-    """Automatic reductions beside --reduce, in scopes whose plain search takes far longer."""
-    yield "model", "stored states", "automatic, CPU s", "--reduce, CPU s", "automatic / --reduce"
+    """The command as typed beside --reduce, in scopes whose plain search takes far longer."""
+    yield "model", "as typed, s", "with `--reduce`, s", "ratio", "peak MB as typed"
     for model in "paxos", "etcd", "mongodb", "two-phase-commit", "bully", "raft":
-        late = []
-        early = []
+        typed = []
+        reduced = []
         for _ in range(ROUNDS):
-            ran = _check(model, "--nodes=5", "--auto-reduce")
-            late.append(ran.cpu)
-            early.append(_check(model, "--nodes=5", "--reduce").cpu)
-        seconds = f"{median(late):.1f}", f"{median(early):.1f}"
-        yield f"`{model}`", _states(ran), *seconds, str(ratio(late, early))
+            typed.append(_text_check(model, "--nodes=5"))
+            reduced.append(_text_check(model, "--nodes=5", "--reduce"))
+        typed_seconds = [ran.seconds for ran in typed]
+        reduced_seconds = [ran.seconds for ran in reduced]
+        yield (
+            f"`{model}`",
+            f"{median(typed_seconds):.1f}",
+            f"{median(reduced_seconds):.1f}",
+            str(ratio(typed_seconds, reduced_seconds)),
+            f"{max(ran.peak for ran in typed) / MB:.0f}",
+        )
+
+
+def _text_check(*arguments: str) -> Ran:
+    """Run a check that must hold, with the text report and the default number of workers."""
+    ran = run([sys.executable, "-c", COMMAND, "check", *arguments, "--no-cache"], ROOT)
+    if ran.code:
+        raise click.ClickException(f"{' '.join(arguments)}: exit {ran.code}: {ran.err}")
+    return ran
 
 
 def defaults() -> Lines:
