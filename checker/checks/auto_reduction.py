@@ -27,6 +27,8 @@ STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
 STATES_WITHOUT_SYMMETRY = 1 << 22
 #: A search continues plainly while it is projected to grow by less than this factor.
 MIN_GROWTH = 4
+#: A search is in its tail while a level is smaller than this share of the mean level.
+TAIL_SHARE = 0.5
 
 
 def with_reductions(plan: Plan) -> Plan:
@@ -56,7 +58,17 @@ class SizeTest:
     def is_large(self, totals: Sequence[int]) -> bool:
         """Whether to end the search. totals: its number of states after each level."""
         states = totals[-1]
-        return states >= self._min_states and projected(totals) >= MIN_GROWTH * states
+        if states < self._min_states or _is_in_tail(totals):
+            return False
+        return projected(totals) >= MIN_GROWTH * states
+
+
+def _is_in_tail(totals: Sequence[int]) -> bool:
+    """Whether the levels have become small. Three of equal size would then project no end."""
+    if len(totals) < 2:
+        return False
+    mean_level = totals[-1] / len(totals)
+    return totals[-1] - totals[-2] < TAIL_SHARE * mean_level
 
 
 def _min_states(reductions: frozenset[str], renamings: int) -> float:

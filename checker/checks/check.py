@@ -1,5 +1,6 @@
 """Runs the searches of a check, and gives a verdict for each property."""
 
+import gc
 from collections.abc import Set
 from time import monotonic
 
@@ -129,6 +130,8 @@ class _Searches:
         if report.verdict is Verdict.VIOLATED:
             # A reduced search might find only longer counterexamples, or none within the limits.
             self._reports.append(report.only_violations())
+        # The plain search's tables are in reference cycles, and count against the memory limit.
+        gc.collect()
         self._replan()
 
     def _replan(self) -> None:

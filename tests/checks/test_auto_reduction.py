@@ -1,6 +1,8 @@
 """A check that changes to reductions once it proves large."""
 
 import json
+from itertools import accumulate
+from weakref import WeakSet
 
 import pytest
 from attrs import evolve, frozen
@@ -10,11 +12,13 @@ from splitbrain.catalogue import catalogue
 from splitbrain.checks import auto_reduction
 from splitbrain.checks.check import check as check_plan
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos
 from splitbrain.search import portfolio
 from splitbrain.search.request import REDUCTIONS
+from splitbrain.table.tabulate.groups import GroupTables
 
 ALL = frozenset(REDUCTIONS)
 PAXOS = ("check", "paxos", "--set=ballots=1", "--property=agreement")
@@ -114,6 +118,29 @@ def test_a_nearly_complete_search_continues(monkeypatch, growth, states):
     reduce_after(monkeypatch, 500)
     monkeypatch.setattr(auto_reduction, "MIN_GROWTH", growth)
     assert check(Dials(nodes=4), reduce="auto").distinct == states
+
+
+@pytest.mark.parametrize(("small_levels", "is_large"), [(4, False), (2_000, True)])
+def test_a_flat_tail_is_large_only_once_it_has_most_states(small_levels, is_large):
+    plan = check(Dials(nodes=4), reduce="auto").report.plan
+    size_test = auto_reduction.SizeTest(plan, plan_searches(plan).searches[0], {})
+    sizes = [1, 1_000, 100_000, 1_000, *[100] * small_levels]
+    assert size_test.is_large(list(accumulate(sizes))) is is_large
+
+
+def test_the_plain_search_frees_its_tables_before_the_change(early, monkeypatch):
+    alive = WeakSet()
+    counts = []
+    create = GroupTables.__init__
+
+    def recorded(tables, *arguments, **options):
+        alive.add(tables)
+        counts.append(len(alive))
+        create(tables, *arguments, **options)
+
+    monkeypatch.setattr(GroupTables, "__init__", recorded)
+    check(Dials(nodes=4), reduce="auto", engine="table")
+    assert counts == [1, 1]
 
 
 @pytest.mark.parametrize("options", [{"engine": "reference"}, {"engine": "table"}, {"workers": 2}])
