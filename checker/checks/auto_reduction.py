@@ -24,7 +24,7 @@ STATES_BEFORE_PASSES = 1 << 18
 #: The states after which reductions are used if there are fewer renamings.
 STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
 #: The states after which reductions are used if symmetry is not among them.
-STATES_WITHOUT_SYMMETRY = 1 << 22
+STATES_WITHOUT_SYMMETRY = 1 << 21
 #: A search continues plainly while it is projected to grow by less than this factor.
 MIN_GROWTH = 4
 #: A search is in its tail while a level is smaller than this share of the mean level.
