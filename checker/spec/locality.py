@@ -32,7 +32,7 @@ class Projection:
 
     def __init__(self, view: Any, fields: tuple[str, ...]) -> None:
         # Not `type`: the view may itself be a projection, or another proxy.
-        self._class = view.__class__
+        self._class: type = view.__class__
         self._fields = fields
         values = self.__dict__
         for name in fields:
