@@ -97,6 +97,10 @@ class Counts:
     violated: bool = False
     #: Of walks in real code: recovery phases, client operations, and findings that did not repeat.
     tallies: dict[str, int] = attrs.field(factory=dict)
+    #: In a report of progress: the states of the check's earlier searches and passes.
+    earlier: int = attrs.field(default=0, eq=False)
+    #: While an exhaustive search runs: returns the state at a fraction of those that it has stored.
+    state_at: Callable[[float], Any] | None = attrs.field(default=None, eq=False, repr=False)
 
 
 @attrs.frozen

@@ -61,12 +61,16 @@ class DeadMessages:
 
     def refine(self) -> bool:
         """End a pass and learn from it. Returns whether one of its assumptions was wrong."""
+        is_refuted = self.is_refuted()
+        self._assumed = {}
+        return is_refuted
+
+    def is_refuted(self) -> bool:
+        """Learn from the pass so far. If that refutes nothing, all earlier answers stay the same."""
         for before, after in self._new_transitions():
             self._add(before, after)
-        assumed = self._assumed.values()
-        self._assumed = {}
         self._dead.clear()
-        return not all(self._is_dead(local, envelope) for local, envelope in assumed)
+        return not all(self._is_dead(local, envelope) for local, envelope in self._assumed.values())
 
     def _is_dead(self, local: Any, envelope: Envelope) -> bool:
         known = self._dead[id(envelope)]

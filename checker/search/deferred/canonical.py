@@ -2,9 +2,10 @@
 
 from collections.abc import Callable
 from functools import cache, partial
+from operator import itemgetter
 from typing import Any
 
-from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
+from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, as_state, bits
 from splitbrain.search.symmetry import InternedPermutation, Symmetry
 from splitbrain.spec.values import rename
 
@@ -52,6 +53,8 @@ class Canonical:
                 ranks[p], ranks[q] = rank, ranks[p]
                 path += ((p, q),)
         ties = [p for p in range(len(ranks) - 1) if ranks[p] == ranks[p + 1]]
+        if not ties:
+            return state, path
         paths = {state: path}
         waiting = [state]
         for state in waiting:
@@ -74,11 +77,12 @@ class Canonical:
     def exchanged(self, state: State, p: int, q: int) -> State:
         """A state after two members have exchanged their names."""
         cells, worlds, histories = self._tables[p, q]
-        images = list(map(cells.__getitem__, state.cells))
+        numbers, world, history = state
+        images = [*itemgetter(*numbers)(cells)]
         a = self._members[p][0]
         b = self._members[q][0]
         images[a], images[b] = images[b], images[a]
-        return State(tuple(images), worlds[state.world], histories[state.history])
+        return as_state((tuple(images), worlds[world], histories[history]))
 
     def _signed(self, value: Callable[[int], Any]) -> Table:
         signatures = self._symmetry.orbits.signatures

@@ -1,6 +1,7 @@
 """States as numbers. A cell is a local state with its inbox, and a set of messages is a bit mask."""
 
 from collections.abc import Callable, Hashable, Iterable, Iterator
+from functools import partial
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from splitbrain.semantics.state import ClusterState
@@ -19,6 +20,10 @@ class State(NamedTuple):
     cells: tuple[int, ...]
     world: int
     history: int
+
+
+#: Makes a `State` from a tuple, in a third of the time of its constructor.
+as_state: Callable[[tuple[tuple[int, ...], int, int]], State] = partial(tuple.__new__, State)
 
 
 class Leg(NamedTuple):
@@ -78,6 +83,9 @@ class Cells:
         self.addressed = [0] * len(system.ids)
         #: The cell of a local state and an inbox, without the messages that are dead there.
         self.cell = Memo[tuple[int, int], int](self._cell)
+        #: For messages to one process: its cell after their arrival, by its cell before.
+        self._receiving = Memo[int, Memo[int, int]](lambda new: Memo(partial(self._received, new)))
+        self._arrivals = Memo[int, list[tuple[int, Memo[int, int]]]](self._by_receiver)
         self._place = {id: at for at, id in enumerate(system.ids)}
         #: For each local state, the messages that were tested, and those of them that are dead.
         self._tested: dict[int, tuple[int, int]] = {}
@@ -106,15 +114,21 @@ class Cells:
     def _cell(self, key: tuple[int, int]) -> int:
         return self.cells.number((key[0], self.live(*key)))
 
+    def _received(self, messages: int, cell: int) -> int:
+        local, inbox = self.cells[cell]
+        return self.cell[local, inbox | messages]
+
+    def _by_receiver(self, sent: int) -> list[tuple[int, Memo[int, int]]]:
+        parts = [sent & addressed for addressed in self.addressed]
+        return [(at, self._receiving[part]) for at, part in enumerate(parts) if part]
+
     def state(self, cells: list[int], sent: int, world: int, history: int) -> State:
         """The state with these cells, after these messages were sent."""
-        for at, addressed in enumerate(self.addressed):
-            if new := sent & addressed:
-                local, inbox = self.cells[cells[at]]
-                cells[at] = self.cell[local, inbox | new]
+        for at, receiving in self._arrivals[sent]:
+            cells[at] = receiving[cells[at]]
         for at in self._gone[world]:
             cells[at] = self.cell[self.cells[cells[at]][0], 0]
-        return State(tuple(cells), world, history)
+        return as_state((tuple(cells), world, history))
 
     def encode(self, state: ClusterState) -> State:
         """The numbers of a state."""
@@ -122,3 +136,13 @@ class Cells:
         world = self.worlds.number(state.world)
         history = self.histories.number(state.history)
         return self.state(cells, self.mask(state.flight), world, history)
+
+    def decode(self, state: State) -> ClusterState:
+        """The inverse of `encode`."""
+        contents = [self.cells[cell] for cell in state.cells]
+        locals_ = tuple(self.locals[local] for local, _ in contents)
+        envelopes = [self.messages[m] for _, inbox in contents for m in bits(inbox)]
+        flight = self.system.network.put((), envelopes)
+        return ClusterState(
+            locals_, flight, self.worlds[state.world], self.histories[state.history]
+        )

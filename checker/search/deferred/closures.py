@@ -3,11 +3,12 @@
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache, reduce
+from itertools import chain
 from operator import or_
 from typing import NamedTuple, TypeVar
 
 from splitbrain.errors import NotApplicableError
-from splitbrain.search.deferred.cells import Cells, Numbering, bits
+from splitbrain.search.deferred.cells import Cells, Leg, Numbering, bits
 from splitbrain.search.deferred.steps import LOUD, SILENT, Answers, LocalSteps, Step
 from splitbrain.search.request import DEFERRED_REPLIES
 from splitbrain.spec.properties import Property
@@ -54,51 +55,65 @@ class Closures:
         self.closure = cache(self._closure)
         self.offers = cache(self._offers)
         self.ways = cache(self._ways)
-        self.turn = cache(self._turn)
-        self._outputs = cache(
-            lambda *key: _maximal(o for os in self.closure(*key).values() for o in os)
-        )
-        self._own = cache(self._own_steps)
+        self.outputs = cache(self._outputs)
+        #: The maximal sets of messages that a closure sends to one process.
+        self._outboxes = Numbering[tuple[int, ...]]()
+        self._steps_on = cache(self._list_steps)
+        self._quiet_steps_on = cache(self._list_quiet_steps)
         self._reach = cache(self._make_reach)
 
-    def _own_steps(self, local: int, inbox: int, history: int) -> list[Step]:
+    def _list_steps(self, local: int, messages: int, history: int) -> list[Step]:
+        """The deliveries of these effective messages, which many inboxes share, and the timeouts."""
         steps = self._steps
-        arrivals = [
-            s for m in steps.effective(local, inbox) for s in steps.delivery(local, m, history)
-        ]
+        arrivals = [s for m in bits(messages) for s in steps.delivery(local, m, history)]
         return arrivals + steps.timers(local, history)
+
+    def _list_quiet_steps(self, local: int, messages: int, history: int) -> list[tuple[int, int]]:
+        """The distinct pairs of a next local state and the messages sent."""
+        steps = self._steps_on(local, messages, history)
+        return [*dict.fromkeys((step.local, step.sends) for step in steps if step.volume != LOUD)]
 
     def _closure(self, cell: int, history: int) -> Closure:
         start, inbox = self._cells.cells[cell]
         found = {start: [0]}
         waiting = [(start, 0)]
         for local, sent in waiting:
-            if sent in found[local]:
-                for step in self._own(local, inbox, history):
-                    if step.volume != LOUD:
-                        more = sent | step.sends
-                        known = found.setdefault(step.local, [])
-                        if all(more & ~each for each in known):
-                            known[:] = [*(each for each in known if each & ~more), more]
-                            waiting.append((step.local, more))
+            if sent not in found[local]:
+                continue
+            messages = self._steps.effective(local, inbox)
+            for after, sends in self._quiet_steps_on(local, messages, history):
+                more = sent | sends
+                known = found.get(after, ())
+                for each in known:
+                    if more | each == each:
+                        break
+                else:
+                    found[after] = [*[each for each in known if more | each != more], more]
+                    waiting.append((after, more))
             _limit(waiting)
         return found
 
-    def _offers(
-        self, sender: int, cell: int, history: int, receiver: int, to: int
-    ) -> tuple[int, ...]:
-        """The sets of new messages that the process in `cell` can quietly send to the one in `to`."""
-        cells = self._cells
-        local, inbox = cells.cells[to]
-        outputs = self._outputs(cell, history)
-        new = cells.live(local, reduce(or_, outputs, 0) & cells.addressed[receiver] & ~inbox)
+    def _outputs(self, cell: int, history: int) -> list[tuple[int, int]]:
+        """Each process to which a closure sends, with the number of the outbox for it."""
+        sets = _maximal(chain.from_iterable(self.closure(cell, history).values()))
+        outputs = []
+        for receiver, addressed in enumerate(self._cells.addressed):
+            if outbox := _maximal([sent & addressed for sent in sets]):
+                outputs.append((receiver, self._outboxes.number(tuple(outbox))))
+        return outputs
+
+    def _offers(self, sender: int, outbox: int, cell: int) -> tuple[int, ...]:
+        """The sets of messages in an outbox that are new to the process in this cell."""
+        local, inbox = self._cells.cells[cell]
+        sets = self._outboxes[outbox]
+        new = self._cells.live(local, reduce(or_, sets) & ~inbox)
         return tuple(
             sum(1 << self.offered.number((sender, m)) for m in bits(each))
-            for each in _maximal(sent & new for sent in outputs)
+            for each in _maximal(sent & new for sent in sets)
         )
 
-    def _ways(self, cell: int, history: int, messages: int) -> list[tuple[int, int]]:
-        """The earliest points of a closure that have sent these messages: a cell, and all it sent."""
+    def _ways(self, process: int, cell: int, history: int, messages: int) -> list[Leg]:
+        """The legs to the earliest points of a closure that have sent these messages."""
         inbox = self._cells.cells[cell][1]
         nodes = [
             (local, sent)
@@ -111,7 +126,10 @@ class Closures:
             later = self.closure(self._cells.cell[early[0], inbox], history)
             return any(not late[1] & ~(early[1] | sent) for sent in later.get(late[0], ()))
 
-        return [(self._cells.cell[local, inbox], sent) for local, sent in _earliest(nodes, covers)]
+        return [
+            Leg(process, self._cells.cell[local, inbox], sent)
+            for local, sent in _earliest(nodes, covers)
+        ]
 
     def _make_reach(self, cell: int, history: int, offers: Offers) -> Reach:
         steps = self._steps
@@ -129,8 +147,9 @@ class Closures:
         reach = Reach({local: [(s, 0) for s in sent] for local, sent in closure.items()}, [], {})
         waiting = [(local, sent, 0) for local, outputs in closure.items() for sent in outputs]
         for local, sent, needed in waiting:
-            moves = [(step, needed) for step in self._own(local, inbox, history)]
-            for message in steps.effective(local, messages):
+            own = self._steps_on(local, steps.effective(local, inbox), history)
+            moves = [(step, needed) for step in own]
+            for message in bits(steps.effective(local, messages)):
                 for offer, of_sender, sets in sources[message]:
                     more = needed | offer
                     if any(not more & of_sender & ~each for each in sets):
@@ -148,7 +167,7 @@ class Closures:
             _limit(waiting)
         return reach
 
-    def _turn(
+    def turn(
         self, cell: int, up: bool, world: int, history: int, offers: Offers, answers: Answers
     ) -> tuple[list[End], dict[Property, int], int]:
         """The transitions of a process, the properties that it decides with the offers needed, and the

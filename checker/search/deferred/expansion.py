@@ -1,14 +1,14 @@
 """The successors of a stored state, and the properties that the states it stands for decide."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cache
-from itertools import combinations, product
+from itertools import combinations, compress, product, repeat
 from typing import Any, NamedTuple
 
-from splitbrain.search.deferred.cells import Cells, Leg, State, bits
-from splitbrain.search.deferred.closures import Closures, End
-from splitbrain.search.deferred.steps import LocalSteps, LoudChanges
+from splitbrain.search.deferred.cells import Cells, Leg, Numbering, State, bits
+from splitbrain.search.deferred.closures import Closures, End, Offers
+from splitbrain.search.deferred.steps import Answers, LocalSteps, LoudChanges
 from splitbrain.search.monitor import Monitor
 from splitbrain.spec.properties import Property
 
@@ -16,7 +16,7 @@ from splitbrain.spec.properties import Property
 class Finding(NamedTuple):
     """The path from a stored state to a decision: these legs, then perhaps steps of `actor`."""
 
-    legs: list[Leg]
+    legs: Sequence[Leg]
     actor: int | None = None
 
 
@@ -34,55 +34,67 @@ class Expansion:
         self.represented = 0
         self._up = cache(lambda w: [cells.worlds[w].steps(id) for id in cells.system.ids])
         self._options = cache(self._make_options)
+        self._turn = cache(self._take_turn)
+        self._option_sets = Numbering[frozenset[int]]()
         self._projections = cache(self._project)
         self._needs = cache(self._by_sender)
         self._views: dict[int, Any] = {}
         self._examined: set[tuple[Any, ...]] = set()
 
-    def successors(self, state: State) -> Iterator[tuple[State, list[Leg]]]:
+    def successors(self, state: State) -> Iterator[tuple[State, Sequence[Leg]]]:
         """Each successor, with the legs that lead there. The last one takes the loud step."""
         cells = self._cells
         closures = self._closures
         numbers, world, history = state
         self._examine(state)
-        running = [at for at, up in enumerate(self._up(world)) if up]
-        replies = [(at, self.steps.replies[cells.cells[numbers[at]][0]]) for at in running]
+        ups = self._up(world)
+        replies = []
+        offers: list[list[tuple[int, ...]]] = [[] for _ in numbers]
+        for sender, cell in compress(enumerate(numbers), ups):
+            replies.append((sender, self.steps.replies[cells.cells[cell][0]]))
+            for receiver, outbox in closures.outputs(cell, history):
+                if ups[receiver] and (sets := closures.offers(sender, outbox, numbers[receiver])):
+                    offers[receiver].append(sets)
         represented = 1
         for actor, cell in enumerate(numbers):
-            up = actor in running
-            peers = [at for at in running if at != actor] if up else []
-            offers = [closures.offers(at, numbers[at], history, actor, cell) for at in peers]
             answers = tuple([reply for reply in replies if reply[0] != actor])
-            ends, decided, reached = closures.turn(
-                cell, up, world, history, (*filter(None, offers),), answers
+            moves, decided, reached = self._turn(
+                actor, cell, world, history, tuple(offers[actor]), answers
             )
             represented *= reached
             for prop, needed in decided.items():
                 if prop not in self.findings:
                     self.findings[prop] = Finding(next(self._supplies(state, needed)), actor)
-            for end in ends:
-                if end.history != history:
-                    self.history_changes.add((history, end.history))
+            for end, last in moves:
                 if self.steps.joint_steps:
                     self._examine_step(state, actor, end)
-                last = Leg(actor, cells.cell[end.local, cells.cells[cell][1]], end.sent)
-                for legs in self._supplies(state, end.needed):
-                    legs.append(last)
+                for supply in self._supplies(state, end.needed) if end.needed else [()]:
+                    legs = (*supply, last)
                     following = list(numbers)
                     sent = 0
-                    for leg in legs:
-                        following[leg.process] = leg.cell
-                        sent |= leg.sent
+                    for process, after, messages in legs:
+                        following[process] = after
+                        sent |= messages
                     yield cells.state(following, sent, end.world, end.history), legs
         self.represented += represented
 
-    def _supplies(self, state: State, needed: int) -> Iterator[list[Leg]]:
+    def _take_turn(
+        self, actor: int, cell: int, world: int, history: int, offers: Offers, answers: Answers
+    ) -> tuple[list[tuple[End, Leg]], dict[Property, int], int]:
+        """`Closures.turn`, with the leg of each transition."""
+        cells = self._cells
+        up = self._up(world)[actor]
+        ends, decided, reached = self._closures.turn(cell, up, world, history, offers, answers)
+        self.history_changes.update((history, e.history) for e in ends if e.history != history)
+        inbox = cells.cells[cell][1]
+        moves = [(end, Leg(actor, cells.cell[end.local, inbox], end.sent)) for end in ends]
+        return moves, decided, reached
+
+    def _supplies(self, state: State, needed: int) -> Iterator[Sequence[Leg]]:
         """The earliest ways in which the senders can make these offers."""
-        ways = [
-            [Leg(at, *way) for way in self._closures.ways(state.cells[at], state.history, messages)]
-            for at, messages in self._needs(needed)
-        ]
-        return map(list, product(*ways))
+        ways = self._closures.ways
+        numbers, _, history = state
+        return product(*[ways(at, numbers[at], history, sent) for at, sent in self._needs(needed)])
 
     def _by_sender(self, needed: int) -> list[tuple[int, int]]:
         messages: dict[int, int] = defaultdict(int)
@@ -93,19 +105,20 @@ class Expansion:
     def _examine(self, state: State) -> None:
         """Evaluate joint properties on every combination of the closures, which are independent."""
         ups = self._up(state.world)
-        options = [
-            self._options(*each, state.history) for each in zip(state.cells, ups, strict=True)
-        ]
-        for prop, column in zip(self.steps.joint_states, zip(*options, strict=True), strict=True):
-            if prop in self.findings:
+        options = map(self._options, state.cells, ups, repeat(state.history))
+        numbers, choices = zip(*options, strict=True)
+        for index, column in enumerate(zip(*numbers, strict=True)):
+            prop = self.steps.joint_states[index]
+            history = state.history if prop.folds else -1
+            if prop in self.findings or (prop, history, column) in self._examined:
                 continue
             places = range(len(column))
-            groups = combinations(places, 2) if prop.over == "pair" else [places]
-            for group in groups:
-                key = prop, state.history if prop.folds else -1, *[column[at][0] for at in group]
+            for group in combinations(places, 2) if prop.over == "pair" else [places]:
+                key = prop, history, tuple([column[at] for at in group])
                 if key not in self._examined:
                     self._examined.add(key)
-                    self._combine(prop, state, {at: column[at][1] for at in group})
+                    self._combine(prop, state, {at: choices[at][index] for at in group})
+            self._examined.add((prop, history, column))
 
     def _combine(self, prop: Property, state: State, options: dict[int, dict[int, int]]) -> None:
         cells = self._cells
@@ -120,14 +133,15 @@ class Expansion:
 
     def _make_options(
         self, cell: int, up: bool, history: int
-    ) -> list[tuple[frozenset[int], dict[int, int]]]:
-        """For each property, the projected views in a closure by `id()`, and a local state of each."""
+    ) -> tuple[list[int], list[dict[int, int]]]:
+        """For each property, the set of projected views in a closure: first as its number, and then
+        as a local state for the `id()` of each view."""
         locals_ = self._closures.closure(cell, history) if up else self._cells.cells[cell][:1]
         options: list[dict[int, int]] = [{} for _ in self.steps.joint_states]
         for local in locals_:
             for found, key in zip(options, self._projections(local, up), strict=True):
                 found.setdefault(key, local)
-        return [(frozenset(found), found) for found in options]
+        return [self._option_sets.number(frozenset(found)) for found in options], options
 
     def _project(self, local: int, up: bool) -> list[int]:
         """For each property, the `id()` of the projected view of a local state."""

@@ -1,8 +1,9 @@
 """One breadth-first pass with deferred replies, and the runs to its findings."""
 
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from functools import partial
-from itertools import pairwise
+from itertools import islice, pairwise
 from time import monotonic
 from typing import Any
 
@@ -58,19 +59,30 @@ class DeferringExplorer:
         self._parents: dict[State, State | None] = {}
         #: For each decided property, the stored state that decides it.
         self._deciding: dict[Property, State] = {}
+        #: Whether the pass has removed a message wrongly, so that it only prepares the next one.
+        self._is_refuted = False
+        #: Since then, the messages that each local state has had in its inbox.
+        self._surveyed: dict[int, int] = defaultdict(int)
 
     def explore(
         self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
     ) -> Exploration:
         """Search. The result has no runs: see `route_to`."""
         begun = monotonic()
+        self.counts.state_at = self._state_at
         try:
             stopped = run_until_stopped(lambda: self._exhaust(watchdog, progress, enough))
         except CallError as error:
             raise NotApplicableError(DEFERRED_REPLIES, "the model fails") from error
+        finally:
+            self.counts.state_at = None
         self.counts.distinct = len(self._parents)
         self.counts.coverage |= self._expansion.steps.coverage
         return Exploration(self.counts, stopped, monotonic() - begun, {})
+
+    def _state_at(self, fraction: float) -> ClusterState:
+        index = int(fraction * len(self._parents))
+        return self._cells.decode(next(islice(self._parents, index, None)))
 
     def _exhaust(
         self, watchdog: Watchdog, progress: Progress | None, enough: Enough | None
@@ -89,11 +101,13 @@ class DeferringExplorer:
                 stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
-                if len(parents) > TRIAL:
+                if len(parents) > TRIAL and not self._is_refuted:
                     self._require_gain()
                 if progress and not at % 64:
                     progress(counts)
-                for after in dict.fromkeys(each for each, _ in self._expansion.successors(state)):
+                if self._is_refuted and not self._is_novel(state):
+                    continue
+                for after in dict(self._expansion.successors(state)):
                     if after != state:
                         counts.transitions += 1
                     if (key := canonical[after]) not in parents:
@@ -108,6 +122,19 @@ class DeferringExplorer:
             counts.depth += 1
             if enough and (stopped := enough(len(parents))):
                 return stopped
+            dead = self._system.dead_messages
+            if dead and len(parents) > TRIAL and not self._is_refuted:
+                self._is_refuted = dead.is_refuted()
+
+    def _is_novel(self, state: State) -> bool:
+        """Whether a process meets a message for the first time, and so may make a new transition."""
+        is_novel = False
+        for cell in state.cells:
+            local, inbox = self._cells.cells[cell]
+            if local not in self._surveyed or inbox & ~self._surveyed[local]:
+                self._surveyed[local] |= inbox
+                is_novel = True
+        return is_novel
 
     def _require_gain(self) -> None:
         expanded = self.counts.distinct - self.counts.frontier
@@ -131,8 +158,9 @@ class DeferringExplorer:
                 self._monitor.non_vacuous.add(prop.name)
 
     def refine(self) -> bool:
-        """End the pass and learn from it. Returns whether it has deferred a step that it must not."""
-        return self._expansion.steps.refine(self._expansion.history_changes, self._renamings)
+        """End the pass and learn from it. Returns whether another pass is needed."""
+        steps = self._expansion.steps
+        return steps.refine(self._expansion.history_changes, self._renamings) or self._is_refuted
 
     def route_to(self, prop: Property) -> Callable[[], Run]:
         """Plan the run that decides a property. Call the result once no messages are removed."""

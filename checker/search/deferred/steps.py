@@ -86,7 +86,7 @@ class LocalSteps:
         """The properties of single processes that this local state decides."""
         return [p for p in self._own_states if self.decides(p, history, (self.view(local, up),))]
 
-    def effective(self, local: int, messages: int) -> Iterator[int]:
+    def effective(self, local: int, messages: int) -> int:
         """The messages that have an effect in a local state."""
         tried, effective = self._tried.get(local, (0, 0))
         if messages & ~tried:
@@ -99,7 +99,7 @@ class LocalSteps:
                     self._deliveries[local, m] = changing
                     effective |= 1 << m
             self._tried[local] = tried | messages, effective
-        return bits(messages & effective)
+        return messages & effective
 
     def _delivery(self, local: int, message: int, history: int) -> list[Step]:
         return [self._step(local, effect, history) for effect in self._deliveries[local, message]]
