@@ -2,6 +2,8 @@
 
 import gc
 from collections.abc import Set
+from contextlib import ExitStack
+from functools import partial
 from time import monotonic
 
 import attrs
@@ -22,14 +24,16 @@ from splitbrain.checks.report import (
     allowed_faults,
     merged,
 )
+from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
-from splitbrain.search.api import Progress
+from splitbrain.search.api import Counts, Progress
 from splitbrain.search.determinism import ask_again
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import EPOCH_SHIFT, SYMMETRY
+from splitbrain.search.scout import Helpers, Scout
 from splitbrain.search.shift_symmetry import verify_shifts
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.merged_views import Declaration, IncompleteFieldsError
@@ -53,16 +57,33 @@ def check(plan: Plan, progress: Progress | None = None, begun: float | None = No
     begun = monotonic() if begun is None else begun
     # A build does not count against the time limit.
     begun += plan.subject.prepare(since=begun)
-    return _Searches(plan, schedule, progress, begun).run()
+    with ExitStack() as stack:
+        return _Searches(plan, schedule, _scout(stack, plan), progress, begun).run()
+
+
+def _scout(stack: ExitStack, plan: Plan) -> Scout:
+    # The states of real code are keys into a table of this process.
+    can_share = plan.can_share_walks and plan.subject.is_pure
+    start_helpers = partial(_start_helpers, stack, plan) if can_share else None
+    return Scout(plan.system, plan.properties, plan.request.limits.depth, start_helpers)
+
+
+def _start_helpers(stack: ExitStack, plan: Plan) -> Helpers:
+    # Imported late, because only a long search needs processes.
+    from splitbrain.checks.scout_workers import ScoutWorkers
+
+    return ScoutWorkers(stack, plan)
 
 
 class _Searches:
     """Runs the searches of a check, and plans the rest again if one must change its reductions."""
 
     def __init__(
-        self, plan: Plan, schedule: Schedule, progress: Progress | None, begun: float
+        self, plan: Plan, schedule: Schedule, scout: Scout, progress: Progress | None, begun: float
     ) -> None:
         self._plan = plan
+        self._scout = scout
+        self._tally = Tally()
         self._progress = progress
         self._begun = begun
         self._waiting = schedule.searches
@@ -97,11 +118,14 @@ class _Searches:
                 self._reports.append(report)
                 del self._waiting[0]
         report = merged(self._plan, self._reports, self._dropped, self._undecidable)
+        report = attrs.evolve(report, tally=self._tally)
         return report.after_plain_search(self._outgrown) if self._outgrown else report
 
     def _run_search(self, search: PlannedSearch) -> Report:
         plan = search.narrow(self._plan)
-        task = _task(plan, self._system_for(plan, search), search, self._progress, self._begun)
+        self._tally.begin_pass()
+        task = _task(plan, self._system_for(plan, search), search, self._tally, self._begun)
+        task = task._replace(scout=self._scout, progress=self._progress and self._report_progress)
         if plan.request.reduce_when_large and plan.properties:
             size_test = SizeTest(self._plan, search, self._dropped)
             task.system.model_cache.keeps_calls = size_test.expects_reuse
@@ -114,6 +138,12 @@ class _Searches:
             return _check(plan, search, task)
         finally:
             merged_views.is_relied_on = False
+
+    def _report_progress(self, counts: Counts) -> None:
+        assert self._progress
+        counts.earlier = self._tally.earlier_states
+        counts.violated |= any(report.verdict is Verdict.VIOLATED for report in self._reports)
+        self._progress(counts)
 
     def _system_for(self, plan: Plan, search: PlannedSearch) -> System:
         """A new system, or that of the plain search with its memoised calls."""
@@ -162,9 +192,7 @@ def _ends_check(report: Report) -> bool:
     return violated or report.exploration.halted or report.exploration.failure is not None
 
 
-def _task(
-    plan: Plan, system: System, search: PlannedSearch, progress: Progress | None, begun: float
-) -> Task:
+def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun: float) -> Task:
     request = plan.request
     spread = spread_of(plan.protocol) if EPOCH_SHIFT in search.reductions else None
     if spread:
@@ -178,9 +206,9 @@ def _task(
         plan.properties,
         attrs.evolve(request, livelocks=resting and request.until != "explored"),
         Watchdog(request.limits.seconds, request.limits.memory, begun),
+        tally,
         reductions=search.reductions,
         symmetry=Symmetry(system, request.symmetry) if request.symmetry or spread else None,
-        progress=progress,
         coverage=(*system.event_names.of_handlers.values(), *allowed_faults(system)),
         unsaved=[] if request.cache and request.loaded_at is not None else None,
     )

@@ -74,6 +74,7 @@ def search(task: Task) -> SearchResult:
     if after.halted and after.counts.distinct < before.counts.distinct:
         # The second engine was stopped before it caught up with the first.
         stopped = attrs.evolve(before, stopped=after.stopped, seconds=after.seconds)
+        task.tally.counts = before.counts
         return first._replace(exploration=stopped, compiling=found.compiling)
     return found
 
@@ -107,10 +108,6 @@ def _large_search(task: Task, begun: float, either: bool) -> SearchResult:
     return found._replace(exploration=exploration, compiling=compiling)
 
 
-def _companion(task: Task, monitor: Monitor) -> Companion | None:
-    return Companion(task.scout, monitor, task.request.until) if task.scout else None
-
-
 def _after_level(task: Task, companion: Companion | None) -> Enough:
     """The test of whether one breadth-first search ends after a level."""
     totals = []
@@ -132,7 +129,7 @@ def _reference(task: Task, *, goes_on: bool = False) -> SearchResult:
     from splitbrain.search.walks import Walker
 
     monitor = task.monitor()
-    companion = _companion(task, monitor)
+    companion = task.companion(monitor)
     exhaustive = partial(Explorer, enough=_after_level(task, companion), goes_on=goes_on)
     explorer = (Walker if task.request.takes_walks else exhaustive)(
         task.system,
@@ -191,9 +188,7 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
 
     monitor = task.monitor()
     workers = task.request.workers if task.request.has_levels else 1
-    companion = _companion(task, monitor)
-    if companion:
-        companion.overlaps_search = workers > 1 and not task.request.sharding
+    companion = task.companion(monitor)
     explorer = TableExplorer(
         task.system,
         monitor,
@@ -203,7 +198,6 @@ def _search_tables(task: Task, file: "TableFile | None") -> SearchResult:
         watchdog=task.watchdog,
         enough=_after_level(task, companion),
         file=file,
-        side_work=companion.walk if companion else None,
     )
     if task.unsaved is not None:
         task.unsaved.append(explorer.save)
@@ -215,5 +209,6 @@ def _explored(
 ) -> Exploration:
     """Run the search, and add the findings of its companion hunt."""
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
+    task.tally.counts = explorer.counts
     exploration = explorer.explore()
     return companion.complete(exploration) if companion else exploration

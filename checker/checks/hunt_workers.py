@@ -1,5 +1,6 @@
 """The other processes of a hunt. A worker reports the numbers of its walks with findings."""
 
+import gc
 import json
 import pickle
 import sys
@@ -43,6 +44,8 @@ REPORT_INTERVAL_SECONDS = 0.1
 REPORTS_PER_FINDING = 2
 #: How long the workers may take to exit, which includes the time that their drivers get.
 EXIT_SECONDS = 3.0
+#: If a worker reports nothing for this long, the code may hang in one of its next walks.
+SILENT_SECONDS = 5.0
 OTHER_PROCESS = "its walk took other steps in another process"
 
 
@@ -93,39 +96,58 @@ class WorkerReport(NamedTuple):
         return cls(**fields, statistics=statistics)
 
 
-class Worker:
-    """The handle of a process that takes every `stride`-th walk, from `first_walk` on."""
+class JobProcess:
+    """The handle of a process that gets a job, and answers in lines."""
 
-    def __init__(self, stack: ExitStack, job: Job, first_walk: int, stride: int) -> None:
-        """Raises TransferError or OSError. The process ends with the stack."""
-        message = (model_files(type(job.protocol)), pickled(job), first_walk, stride)
-        command, environment = interpreter(f"import {__name__} as worker; worker.serve()")
+    def __init__(self, stack: ExitStack, module: str, job: Job, *numbers: int) -> None:
+        """Run `serve` of a module, until the stack ends. Raises TransferError or OSError."""
+        message = (model_files(type(job.protocol)), pickled(job), numbers, gc.get_threshold())
+        command, environment = interpreter(f"import {module} as worker; worker.serve()")
         streams: dict[str, Any] = {"stdin": PIPE, "stdout": PIPE, "stderr": DEVNULL}
         process = stack.enter_context(child(command, env=environment, **streams))
         assert process.stdin and process.stdout
-        self._pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
-        stack.callback(self._pipes.close)
-        self._pipes.send(pickle.dumps(message))
+        self.pipes = open_pipes(process.stdin.fileno(), process.stdout.fileno())
+        stack.callback(self.pipes.close)
+        self.pipes.send(pickle.dumps(message))
         self._process = process
+        self._unread = b""
+        self.has_ended = False
+
+    def lines(self, wait_seconds: float) -> list[bytes]:
+        """The whole lines that have arrived."""
+        chunk = self.pipes.receive(wait_seconds)
+        while chunk:
+            self._unread += chunk
+            chunk = self.pipes.receive(0)
+        self.has_ended = chunk == b""
+        *lines, self._unread = self._unread.split(b"\n")
+        return lines
+
+
+def read_job() -> tuple[Job, tuple[int, ...], TextIO]:
+    """In a `JobProcess`: its job, its numbers, and the stream for its lines."""
+    files, payload, numbers, gc_thresholds = pickle.load(sys.stdin.buffer)
+    gc.set_threshold(*gc_thresholds)
+    output = prepare_process(files)
+    return pickle.loads(payload), numbers, output
+
+
+class Worker(JobProcess):
+    """The handle of a process that takes every `stride`-th walk, from `first_walk` on."""
+
+    def __init__(self, stack: ExitStack, job: Job, first_walk: int, stride: int) -> None:
+        super().__init__(stack, __name__, job, first_walk, stride)
         self._runs_real_code = not subject_of(job.protocol).is_pure
         self._first_walk = first_walk
-        self._unread = b""
         self._stride = stride
         #: The first of its walks that it has not reported.
         self.next_walk = first_walk
-        self.has_ended = False
         #: When it was last known to make progress.
         self.heard_at = monotonic()
 
     def reports(self, wait_seconds: float) -> Iterator[WorkerReport]:
         """The reports that have arrived."""
-        chunk = self._pipes.receive(wait_seconds)
-        while chunk:
-            self._unread += chunk
-            chunk = self._pipes.receive(0)
-        self.has_ended = chunk == b""
-        *lines, self._unread = self._unread.split(b"\n")
-        for line in lines:
+        for line in self.lines(wait_seconds):
             report = WorkerReport.decode(line)
             self.next_walk = report.last_walk + self._stride
             self.heard_at = monotonic()
@@ -138,15 +160,13 @@ class Worker:
         for worker in workers:
             # A worker without a report may still be starting, and the result has none of its walks.
             if worker._runs_real_code and worker.next_walk != worker._first_walk:
-                children.append((worker._process, worker._pipes))
+                children.append((worker._process, worker.pipes))
         await_exits(children, EXIT_SECONDS)
 
 
 def serve() -> None:
     """In a worker: read a job from stdin, and hunt until the end of stdin."""
-    files, payload, first_walk, stride = pickle.load(sys.stdin.buffer)
-    output = prepare_process(files)
-    job: Job = pickle.loads(payload)
+    job, (first_walk, stride), output = read_job()
     with suppress(KeyboardInterrupt):
         interrupt_at_end_of(sys.stdin.fileno())
         _take_walks(job, first_walk, stride, output)
@@ -154,7 +174,7 @@ def serve() -> None:
 
 
 def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
-    hunter = _hunter_for(job)
+    hunter = hunter_for(job)
     names = {*job.wanted, NO_FAILURE.name}
     times_reported = Counter[str]()
     reported_at = monotonic()
@@ -177,7 +197,8 @@ def _take_walks(job: Job, first_walk: int, stride: int, output: TextIO) -> None:
             reported_at = monotonic()
 
 
-def _hunter_for(job: Job) -> Hunter:
+def hunter_for(job: Job) -> Hunter:
+    """In a `JobProcess`: the hunter that takes the same walks as that of the main process."""
     protocol = subject_of(job.protocol).with_harness(job.harness)
 
     def new_system(**settings: Any) -> System:

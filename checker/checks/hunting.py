@@ -4,7 +4,6 @@ Each process takes the walks whose numbers have one remainder. A finding counts 
 are done, and this process then takes its walk again, so no result depends on the number of workers.
 """
 
-import os
 import sys
 from collections import defaultdict
 from collections.abc import Sequence
@@ -19,12 +18,12 @@ import attrs
 from splitbrain.checks.engines import SearchResult
 from splitbrain.checks.hunt_findings import Findings, unrepeated_finding
 from splitbrain.checks.hunt_summary import HuntSummary
-from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, Job, Worker
+from splitbrain.checks.hunt_workers import REPORT_INTERVAL_SECONDS, SILENT_SECONDS, Job, Worker
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.errors import ModelError
-from splitbrain.loading.transfer import MARK, TransferError
+from splitbrain.loading.transfer import TransferError
 from splitbrain.search.api import HUNTING, Counts, Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
@@ -50,8 +49,6 @@ from splitbrain.spec.recovery import RECOVERS, is_stall_group
 ALONE_SECONDS = 1.0
 #: The share of the time limit that a hunt in real code may spend on shortening.
 SHORTENING_SHARE = 0.2
-#: If a worker reports nothing for this long, the code may hang in one of its next walks.
-SILENT_SECONDS = 5.0
 
 
 def hunt(
@@ -155,7 +152,8 @@ class _Coordinator:
     def _walk_until_stopped(self, stack: ExitStack) -> StopReason:
         watchdog = self._task.watchdog
         max_walks = self._request.limits.walks
-        share_at = monotonic() + ALONE_SECONDS if self._can_share() else inf
+        can_share = self._hunter.is_hunt and self._plan.can_share_walks
+        share_at = monotonic() + ALONE_SECONDS if can_share else inf
         while not (stopped := watchdog.stop_reason()):
             if monotonic() >= share_at:
                 share_at = inf
@@ -224,12 +222,6 @@ class _Coordinator:
         return [prop.name for prop in self._wanted if prop.kind == RECOVERS.kind]
 
     # -- workers ---------------------------------------------------------------------------
-
-    def _can_share(self) -> bool:
-        if self._request.workers == 1 or not self._hunter.is_hunt or MARK in os.environ:
-            return False
-        # A search from the end of a run has an initial state that only this process knows.
-        return type(self._plan) is Plan
 
     def _start_workers(self, stack: ExitStack) -> None:
         """This process takes the walks of any worker that cannot be started."""

@@ -1,6 +1,5 @@
 """The kinds of search. The planner chooses one, which runs and describes its scope and coverage."""
 
-from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -11,8 +10,7 @@ from splitbrain.checks.plan import Plan, change_environment, environment_with, r
 from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
-from splitbrain.search.portfolio import LARGE_CLUSTER, Scout
-from splitbrain.search.request import SYMMETRY, Until
+from splitbrain.search.request import Until
 from splitbrain.semantics.environment import Environment
 from splitbrain.spec.harness import NEWEST_RECOVERY
 from splitbrain.spec.protocol import handlers
@@ -67,7 +65,7 @@ class Exhaustive(SearchKind):
 
     def run(self, plan: Plan, task: Task) -> SearchResult:
         with plan.subject.requiring_keys():
-            if not task.reductions - {SYMMETRY}:
+            if not task.needs_passes:
                 return search(task)
             # Imported late, for the start-up time of a plain check.
             from splitbrain.checks.passes import search_in_passes
@@ -76,19 +74,19 @@ class Exhaustive(SearchKind):
 
 
 class BreadthFirst(Exhaustive):
-    """Hunts between its levels, if it may end before it has visited every state."""
+    """Visits the states in the order of their depth."""
 
     finds_shortest = True
 
     def run(self, plan: Plan, task: Task) -> SearchResult:
-        request = plan.request
-        properties = [p for p in plan.properties if not p.is_progress]
-        if properties and request.until != "explored" and not request.checkpoints:
-            size = max(Counter(id.kind for id in task.system.ids).values())
-            is_hopeless = size >= LARGE_CLUSTER and not task.reductions
-            scout = Scout(plan.system, properties, request.limits.depth, task.watchdog, is_hopeless)
-            task = task._replace(scout=scout)
-        return super().run(plan, task)
+        found = super().run(plan, task)
+        stopped = found.exploration.stopped
+        if stopped and not task.needs_passes:
+            # The deepest level may be incomplete.
+            steps = found.exploration.counts.depth - (0 if stopped.kind == "depth" else 1)
+            names = {prop.name for prop in task.properties if not prop.is_progress}
+            task.tally.cover(names - found.monitor.decided.keys(), steps)
+        return found
 
 
 class UniformWalks(SearchKind):

@@ -14,7 +14,6 @@ from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lifting import lift, lift_lasso
 from splitbrain.search.livelock import Livelock
-from splitbrain.search.portfolio import Companion
 from splitbrain.search.request import DEAD_MESSAGES, DEFERRED_REPLIES
 from splitbrain.search.runs import Run
 from splitbrain.semantics.dead_epochs import DeadEpochs
@@ -39,6 +38,7 @@ def search_in_passes(task: Task) -> SearchResult:
     loud: LoudChanges = set()
     seconds = compiling = 0.0
     for passes in range(1, MOST_PASSES + 1):
+        task.tally.begin_pass()
         found, explorer = _one_pass(task, loud)
         seconds += found.exploration.seconds
         compiling += found.compiling
@@ -64,7 +64,8 @@ def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExp
     monitor = task.monitor()
     explorer = DeferringExplorer(task.system, monitor, task.request, task.symmetry, loud)
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    companion = task.scout and Companion(task.scout, monitor, task.request.until, COST)
+    companion = task.companion(monitor, COST)
+    task.tally.counts = explorer.counts
     enough = companion.find_end if companion else None
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)
     return SearchResult(

@@ -1,5 +1,6 @@
 """The plan of one check: a model, its fault model, the properties and the search options."""
 
+import os
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Literal
@@ -9,6 +10,7 @@ import attrs
 from splitbrain.errors import ModelError, UsageError, did_you_mean
 from splitbrain.loading.registry import Model
 from splitbrain.loading.scope import objection, without_effect
+from splitbrain.loading.transfer import MARK
 from splitbrain.search.hunt_outcome import SavedRun
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.environment import Budget, Environment
@@ -80,6 +82,14 @@ class Plan:
     def walkable_only(self) -> bool:
         """Whether there are too many partitions for an exhaustive search to expand even one state."""
         return bool(self.environment.budget.partitions) and not self.system().partitions.listable
+
+    @property
+    def can_share_walks(self) -> bool:
+        """Whether other processes may take some of its walks."""
+        if self.request.workers == 1 or MARK in os.environ:
+            return False
+        # A search from the end of a run has an initial state that only this process knows.
+        return type(self) is Plan
 
     def values(self) -> dict[str, Any]:
         """All fields of the algorithm by name, `nodes` among them."""

@@ -8,6 +8,7 @@ import attrs
 from splitbrain.checks.kinds import BreadthFirst, SearchKind
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
+from splitbrain.checks.tally import Tally
 from splitbrain.errors import ModelError
 from splitbrain.loading.scope import faults, without_effect
 from splitbrain.search.api import Exploration
@@ -124,6 +125,7 @@ class Report:
     kind: SearchKind = attrs.field(factory=BreadthFirst)
     #: If reductions were added automatically, the states of the plain search before that.
     reduced_after: int | None = None
+    tally: Tally = attrs.field(factory=Tally, eq=False)
 
     def only_violations(self) -> "Report":
         """This report of one search, as if it had checked only the violated properties."""
@@ -250,7 +252,9 @@ def merged(
     explorations = [report.exploration for report in reports]
     last = reports[-1]
     results = {
-        result.property: attrs.evolve(result, system=report.system) if reports[1:] else result
+        result.property: attrs.evolve(result, system=result.system or report.system)
+        if reports[1:]
+        else result
         for report in reports
         for result in report.results
     }

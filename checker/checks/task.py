@@ -1,14 +1,17 @@
 """A search before an engine is chosen, and the file that caches its tables."""
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
 import attrs
 
+from splitbrain.checks.tally import Tally
 from splitbrain.search.api import WALK_DEPTH, Counts, Limits, Progress
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.portfolio import Scout
-from splitbrain.search.request import SearchRequest
+from splitbrain.search.portfolio import LARGE_CLUSTER, Companion
+from splitbrain.search.request import SYMMETRY, SearchRequest
+from splitbrain.search.scout import Scout
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -33,6 +36,7 @@ class Task(NamedTuple):
     properties: tuple[Property, ...]
     request: SearchRequest
     watchdog: Watchdog
+    tally: Tally
     reductions: frozenset[str] = frozenset()
     symmetry: Symmetry | None = None
     progress: Progress | None = None
@@ -54,6 +58,24 @@ class Task(NamedTuple):
     def limited(self, limits: Limits) -> "Task":
         return self._replace(request=attrs.evolve(self.request, limits=limits))
 
+    @property
+    def needs_passes(self) -> bool:
+        """Whether a reduction rests on assumptions that only the end of a pass confirms."""
+        return bool(self.reductions - {SYMMETRY})
+
+    def companion(self, monitor: Monitor, cost: int = 1) -> Companion | None:
+        """The schedule of the walks beside a breadth-first search that may end early."""
+        request = self.request
+        if not request.has_levels or request.until == "explored" or request.checkpoints:
+            return None
+        if self.scout is None or all(prop.is_progress for prop in self.properties):
+            return None
+        size = max(Counter(id.kind for id in self.system.ids).values())
+        is_hopeless = size >= LARGE_CLUSTER and not self.reductions
+        return Companion(
+            self.scout, monitor, request.until, self.watchdog, cost=cost, is_hopeless=is_hopeless
+        )
+
     def progress_of(self, monitor: Monitor) -> Progress | None:
         """The progress callback, extended to report whether a property is violated."""
         report = self.progress
@@ -61,7 +83,8 @@ class Task(NamedTuple):
             return None
 
         def progress(counts: Counts) -> None:
-            counts.violated = monitor.violated
+            # Without a message that was wrongly removed, a state may seem quiescent.
+            counts.violated = monitor.violated and not self.needs_passes
             report(counts)
 
         return progress

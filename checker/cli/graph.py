@@ -8,6 +8,7 @@ import click
 
 from splitbrain.checks.engines import search
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.cli.commands import Command
 from splitbrain.cli.options import (
@@ -97,7 +98,7 @@ def _refuse_larger(plan: Plan, largest: int) -> None:
     for engine, most in (first, ("auto", few)):
         counting = attrs.evolve(request, engine=engine, limits=most)
         watchdog = Watchdog(most.seconds, most.memory)
-        found = search(Task(system, (), counting, watchdog, symmetry=symmetry)).exploration
+        found = search(Task(system, (), counting, watchdog, Tally(), symmetry=symmetry)).exploration
         if found.stopped is None or found.stopped.kind != "time":
             break
     if found.interrupted:

@@ -149,19 +149,21 @@ class Ticker:
                 (2, f"{number(counts.transitions)} steps"),
                 (3, f"{number(counts.views)} distinct local states"),
             ]
-        if not counts.distinct or not self._moments:
+        states = counts.earlier + counts.distinct
+        if not states or not self._moments:
             return [(0, phase)]
         then = self._moments[0]
         new = counts.distinct - then.distinct
         generated = counts.transitions - then.transitions
         lately = round(new / (now - then.time)) if now > then.time else 0
-        overall = round(counts.distinct / max(now - self._begun, 1e-9))
+        overall = round(states / max(now - self._begun, 1e-9))
         left = f"{number(counts.frontier)} waiting"
         return [
             (1, phase),
             *([(0, "violated (Ctrl-C shows it)")] if counts.violated else []),
             (3, f"depth {counts.depth}{_lasting(now - self._deepened)}"),
-            (0, f"{number(counts.distinct)} states"),
+            (0, f"{number(states)} states"),
+            *([(6, f"{number(counts.distinct)} in this pass")] if counts.earlier else []),
             (7, f"{number(counts.transitions)} generated"),
             (5, f"walk {number(counts.walks)}" if counts.walks else left),
             (2, f"{number(lately)}/s"),

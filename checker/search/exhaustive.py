@@ -75,6 +75,7 @@ class Explorer(ReferenceSearch):
         sleep_sets = self.sleep_sets
         run_to = partial(trace_back, self.system.successors, self.key, states.__getitem__, parents)
         self._trail = lambda: run_to(at) if at >= 0 else ()
+        counts.state_at = lambda fraction: states[int(fraction * len(states))]
         if breadth_first:
             self._explored = lambda: Explored(states, fully_expanded, numbers, self.key, run_to)
 

@@ -1,14 +1,13 @@
 """A hunt beside a breadth-first search, to find deep violations early.
 
 In a scope too large to complete, a walk may quickly reach a violation at a depth that the search
-never does. A `Companion` therefore hunts between levels, for longer in a large cluster. After a
-finding the search continues for a while, because its own counterexample would be a shortest one. The
-schedule counts states and steps, never time, so the result is the same on every machine and with any
-number of workers.
+never does. A `Companion` therefore allows some walks after each level, and more in a large cluster.
+After a finding the search continues for a while, because its own counterexample would be a shortest
+one. The schedule counts states and steps, never time, so the result is the same on every machine and
+with any number of workers.
 """
 
-from collections.abc import Callable, Sequence
-from functools import partial
+from collections.abc import Sequence
 from itertools import pairwise
 from math import inf
 from typing import TYPE_CHECKING, NamedTuple
@@ -19,13 +18,11 @@ from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.request import Until
+from splitbrain.search.scout import Scout
 from splitbrain.semantics.stop_reason import Kind, StopReason
-from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog, run_until_stopped
-from splitbrain.spec.properties import Property
 
 if TYPE_CHECKING:
-    from splitbrain.search.hunt.hunter import Hunter
     from splitbrain.search.hunt.trial import Finding
 
 #: A search hunts once it has this many states, if it is projected to grow by more than MIN_GROWTH.
@@ -71,53 +68,6 @@ def projected(totals: Sequence[int]) -> float:
     return inf
 
 
-class Scout:
-    """The hunt of one check. It has a system of its own, so it serves every engine and pass."""
-
-    def __init__(
-        self,
-        new_system: Callable[[], System],
-        properties: Sequence[Property],
-        depth: int | None,
-        watchdog: Watchdog,
-        is_hopeless: bool = False,
-    ) -> None:
-        """is_hopeless: whether the search is unreduced, and has a LARGE_CLUSTER."""
-        self.is_hopeless = is_hopeless
-        self._new_system = new_system
-        self._properties = properties
-        self._depth = depth
-        self._watchdog = watchdog
-        self._hunter: Hunter | None = None
-        #: Each finding, after the number of steps that preceded its walk.
-        self._findings: dict[str, tuple[int, Finding]] = {}
-
-    def walk(self, steps: int, suffice: Callable[[set[str]], bool]) -> bool:
-        """Take the next walk. Returns False instead if `steps` are spent or the findings suffice."""
-        # Imported late: most searches end before it is needed.
-        from splitbrain.search.hunt.findings import Investigation
-        from splitbrain.search.hunt.hunter import Hunter
-
-        hunter = self._hunter or Hunter(self._new_system, self._properties, 0, self._depth)
-        self._hunter = hunter
-        statistics = hunter.statistics
-        # A walk without a step has a cost too.
-        spent = statistics.steps + statistics.walks
-        if spent >= steps or suffice({*self._findings}) or self._watchdog.stop_reason():
-            return False
-        names = {prop.name for prop in (*self._properties, NO_FAILURE)} - self._findings.keys()
-        for name, finding in hunter.walk(statistics.walks, names).items():
-            investigation = Investigation(hunter, name, finding)
-            investigation.confirm()
-            investigation.shorten(self._watchdog.is_aborted)
-            self._findings[name] = (spent, investigation.result)
-        return True
-
-    def findings(self, steps: int) -> "dict[str, Finding]":
-        """The findings of the walks so far that began within `steps` steps."""
-        return {name: found for name, (spent, found) in self._findings.items() if spent < steps}
-
-
 class _Allowance(NamedTuple):
     """The walks that are due after a level."""
 
@@ -131,19 +81,31 @@ class _Allowance(NamedTuple):
 class Companion:
     """Schedules the hunt beside one breadth-first search, and adds its results."""
 
-    def __init__(self, scout: Scout, monitor: Monitor, until: Until, cost: int = 1) -> None:
-        """cost: of one state, relative to the compiled search."""
+    def __init__(
+        self,
+        scout: Scout,
+        monitor: Monitor,
+        until: Until,
+        watchdog: Watchdog,
+        *,
+        cost: int,
+        is_hopeless: bool,
+    ) -> None:
+        """cost: of one state, relative to the compiled search.
+
+        is_hopeless: whether the search is unreduced, and has a LARGE_CLUSTER.
+        """
         self._scout = scout
+        self._watchdog = watchdog
+        self._is_hopeless = is_hopeless
+        self._names = {prop.name for prop in (*monitor.properties, NO_FAILURE)}
         self._monitor = monitor
         self._until = until
         self._cost = cost
         self._totals: list[int] = []
-        self._findings: dict[str, Finding] = {}
+        self._findings: list[str] = []
         self._enough = 0
         self._due: _Allowance | None = None
-        #: Whether the search calls `walk` while its other workers expand the next level. No result
-        #: changes, because a finding never ends the search before that level is complete.
-        self.overlaps_search = False
 
     def find_end(self, distinct: int) -> StopReason | None:
         """Return why the search may end after a level, with this many states visited."""
@@ -157,33 +119,38 @@ class Companion:
             is_over = distinct >= self._enough and size > GROWTH_AFTER_FINDING * distinct
             return StopReason(kind) if is_over else None
         steps = work // STATES_PER_STEP if work >= MIN_STATES else 0
-        if self._scout.is_hopeless and distinct >= EARLY_STATES:
+        if self._is_hopeless and distinct >= EARLY_STATES:
             steps += min(distinct, EARLY_STEPS)
         if not steps or size <= MIN_GROWTH * distinct:
             return None
         self._due = _Allowance(steps, distinct, decided)
-        # In early levels, the main thread is busy with calls to the model.
-        if not self.overlaps_search or work < MIN_STATES:
-            self._catch_up()
+        # A finding never ends the search before the next level is complete, so that may begin.
+        self._catch_up(waits=False)
         return None
 
-    def walk(self) -> bool:
-        """Take one of the walks that are due. Returns whether there was one."""
+    def _catch_up(self, *, waits: bool = True) -> None:
+        """Count the walks that are due. waits: also if other processes take them."""
         due = self._due
         if due is None:
-            return False
-        suffice = partial(self._suffice, due.decided)
-        if self._scout.walk(due.steps, suffice):
-            return True
+            return
+        scout = self._scout
+        while not self._collect_findings(due):
+            if scout.steps >= due.steps or self._watchdog.stop_reason():
+                break
+            if scout.delegate(due.steps) and not waits:
+                return
+            scout.walk(self._watchdog)
         self._due = None
-        self._findings |= self._scout.findings(due.steps)
-        if suffice({*self._findings}):
-            self._enough = GROWTH_AFTER_FINDING * due.states
-        return False
 
-    def _catch_up(self) -> None:
-        while self.walk():
-            pass
+    def _collect_findings(self, due: _Allowance) -> bool:
+        """Returns whether they suffice. Later walks are ignored, although they may have been taken."""
+        for found in [[], *self._scout.found_within(due.steps)]:
+            wanted = self._names.difference(self._findings)
+            self._findings += [name for name in found if name in wanted]
+            if self._suffice(due.decided, {*self._findings}):
+                self._enough = GROWTH_AFTER_FINDING * due.states
+                return True
+        return False
 
     def needs_more_levels(self) -> bool:
         """Hunt before the search changes to reductions. Returns whether it should not change yet.
@@ -196,7 +163,7 @@ class Companion:
             steps = min(states // STATES_PER_LAST_STEP, MAX_LAST_STEPS)
             self._due = _Allowance(steps, states, frozenset(self._monitor.decided))
             self._catch_up()
-        return bool(self._enough) or (self._scout.is_hopeless and self._totals[-1] < EARLY_STEPS)
+        return bool(self._enough) or (self._is_hopeless and self._totals[-1] < EARLY_STEPS)
 
     def _cover_all(self, names: set[str]) -> bool:
         return all(prop.name in names for prop in self._monitor.properties)
@@ -213,7 +180,11 @@ class Companion:
             return exploration
         if stopped := run_until_stopped(self._catch_up):
             exploration = attrs.evolve(exploration, stopped=stopped)
-        found = {name: f for name, f in self._findings.items() if name not in self._monitor.decided}
+        found = {
+            name: self._scout.finding(name, self._monitor.properties)
+            for name in self._findings
+            if name not in self._monitor.decided
+        }
         return with_findings(exploration, self._monitor, found)
 
 

@@ -74,6 +74,8 @@ class ReferenceSearch(ABC):
             if failure is None:
                 raise
             stopped = StopReason("failed")
+        finally:
+            self.counts.state_at = None
         seconds = monotonic() - self._begun
         return Exploration(
             self.counts, stopped, seconds, self.runs, failure=failure, livelock=self._livelock

@@ -17,7 +17,6 @@ from splitbrain.table.encoding.capacities import NORMAL, Capacities
 from splitbrain.table.search.base import SearchContext, TableSearch, Workspace, run_search
 from splitbrain.table.search.rest import find_rest
 from splitbrain.table.search.table_files import TableFile
-from splitbrain.table.search.workers import SideWork
 from splitbrain.table.tabulate.properties import PropertyTables
 
 if TYPE_CHECKING:
@@ -59,9 +58,8 @@ class TableExplorer:
         enough: Callable[[int], StopReason | None] | None = None,
         capacities: Capacities = NORMAL,
         file: TableFile | None = None,
-        side_work: SideWork | None = None,
     ) -> None:
-        """file: the table cache, if any. For the rest, see `SideWork` and the reference `Explorer`."""
+        """file: the table cache, if any. For the rest, see the reference `Explorer`."""
         limits = request.limits
         self.monitor = monitor
         self.counts = Counts()
@@ -69,7 +67,7 @@ class TableExplorer:
         self._tables: PropertyTables | None = None
         self._context = SearchContext(
             system, monitor, request, symmetry, progress,
-            watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities, side_work,
+            watchdog or Watchdog(limits.seconds, limits.memory), enough, capacities,
         )  # fmt: skip
 
     def begin(self) -> TableSearch:

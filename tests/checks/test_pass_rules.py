@@ -15,6 +15,7 @@ from splitbrain.checks.gate import gate
 from splitbrain.checks.hunt_summary import HuntSummary
 from splitbrain.checks.hunt_workers import WorkerReport
 from splitbrain.checks.report import Result, merged
+from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.properties.election import terms_never_fall
@@ -298,7 +299,7 @@ def test_an_accepted_finding_explains_only_its_like(changes):
 
 @pytest.fixture
 def coordinator(held):
-    task = Task(held.system, (low,), held.plan.request, Watchdog(None, None))
+    task = Task(held.system, (low,), held.plan.request, Watchdog(None, None), Tally())
     return hunting._Coordinator(held.plan, task, [low], None, is_hunt=True)
 
 

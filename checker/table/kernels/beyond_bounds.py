@@ -9,12 +9,14 @@ from splitbrain.table.kernels.records import Scratch
 from splitbrain.table.kernels.recovery import ASIDE, DOUBTFUL, GOOD, LAST, SPENT, Met
 from splitbrain.table.kernels.unaided import expand_deliveries, expand_unaided
 from splitbrain.table.kernels.worklists import FULL, MISSES
-from splitbrain.table.native.instructions import unsigned
+from splitbrain.table.native.instructions import take, unsigned
 from splitbrain.table.native.kernel import device, kernel
-from splitbrain.table.native.record import Int8_1D, Int32_1D, Int64_2D, Record
+from splitbrain.table.native.record import Int8_1D, Int32_1D, Int64_1D, Int64_2D, Record
 
 #: Outcomes of the walks from a state. OPEN: undecided, for example after a miss.
 OPEN, REACHED, FAILED = range(3)
+#: The attempts that a worker claims at once. Their costs differ widely.
+BLOCK = 16
 
 
 class Attempts(Record):
@@ -125,19 +127,26 @@ def seek_goals(
     scratch: Scratch,
     rows: Int64_2D,
     to: Attempts,
-    begin: int,
-    end: int,
     bit: int,
     restarts: int,
+    taken: Int64_1D,
 ) -> None:
-    """Run `seek_goal` on the OPEN attempts in [begin, end), until the miss buffers are full."""
+    """Run `seek_goal` on the OPEN attempts, until the miss buffers are full.
+
+    taken: (1,), the number of attempts that workers have claimed.
+    """
     scratch.found[0] = 0
-    for x in range(begin, end):
-        if to.outcomes[x] != OPEN:
-            continue
-        # An unrecorded miss would look like a dead end to the walk.
-        full = scratch.status[MISSES] >= min(256, scratch.misses.shape[0]) or scratch.status[FULL]
-        if full or scratch.found[0] == to.unseen.shape[0]:
+    status = scratch.status
+    while True:
+        begin = take(taken, BLOCK)
+        if begin >= to.states.shape[0]:
             return
-        at = to.states[x]
-        to.outcomes[x] = seek_goal(tables, scratch, rows, at, to, bit, restarts)
+        for x in range(begin, min(begin + BLOCK, to.states.shape[0])):
+            if to.outcomes[x] != OPEN:
+                continue
+            # An unrecorded miss would look like a dead end to the walk.
+            full = status[MISSES] >= min(256, scratch.misses.shape[0]) or status[FULL]
+            if full or scratch.found[0] == to.unseen.shape[0]:
+                return
+            at = to.states[x]
+            to.outcomes[x] = seek_goal(tables, scratch, rows, at, to, bit, restarts)

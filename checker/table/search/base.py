@@ -33,7 +33,7 @@ from splitbrain.table.search.misses import MissResolver
 from splitbrain.table.search.retries import RetryGuard
 from splitbrain.table.search.runs import RunFinder
 from splitbrain.table.search.state_store import NoRoomError, StateStore
-from splitbrain.table.search.workers import SideWork, WorkerPool
+from splitbrain.table.search.workers import WorkerPool
 from splitbrain.table.tabulate.properties import PropertyTables
 from splitbrain.table.tabulate.tables import SystemTables
 
@@ -53,7 +53,6 @@ class SearchContext:
     watchdog: Watchdog
     enough: Callable[[int], StopReason | None] | None = None
     capacities: Capacities = NORMAL
-    side_work: SideWork | None = None
 
 
 class TableSearch(Protocol):
@@ -94,7 +93,6 @@ class Workspace:
         self.monitor = context.monitor
         self.symmetry = context.symmetry
         self.capacities = context.capacities
-        self.side_work = context.side_work or (lambda: False)
         self.counts = counts
         property_tables = self._begin_tables()
         self.tables = property_tables.tables
@@ -194,6 +192,10 @@ class Workspace:
         self.counts.coverage |= taken
         return self.counts
 
+    def state_at(self, fraction: float) -> ClusterState:
+        """See `Counts.state_at`."""
+        return self.tables.decode(self.store.rows.row(int(fraction * self.store.size)))
+
     def find_end(self, *, level_done: bool = False) -> StopReason | None:
         """Why the search ends before the next state is expanded: see `SearchRequest.find_end`."""
         return self.request.find_end(self.monitor, self.store.size, level_done=level_done)
@@ -256,6 +258,8 @@ def run_search(
     failure = None
     try:
         prepare(workspace)
+        if not (workspace.request.takes_walks or workspace.request.sharding):
+            workspace.counts.state_at = workspace.state_at
         stopped = finish(search.exhaust())
     except KeyboardInterrupt:
         stopped = StopReason("interrupted")
@@ -278,6 +282,7 @@ def run_search(
             raise
         stopped = StopReason("failed")
     finally:
+        workspace.counts.state_at = None
         workspace.update_counts()
         workspace.pool.close()
     return Exploration(

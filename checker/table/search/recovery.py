@@ -13,7 +13,6 @@ from splitbrain.table.kernels.worklists import FULL
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.search.buffers import WorkerBuffers
 from splitbrain.table.search.indexed import SPAN, IndexedStates
-from splitbrain.table.search.workers import split
 
 #: How many states a worker takes at once in a sweep.
 BLOCK = 256
@@ -202,7 +201,6 @@ class RecoverySearch(IndexedStates):
         workers = self._workspace.workers
         bit = workspace.evaluation.bit_of(goal.prop)
         outcomes = Block("int8", len(states))
-        pieces = split(0, len(states), len(workers))
         while b.OPEN in bytes(outcomes.flat):
             words = workspace.tables.layout.words
             attempts = [
@@ -212,13 +210,12 @@ class RecoverySearch(IndexedStates):
                 )
                 for _ in workers
             ]  # fmt: skip
+            rows = workspace.store.rows
+            taken = Block("int64", 1)
             calls = [
-                (
-                    self._tables, worker.scratch, workspace.store.rows, attempt, *piece, bit,
-                    self._met.restarts,
-                )
-                for worker, attempt, piece in zip(workers, attempts, pieces, strict=True)
-            ]  # fmt: skip
+                (self._tables, worker.scratch, rows, attempt, bit, self._met.restarts, taken)
+                for worker, attempt in zip(workers, attempts, strict=True)
+            ]
             workspace.pool.run(b.seek_goals, calls)
             self._look()
             try:

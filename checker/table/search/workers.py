@@ -8,10 +8,6 @@ from typing import Any
 
 from splitbrain.host.processors import apart
 
-#: Does a short piece of Python work that touches no table, and returns whether there was any. The main
-#: thread calls it while the other workers take over its share of a kernel.
-SideWork = Callable[[], bool]
-
 
 def split(begin: int, end: int, count: int) -> list[tuple[int, int]]:
     """Split [begin, end) into `count` nearly equal ranges."""

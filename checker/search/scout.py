@@ -1,0 +1,135 @@
+"""The walks that accompany the breadth-first searches of one check. `portfolio` schedules them.
+
+Walks count in the order of their numbers. Other processes may take them ahead of time, and this one
+then repeats only those with a finding, so no result depends on who took a walk.
+"""
+
+from collections.abc import Callable, Sequence
+from functools import cached_property
+from math import ceil
+from time import monotonic
+from typing import TYPE_CHECKING, NamedTuple, Protocol
+
+from splitbrain.search.determinism import walk_again
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Watchdog
+from splitbrain.spec.properties import Property
+
+if TYPE_CHECKING:
+    from splitbrain.search.hunt.hunter import Hunter
+    from splitbrain.search.hunt.trial import Finding
+
+SEED = 0
+#: This process takes the first walks, which show how long the others will take.
+OWN_WALKS = 8
+#: Other processes start once the walks that are due would take this long in all.
+ALONE_SECONDS = 1.5
+
+
+class WalkSummary(NamedTuple):
+    """A walk that another process has taken. found: the properties that it decides."""
+
+    steps: int
+    found: list[str]
+
+
+class Helpers(Protocol):
+    """Other processes that take walks."""
+
+    def order(self, walks: range) -> None:
+        """Have these walks taken, except those that were ordered before."""
+
+    def summary(self, walk: int, watchdog: Watchdog) -> WalkSummary | None:
+        """Wait for a walk. Returns None if the caller must take it."""
+
+
+class Scout:
+    """The hunt of one check. It has a system of its own, so it serves every search and pass."""
+
+    def __init__(
+        self,
+        new_system: Callable[[], System],
+        properties: Sequence[Property],
+        depth: int | None,
+        start_helpers: Callable[[], Helpers] | None = None,
+    ) -> None:
+        """properties: all those of the check, which determine the system."""
+        self.properties = tuple(properties)
+        self._wanted = {prop.name: prop for prop in properties if not prop.is_progress}
+        self._new_system = new_system
+        self._depth = depth
+        self._start_helpers = start_helpers
+        self._helpers: Helpers | None = None
+        self._walks = 0
+        #: The steps of all walks, and one for each walk, because an empty one has a cost too.
+        self.steps = 0
+        self._own_seconds = 0.0
+        #: Each finding, after the number of steps that preceded its walk, and before its system.
+        self._findings: dict[str, tuple[int, Finding, System]] = {}
+
+    @cached_property
+    def _hunter(self) -> "Hunter":
+        # Imported late: most searches end before it is needed.
+        from splitbrain.search.hunt.hunter import Hunter
+
+        return Hunter(self._new_system, [*self._wanted.values()], SEED, self._depth)
+
+    def delegate(self, steps: int) -> bool:
+        """Let other processes walk until about this total, if that pays. Returns whether they do."""
+        if self._start_helpers is None or self._walks < OWN_WALKS:
+            return False
+        if self._helpers is None:
+            if self._own_seconds * steps / self.steps < ALONE_SECONDS:
+                return False
+            self._helpers = self._start_helpers()
+        self._helpers.order(range(self._walks, ceil(self._walks * steps / self.steps)))
+        return True
+
+    def walk(self, watchdog: Watchdog) -> None:
+        """Count the next walk, and keep its new findings."""
+        names = {*self._wanted, NO_FAILURE.name} - self._findings.keys()
+        summary = self._helpers.summary(self._walks, watchdog) if self._helpers else None
+        # A failure ends a walk early, and may be that of a property which is no longer evaluated.
+        if summary and names.union([NO_FAILURE.name]).isdisjoint(summary.found):
+            steps = summary.steps
+        elif watchdog.stop_reason():
+            return
+        else:
+            steps = self._take_walk(names, watchdog)
+        self._walks += 1
+        self.steps += steps + 1
+
+    def _take_walk(self, names: set[str], watchdog: Watchdog) -> int:
+        """Returns the number of steps."""
+        from splitbrain.search.hunt.findings import Investigation
+
+        hunter = self._hunter
+        steps_before = hunter.statistics.steps
+        begun = monotonic()
+        found = hunter.walk(self._walks, names)
+        self._own_seconds += monotonic() - begun
+        for name, finding in found.items():
+            investigation = Investigation(hunter, name, finding)
+            investigation.confirm()
+            investigation.shorten(watchdog.is_aborted)
+            self._findings[name] = (self.steps, investigation.result, hunter.testbed({}).system)
+        return hunter.statistics.steps - steps_before
+
+    def found_within(self, steps: int) -> list[list[str]]:
+        """The names of the findings of each walk so far that began within this many steps."""
+        walks: dict[int, list[str]] = {}
+        for name, (before, _, _) in self._findings.items():
+            if before < steps:
+                walks.setdefault(before, []).append(name)
+        return [*walks.values()]
+
+    def finding(self, name: str, properties: tuple[Property, ...]) -> "Finding":
+        """A finding, for a search of these properties."""
+        _, finding, system = self._findings[name]
+        if properties == self.properties:
+            return finding
+        # That search may have other histories and steps, so it cannot confirm the run.
+        if not finding.failure:
+            walk_again(self._new_system(), self._wanted[name], finding.run)
+        return finding._replace(system=system)
