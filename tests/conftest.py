@@ -39,7 +39,7 @@ collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
 
 #: Seconds after which splitbrain gives up, or reports that it is still running.
 TIME_LIMITS = (
-    "checks.growth._SECONDS",
+    "checks.diagnosis.growth._SECONDS",
     "checks.hunting.SILENT_SECONDS",
     "cli.deployment.SECONDS",
     "cli.progress.PLAIN",

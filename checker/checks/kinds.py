@@ -12,6 +12,7 @@ from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.request import Until
 from splitbrain.semantics.environment import Environment
+from splitbrain.semantics.links import undeclared_polls
 from splitbrain.spec.harness import NEWEST_RECOVERY
 from splitbrain.spec.protocol import handlers
 from splitbrain.spec.recovery import RECOVERS
@@ -81,7 +82,10 @@ class BreadthFirst(Exhaustive):
     def run(self, plan: Plan, task: Task) -> SearchResult:
         found = super().run(plan, task)
         stopped = found.exploration.stopped
-        if stopped and not task.needs_passes:
+        # With one-way cuts, some effects of these polls are not explored.
+        polls = undeclared_polls(task.system.model_cache.table)
+        omits_steps = task.needs_passes or (polls and plan.environment.has_one_way_cuts)
+        if stopped and plan.subject.nodes_are_processes and not omits_steps:
             # The deepest level may be incomplete.
             steps = found.exploration.counts.depth - (0 if stopped.kind == "depth" else 1)
             names = {prop.name for prop in task.properties if not prop.is_progress}

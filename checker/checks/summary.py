@@ -5,14 +5,16 @@ from collections.abc import Iterator, Sequence
 
 import attrs
 
+from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import SYMMETRY
 from splitbrain.semantics.system import System
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.knobs import Knob
-from splitbrain.spec.properties import bounds_of
+from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.traces.plain import short
 from splitbrain.traces.scope import amount, listed, scope_text
@@ -141,6 +143,36 @@ def caveats(report: Report) -> Iterator[str]:
         yield "The notes above limit this verdict."
 
 
+def coverage(report: Report) -> Iterator[str]:
+    """What an exhaustive search has shown, although it ended early."""
+    undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
+    names = [prop.name for prop in undecided if prop.kind != "reachable"]
+    steps = {name: n for name in names if (n := report.tally.covered_steps.get(name))}
+    if not steps:
+        if names and report.plan.subject.nodes_are_processes:
+            yield f"covered: no length of runs, because {_why_uncovered(report, undecided)}"
+        return
+    which = "a property" if len(steps) == len(names) else listed([*steps], "or")
+    if _MOST_NAMED < len(steps) < len(names):
+        which = f"a property other than {listed([n for n in names if n not in steps], 'or')}"
+    text = (
+        f"covered: all runs of up to {amount(min(steps.values()), 'steps')}; none violates {which}"
+    )
+    if report.plan.request.symmetry:
+        text += ", if the declared symmetry is true"
+    yield text
+
+
+def _why_uncovered(report: Report, undecided: Sequence[Property]) -> str:
+    if all(prop.is_progress or prop.kind == "reachable" for prop in undecided):
+        return "properties of progress need all states"
+    if not report.kind.finds_shortest:
+        return "only --search bfs visits the short ones first"
+    if {*report.reductions} - {SYMMETRY}:
+        return "only a complete pass confirms these reductions"
+    return "the search ended too early"
+
+
 def remarks(report: Report) -> Iterator[str]:
     """The further facts that limit what a search has shown."""
     exploration = report.exploration
@@ -160,5 +192,6 @@ def remarks(report: Report) -> Iterator[str]:
         yield f"never reached: {', '.join(dict.fromkeys(report.missing))}"
     elif report.missing and exploration.complete:
         yield f"never happened in this scope: {', '.join(report.missing)}"
+    yield from inactivity(report).lines()
     for name, why in report.idle_budgets.items():
         yield f"{name} of the model's environment has no effect: {why}"

@@ -1,12 +1,12 @@
 """The command that resumes a search from its checkpoint."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from splitbrain.search.checkpoint import CheckpointPolicy
 from splitbrain.semantics.stop_reason import StopReason
 
 #: The option of the limit that ended a search, by the kind of its StopReason.
-_LIMITS = {
+LIMIT_OPTIONS = {
     "time": "--time-limit",
     "memory": "--max-memory",
     "states": "--max-states",
@@ -18,17 +18,22 @@ def resumption(words: Sequence[str], policy: CheckpointPolicy, stopped: StopReas
     """The original command with --resume, and without the limit that was reached."""
     import shlex
 
-    replaced = {"--checkpoint", "--resume", _LIMITS.get(stopped.kind)}
+    rest = without_options(words, {"--checkpoint", "--resume", LIMIT_OPTIONS.get(stopped.kind)})
+    if stopped.kind == "violated":
+        rest.append("--continue")
+    return shlex.join(["splitbrain", "check", *rest, "--resume", str(policy.directory)])
+
+
+def without_options(words: Sequence[str], options: Collection[str | None]) -> list[str]:
+    """A command's words without these options, each of which has a value."""
     rest = []
     value_follows = False
     for word in words:
         option, equals, _ = word.partition("=")
         if value_follows:
             value_follows = False
-        elif option in replaced:
+        elif option in options:
             value_follows = not equals
         else:
             rest.append(word)
-    if stopped.kind == "violated":
-        rest.append("--continue")
-    return shlex.join(["splitbrain", "check", *rest, "--resume", str(policy.directory)])
+    return rest

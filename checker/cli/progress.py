@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import click
 
 from splitbrain.host.memory import resident
-from splitbrain.search.api import HUNTING, Counts
+from splitbrain.search.api import HUNTING, Counts, Progress
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -50,8 +50,10 @@ class Ticker:
         clock: Callable[[], float] = monotonic,
         memory: Callable[[], int] = resident,
         hint: Callable[[], str] | None = None,
+        diagnose: Progress | None = None,
     ) -> None:
-        """hint: gives advice to print once, if the search lasts."""
+        """hint: gives advice to print once, if the search lasts. diagnose: then gets the counts."""
+        self._diagnose = diagnose
         self._hint = hint
         self._console = console or _terminal()
         self._clock = clock
@@ -110,6 +112,8 @@ class Ticker:
             self._hint = None
             if advice:
                 print(advice, file=sys.stderr, flush=True)
+        if self._diagnose and now - self._begun >= HINT and counts.phase in SWIFT:
+            self._diagnose(counts)
         if not self._live and (now - self._last >= PLAIN or (lasts and now - self._begun >= PLAIN)):
             self._last = now
             click.echo(_joined(self._parts("{:,}".format)), err=True)

@@ -23,10 +23,15 @@ def model_files(model: type) -> dict[str, str]:
     return {
         module: file
         for module, file in _loaded_files()
-        if module.startswith(_MODELS)
-        or (top := module.partition(".")[0]) in packages
-        or not (top == "splitbrain" or _is_of_library(file))
+        if module.partition(".")[0] in packages or is_model_module(module, file)
     }
+
+
+def is_model_module(module: str, file: str) -> bool:
+    """Whether a module belongs neither to the engine nor to a library."""
+    if module.partition(".")[0] == "splitbrain":
+        return module.startswith(_MODELS)
+    return not _is_of_library(file)
 
 
 def is_shipped(model: type) -> bool:

@@ -31,16 +31,20 @@ SAMPLE = 256
 class Symmetry:
     """The canonical form of the states of one system."""
 
-    def __init__(self, system: System, permutes: bool = True) -> None:
+    def __init__(
+        self, system: System, permutes: bool = True, proposed: tuple[tuple[Id, ...], ...] = ()
+    ) -> None:
         """permutes: False identifies only the shifts of epochs, which `System.spread` turns on.
+        proposed: groups to test in place of those that the protocol claims.
 
         Raises UnsoundError if the protocol claims no symmetry, and ModelError for an invalid claim."""
-        groups = system.protocol.symmetric() if permutes else ()
+        groups = (proposed or system.protocol.symmetric()) if permutes else ()
         name = type(system.protocol).__name__
         if permutes and not groups:
             raise UnsoundError(
-                f"{name} declares no interchangeable nodes (usually because it compares ids):"
-                " run it with --no-symmetry"
+                f"{name} declares no interchangeable nodes. If it treats them all alike, add"
+                " `def symmetric(self): return (self.processes(),)`, which the check verifies."
+                " If it compares ids, run it with --no-symmetry"
             )
         named = [id for group in groups for id in group]
         ids = system.model_cache.ids

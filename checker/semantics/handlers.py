@@ -8,6 +8,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import CallError, ModelError
+from splitbrain.semantics.activity import Activity
 from splitbrain.semantics.beginnings import Beginnings, process_ids
 from splitbrain.semantics.environment import Storage
 from splitbrain.semantics.invoke import (
@@ -76,6 +77,7 @@ class ModelCache:
             self.value(Id(each.name, 0)): each for each in components(type(protocol))
         }
         self.calls: list[MemoisedCall] = []
+        self.activity = Activity()
         #: Whether to memoise even the calls that a search tabulates, for a later search.
         self.keeps_calls = False
         self.table = subject_of(protocol).handlers()
@@ -116,6 +118,7 @@ class ModelCache:
 
         #: Handlers of messages and reports, each with the event that it takes.
         self._takers = [(h.message or h.kind, h, run(h)) for h in self.table if h.kind in TAKEN]
+        self._names = {run: handler.name for _, handler, run in self._takers}
         #: The handler for each event and class of local state.
         self._chosen: dict[tuple[type | str, type], HandlerCall | None] = {}
         #: The outcomes of a delivery: (local state, envelope) -> effects.
@@ -235,6 +238,14 @@ class ModelCache:
     def views_seen(self) -> list[Any]:
         """The views that were computed so far."""
         return [call[-1] for views in self._views for call in views.results.values()]
+
+    def note_views(self, fields: Collection[str] | None = None) -> None:
+        """Record in `activity` which fields, or which of these, differ among the views so far."""
+        # With cached tables, the views of the initial states may not have been computed.
+        for local in chain(self.beginnings.locals(), *self.beginnings.shared()):
+            self.view(local)
+        calls = chain.from_iterable(views.results.values() for views in self._views)
+        self.activity.note_views(((local.id, view) for local, view in calls), fields)
 
     def report(self, kind: str, local: Any, *event: Any) -> tuple[Effect, ...]:
         """The effects of a failure detector's report, a session expiry or a clock drift. event: the
@@ -405,7 +416,10 @@ class ModelCache:
 
     # -- calls to the model ----------------------------------------------------------------
 
-    def _delivered(self, local: Any, envelope: Envelope, *shared: Any) -> tuple[Effect, ...]:
+    def _delivered(
+        self, local: Any, envelope: Envelope, *shared: Any, is_trial: bool = False
+    ) -> tuple[Effect, ...]:
+        """is_trial: the message may never meet this local state, so its effect does not count."""
         # This is the most frequent call, so the cache of `_taker` is tried first.
         message = envelope.message
         run = self._chosen.get((message.__class__, local.__class__))
@@ -413,14 +427,16 @@ class ModelCache:
             raise self._unhandled(local, envelope)
         if run.takes_sender:
             shared = envelope.src, *shared
-        return run.__call__(local, message, *shared)
+        effects = run.__call__(local, message, *shared)
+        self.activity.note_call(self._names[run], local, () if is_trial else effects)
+        return effects
 
     def _ignores(self, local: Any, envelope: Envelope) -> bool:
         if self.shares(type(envelope.message), local):
             return False
         known = self.deliver.results.get((id(local), id(envelope)))
         try:
-            effects = known[-1] if known else self._delivered(local, envelope)
+            effects = known[-1] if known else self._delivered(local, envelope, is_trial=True)
         except CallError:
             return False
         # A repeated call receives a copy of the local state.
@@ -444,13 +460,19 @@ class ModelCache:
     def _reported(self, kind: str, local: Any, *event: Any) -> tuple[Effect, ...]:
         run = self._taker(kind, local)
         if run is not None:
-            return run(local, *event)
+            effects = run(local, *event)
+            self.activity.note_call(self._names[run], local, effects)
+            return effects
         return (Effect(local, ()),) if kind in ("restart", "ready") else ()
 
     def _fired(
         self, handler: Handler, run: HandlerCall, local: Any, *shared: Any
     ) -> tuple[Effect, ...]:
-        return run(local, *shared) if self.guard(handler, local) else ()
+        if not self.guard(handler, local):
+            return ()
+        effects = run(local, *shared)
+        self.activity.note_call(handler.name, local, effects)
+        return effects
 
     def _exits_on_failed_disk(self, id: Id) -> bool:
         return is_true(self.protocol.exits_on_failed_disk, id)

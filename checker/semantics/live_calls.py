@@ -40,7 +40,9 @@ class LiveCalls(ModelCache):
             found = self._shown[id(local)] = local, self._shown[id(view)][1]
         return found[1]
 
-    def _delivered(self, local: Any, envelope: Envelope, *shared: Any) -> tuple[Effect, ...]:
+    def _delivered(
+        self, local: Any, envelope: Envelope, *shared: Any, is_trial: bool = False
+    ) -> tuple[Effect, ...]:
         return self._effects(self._receive, local, envelope.message, envelope.src)
 
     @calls_model

@@ -10,7 +10,7 @@ from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Outcomes, Protocol, timeout
 from splitbrain.checks.check import Report, check
-from splitbrain.checks.growth import growing
+from splitbrain.checks.diagnosis.growth import growing
 from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model, find
 from splitbrain.search.api import Limits
@@ -86,7 +86,7 @@ def stays_below_three(views: Any) -> bool:
 def clock(monkeypatch: pytest.MonkeyPatch, patience: None) -> Clock:
     monkeypatch.setattr(watchdog, "TICK", 0.05)
     monkeypatch.setattr(watchdog, "GRACE", 0.1)
-    monkeypatch.setattr("splitbrain.checks.growth._SECONDS", 1.0)
+    monkeypatch.setattr("splitbrain.checks.diagnosis.growth._SECONDS", 1.0)
     return Clock(monkeypatch)
 
 

@@ -12,7 +12,10 @@ from itertools import chain
 from operator import le
 from typing import Any
 
+import attrs
+
 from splitbrain.errors import ModelError
+from splitbrain.semantics.activity import Activity
 from splitbrain.semantics.state import ClusterState
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.encoding.schema import VIEW
@@ -58,7 +61,9 @@ def take(properties: PropertyTables) -> bytes:
         "numbering": tables.numbering,
     }
     pieces = {name: bytes(numbers) for name, numbers in parts.items()}
+    tables.system.model_cache.note_views()
     facts = {
+        "activity": attrs.asdict(tables.system.model_cache.activity),
         "counts": interners.counts(),
         "views": len(interners.views.items),
         "channels": storage.arena.tables.channels,
@@ -104,6 +109,7 @@ def restore(
         for name in facts["names"]:
             tables.interners.names(name)
     tables.system.model_cache.cached_limits = facts["limits"]
+    tables.system.model_cache.activity.add(Activity(**facts["activity"]))
     initial = list(tables.system.initial_states())
     tables.unnumbered = Unnumbered(tables, facts, initial)
     if len(initial) > 1 or tables.interners.tells_events:

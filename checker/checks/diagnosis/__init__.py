@@ -1,0 +1,6 @@
+"""Tells an author why a search is large, or why it passed. No verdict depends on this package.
+
+`advisor` works beside a long search. It reads some stored states (`variety`), and takes `walks` on a
+system of its own to find what has no bound (`growth`) and which nodes are alike (`likeness`). After a
+complete search, `inactivity` names the parts of the model that never acted.
+"""

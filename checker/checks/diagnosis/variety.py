@@ -1,0 +1,67 @@
+"""Finds the parts in which a sample of the stored states differs most."""
+
+from collections import Counter, defaultdict
+from typing import Any
+
+from splitbrain.checks.diagnosis.parts import Part, parts_of
+from splitbrain.checks.plan import Plan
+from splitbrain.semantics.state import ClusterState
+from splitbrain.spec.properties import folds_of
+from splitbrain.traces.scope import listed
+
+_MAX_PARTS = 3
+#: A part is named if it has at least this share of the values of the most varied one.
+_MIN_VARIETY = 0.2
+#: A budget is named if at least this share of the states has spent all of it.
+_MIN_SHARE = 0.5
+
+
+class Variety:
+    """The counts of a sample."""
+
+    def __init__(self, plan: Plan) -> None:
+        self._folds = folds_of(plan.properties)
+        self._budgets = {name: n for name, n in plan.environment.budget.plain().items() if n}
+        self.states = 0
+        self._values: dict[Part, set[tuple[Any, ...]]] = defaultdict(set)
+        #: The states that have none of a budget left.
+        self._spent = Counter[str]()
+        #: The states with several copies of a message.
+        self._with_copies = 0
+
+    def add(self, state: ClusterState) -> None:
+        self.states += 1
+        for part, values in parts_of(state, self._folds).items():
+            self._values[part].add(tuple(values))
+        self._spent.update(name for name in self._budgets if not getattr(state.world.budget, name))
+        self._with_copies += len({*state.flight}) < len(state.flight)
+
+    def costly_budgets(self) -> list[str]:
+        """The budgets without whose last fault or request most states would not exist."""
+        spent = self._spent.most_common()
+        return [name for name, states in spent if states >= _MIN_SHARE * self.states]
+
+    def describe(self) -> str:
+        """The most varied parts and the costly budgets, with their remedies."""
+        counts = Counter({part: len(values) for part, values in self._values.items()})
+        ranked = counts.most_common(_MAX_PARTS)
+        named = {part: count for part, count in ranked if count >= _MIN_VARIETY * ranked[0][1]}
+        parts = listed([f"{part} ({count} values)" for part, count in named.items()])
+        sentences = [f"large search: {self.states} sampled states differ most in {parts}."]
+        for name in self.costly_budgets()[:1]:
+            sentences.append(
+                f"{self._spent[name] / self.states:.0%} have spent all of"
+                f" --{name.replace('_', '-')} {self._budgets[name]}, so a smaller budget helps."
+            )
+        if self._with_copies >= _MIN_SHARE * self.states:
+            sentences.append("Most have copies of a message, of which --network set keeps one.")
+        if len(sentences) == 1:
+            sentences.append(_REMEDIES[ranked[0][0].kind])
+        return " ".join(sentences)
+
+
+_REMEDIES = {
+    "field": "Lower its bound or limit=, or reset the field once no rule reads it.",
+    "messages": "Lower the bound or limit= of the timer that causes these messages.",
+    "history": "Keep in the history only what the property needs.",
+}

@@ -1,0 +1,57 @@
+"""Cheap random walks, which compute few successors for each step."""
+
+from collections.abc import Iterator, Sequence
+from itertools import count, islice
+from random import Random
+
+from splitbrain.semantics.state import ClusterState, Move
+from splitbrain.semantics.system import System
+
+#: The probability that a step prefers a timer to a delivery, in the opening of a walk and afterwards.
+#: A calm opening elects a leader, whose timers may then pile messages up.
+_TIMER_PROBABILITIES = ((0.0, 1.0), (0.0, 0.0), (1.0, 1.0), (0.3, 0.3), (0.1, 0.9), (0.1, 0.1))
+#: The walks after which each pair has been used.
+STYLES = len(_TIMER_PROBABILITIES)
+_OPENING_STEPS_PER_PROCESS = 8
+#: The probability that a step of the opening chooses among all successors, which include the faults.
+_FAULT_PROBABILITY = 0.1
+#: A walk chooses among this many initial states.
+_MAX_STARTS = 8
+#: A step tries this many messages, of which a set network keeps many without an effect.
+_MAX_MESSAGES = 16
+
+
+def walk(system: System, number: int) -> Iterator[Move]:
+    """The steps of a walk, which depend only on its number. It may be endless."""
+    random = Random(number)
+    opening, later = _TIMER_PROBABILITIES[number % STYLES]
+    state = random.choice([*islice(system.initial_states(), _MAX_STARTS)])
+    for step in count():
+        if not system.is_within(state):
+            return
+        is_opening = step < _OPENING_STEPS_PER_PROCESS * len(system.ids)
+        prefers_timer = random.random() < (opening if is_opening else later)
+        moves: Sequence[Move]
+        if is_opening and number >= STYLES and random.random() < _FAULT_PROBABILITY:
+            moves = ()
+        elif system.environment.timing == "synchronous":
+            moves = _delivery(system, state, random) or system.unaided(state)
+        elif prefers_timer:
+            moves = system.spontaneous(state, limited=True) or _delivery(system, state, random)
+        else:
+            moves = _delivery(system, state, random) or system.spontaneous(state, limited=True)
+        moves = moves or system.successors(state)
+        if not moves:
+            return
+        action, state = random.choice(moves)
+        yield action, state
+
+
+def _delivery(system: System, state: ClusterState, random: Random) -> list[Move]:
+    """The outcomes of one message that has an effect, if one is found."""
+    envelopes = [*system.network.deliverable(state.flight)]
+    for envelope in random.sample(envelopes, min(len(envelopes), _MAX_MESSAGES)):
+        moves = system.moves_of(state, "deliver", "", envelope)
+        if changing := [move for move in moves if move[1] != state]:
+            return changing
+    return []

@@ -1,0 +1,92 @@
+"""What `check` says about a search that is long, or that ends without a verdict."""
+
+import sys
+from collections.abc import Iterator, Mapping
+from inspect import ismethod, signature
+from time import monotonic
+from typing import TYPE_CHECKING, Any
+
+import attrs
+
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import further_reductions, is_allowed
+from splitbrain.checks.report import Report
+from splitbrain.checks.summary import coverage
+from splitbrain.search.api import Counts
+from splitbrain.search.monitor import Verdict
+from splitbrain.traces.characters import printable
+
+if TYPE_CHECKING:
+    from splitbrain.checks.diagnosis.advisor import Advisor
+
+
+class LongCheck:
+    """Give `hint` and `diagnose` to the `Ticker`."""
+
+    def __init__(self, plan: Plan, named: set[str], options: Mapping[str, Any] | None) -> None:
+        """named: see `plan_searches`. options: those of `choose`, unless a file sets the scope."""
+        self._plan = plan
+        self._named = named
+        self._options = options
+        self._begun = monotonic()
+        self._advisor: Advisor | None = None
+
+    def hint(self) -> str:
+        """The model's own advice, or else to add --reduce if that would apply a further reduction."""
+        if advice := self._model_advice():
+            return advice
+        names = [] if "--no-reduce" in self._named else further_reductions(self._plan, self._named)
+        return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
+
+    def diagnose(self, counts: Counts) -> None:
+        """Print on stderr what makes the search large, as that becomes known."""
+        plan = self._plan
+        if self._advisor is None:
+            # Real code cannot run beside its search.
+            if plan.request.takes_walks or not plan.subject.is_pure:
+                return
+            from splitbrain.checks.diagnosis.advisor import Advisor
+
+            self._advisor = Advisor(plan, self._begun, _tell)
+        self._advisor.tick(counts)
+
+    def ways_on(self, report: Report) -> Iterator[str]:
+        """If the search has ended without a verdict: what it has covered, and what to try next."""
+        if report.exploration.complete or report.verdict is not Verdict.UNDETERMINED:
+            return
+        if report.kind.is_exhaustive:
+            yield from coverage(report)
+            yield from self._diagnosis(report)
+        if advice := self._model_advice():
+            yield advice
+        limits = attrs.evolve(self._plan.request.limits, states=None)
+        hunt = self._plan.searched(search="hunt", limits=limits)
+        if report.kind.is_exhaustive and is_allowed(hunt, self._named):
+            yield "to search deeper: --search hunt (finds counterexamples, and never reports holds)"
+
+    def _diagnosis(self, report: Report) -> Iterator[str]:
+        # Only an incomplete search needs these imports.
+        from splitbrain.checks.diagnosis.growth import growing
+        from splitbrain.cli.next_command import next_commands
+
+        advisor = self._advisor
+        growth = advisor.growth if advisor else None
+        if growth is None:
+            growth = [*growing(report.system)]
+        yield from (each.text for each in growth)
+        yield from advisor.advice if advisor else ()
+        if self._options is not None:
+            budgets = advisor.variety.costly_budgets() if advisor else []
+            yield from next_commands(report, self._options, growth, budgets)
+
+    def _model_advice(self) -> str:
+        """A model that is older than this method may use its name for a parameter or a handler."""
+        member = self._plan.protocol.search_advice
+        if not ismethod(member) or signature(member).parameters:
+            return ""
+        advice = member()
+        return advice if isinstance(advice, str) else ""
+
+
+def _tell(text: str) -> None:
+    print(printable(text), file=sys.stderr, flush=True)

@@ -1,0 +1,104 @@
+"""The command to try after a search that ended without a verdict. It is offered, and never run."""
+
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import redirect_stderr, redirect_stdout
+from io import StringIO
+from typing import Any
+
+import click
+
+from splitbrain.checks.diagnosis.growth import Growth
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.report import Report
+from splitbrain.checks.summary import bounding_knobs
+from splitbrain.cli.checkpoint import LIMIT_OPTIONS, without_options
+from splitbrain.cli.commands import WORDS
+from splitbrain.cli.options import choose
+from splitbrain.loading.scope import has_fixed_processes, without_effect
+from splitbrain.semantics.shares import is_unlimited
+from splitbrain.spec.protocol import handlers
+
+#: New values for some arguments of `choose`. None omits the option.
+Changes = dict[str, Any]
+#: Their files belong to the scope that was searched.
+_STORAGE_OPTIONS = ("--checkpoint", "--checkpoint-every", "--resume", "--spill")
+
+
+def next_commands(
+    report: Report, options: Mapping[str, Any], growth: Sequence[Growth], budgets: Sequence[str]
+) -> Iterator[str]:
+    """The lines that offer commands. budgets: those that a sample has shown to be costly."""
+    plan = report.plan
+    words = without_options(click.get_current_context().meta[WORDS], _STORAGE_OPTIONS)
+    resends = any(each.needs_set_network for each in growth)
+    if resends and _is_valid(plan, options, {"network": "set"}):
+        yield f"to keep one copy of each message: {_command(words, {'network': 'set'})}"
+        return
+    for changes in _smaller_scopes(plan, options, budgets):
+        if _is_valid(plan, options, changes):
+            when = " once the model is bounded" if growth else ""
+            yield f"to check a smaller scope{when}: {_command(words, changes)}"
+            return
+    stopped = report.exploration.stopped
+    unlimited = without_options(words, [LIMIT_OPTIONS.get(stopped.kind, "")] if stopped else [])
+    if unlimited != words and not growth:
+        yield f"to search without the limit: {_command(unlimited, {})}"
+
+
+def _smaller_scopes(
+    plan: Plan, options: Mapping[str, Any], costly: Sequence[str]
+) -> Iterator[Changes]:
+    """Scopes that are one step smaller, the most promising first. The user's nodes stay longest."""
+    budgets = [name for name, times in plan.environment.budget.plain().items() if times]
+    # A partition has the most alternatives.
+    budgets.sort(key=lambda name: name != "partitions")
+    for name in (*costly, *budgets):
+        yield _with_smaller_budget(plan, name)
+    for knob in bounding_knobs(plan):
+        value = getattr(plan.protocol, knob.name)
+        # Zero often means "no bound".
+        if type(value) is int and value > 1:
+            settings = _settings_without(options, knob.name)
+            yield {"settings": (*settings, f"{knob.name}={(value + 1) // 2}")}
+    if not has_fixed_processes(plan.protocol):
+        for nodes in range(plan.protocol.nodes - 1, 1, -1):
+            yield {"nodes": nodes, "settings": _settings_without(options, "nodes")}
+
+
+def _with_smaller_budget(plan: Plan, name: str) -> Changes:
+    times = getattr(plan.environment.budget, name)
+    changes: Changes = {name: 0}
+    if isinstance(times, int):
+        changes[name] = 1 if is_unlimited(times) else times - 1
+    table = handlers(type(plan.protocol))
+    environment = change_environment(plan.environment, changes)
+    # Without a crash, for example, a restart is refused.
+    for idle in without_effect(environment, table).keys() - without_effect(plan.environment, table):
+        changes[idle] = 0 if hasattr(environment.budget, idle) else None
+    return dict(sorted(changes.items()))
+
+
+def _settings_without(options: Mapping[str, Any], name: str) -> tuple[str, ...]:
+    settings = options["settings"]
+    return tuple(text for text in settings if text.partition("=")[0].replace("-", "_") != name)
+
+
+def _is_valid(plan: Plan, options: Mapping[str, Any], changes: Changes) -> bool:
+    try:
+        with redirect_stdout(StringIO()), redirect_stderr(StringIO()):
+            changed = choose(**{**options, **changes}, request=plan.request).plan
+    except Exception:
+        # The model's own validators may raise anything.
+        return False
+    return bool(changed.properties)
+
+
+def _command(words: list[str], changes: Changes) -> str:
+    for name, value in changes.items():
+        option = "--set" if name == "settings" else f"--{name.replace('_', '-')}"
+        words = without_options(words, [option])
+        for each in value if name == "settings" else [value]:
+            if each is not None:
+                words += [option, str(each)]
+    return shlex.join(["splitbrain", "check", *words])
