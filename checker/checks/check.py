@@ -234,6 +234,8 @@ def _check(plan: Plan, search: PlannedSearch, task: Task) -> Report:
         # The search ended before it saw the signal, which must still stop those that follow.
         exploration = attrs.evolve(exploration, stopped=StopReason("interrupted"))
         confirmed.exploration = exploration
+    if exploration.complete:
+        task.tally.complete_systems |= {prop.name: system for prop in plan.properties}
     if exploration is found.exploration and not (exploration.failure or exploration.interrupted):
         for save in task.unsaved or ():
             save()

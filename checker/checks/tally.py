@@ -5,6 +5,7 @@ from collections.abc import Iterable
 import attrs
 
 from splitbrain.search.api import Counts
+from splitbrain.semantics.system import System
 
 
 @attrs.define
@@ -17,6 +18,8 @@ class Tally:
     counts: Counts = attrs.field(factory=Counts)
     #: By the name of a property: it holds on all runs of up to this many steps.
     covered_steps: dict[str, int] = attrs.field(factory=dict)
+    #: By the name of a property: the system of the search that has visited every state for it.
+    complete_systems: dict[str, System] = attrs.field(factory=dict)
 
     @property
     def states(self) -> int:
@@ -27,5 +30,5 @@ class Tally:
         self.counts = Counts()
 
     def cover(self, names: Iterable[str], steps: int) -> None:
-        for name in names:
+        for name in sorted(names):
             self.covered_steps[name] = max(self.covered_steps.get(name, 0), steps)

@@ -4,7 +4,6 @@ import sys
 from collections.abc import Callable
 from contextlib import redirect_stdout
 from functools import partial
-from inspect import ismethod, signature
 from itertools import compress
 from pathlib import Path
 from time import time
@@ -18,12 +17,13 @@ from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
-from splitbrain.checks.planner import further_reductions, is_allowed, options_of, refuse
+from splitbrain.checks.planner import is_allowed, options_of, refuse
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
 from splitbrain.cli.commands import WORDS, Command
 from splitbrain.cli.hunt_options import HuntOptions, hunt_options
 from splitbrain.cli.json_report import summary
+from splitbrain.cli.long_check import LongCheck
 from splitbrain.cli.options import (
     GROUPS,
     choose,
@@ -40,7 +40,6 @@ from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find_with_settings
 from splitbrain.search.checkpoint import EVERY
-from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 
 if TYPE_CHECKING:
@@ -203,9 +202,10 @@ def check_command(
     # Programs that read JSON or choose a search rely on the counts of the plain one.
     if leaves_search_open() and not (as_json or with_traces or start or storage.options):
         plan = plan.searched(reduce_when_large=frozenset(REDUCTIONS))
+    long_check = LongCheck(plan, named, None if start or options["config"] else options)
     with (
         redirect_stdout(sys.stderr),
-        Ticker(hint=partial(_slow_search_hint, plan, named)) as ticker,
+        Ticker(hint=long_check.hint, diagnose=long_check.diagnose) as ticker,
     ):
         sweep = sweep_cases(selected, plan, ticker.tick, begun) if selected.cases else None
         if sweep:
@@ -237,7 +237,7 @@ def check_command(
         from splitbrain.cli.text_report import print_gate, print_report, print_verdict
 
         print_report(report, selected, pictures.files, sweep, verbose)
-        _suggest_other_searches(plan, named, report)
+        long_check.print_ways_on(report)
         _print_advice(plan, named, report, pictures)
         if gated:
             print_gate(gated)
@@ -340,35 +340,6 @@ def _print_advice(plan: Plan, named: set[str], report: Report, pictures: Picture
     pictures.report()
     _suggest_spill(plan, named, report)
     _print_resumption(plan, report)
-
-
-def _search_advice(plan: Plan) -> str:
-    """A model that is older than this method may use its name for a parameter or a handler."""
-    member = plan.protocol.search_advice
-    if not ismethod(member) or signature(member).parameters:
-        return ""
-    advice = member()
-    return advice if isinstance(advice, str) else ""
-
-
-def _slow_search_hint(plan: Plan, named: set[str]) -> str:
-    """The model's own advice, or else to add --reduce if that would apply a further reduction."""
-    if advice := _search_advice(plan):
-        return advice
-    names = [] if "--no-reduce" in named else further_reductions(plan, named)
-    return f"to search fewer states, add --reduce ({', '.join(names)})" if names else ""
-
-
-def _suggest_other_searches(plan: Plan, named: set[str], report: Report) -> None:
-    """Print how to look beyond a search that ended without a verdict."""
-    is_open = not report.exploration.complete and report.verdict is Verdict.UNDETERMINED
-    hunt = plan.searched(search="hunt", limits=attrs.evolve(plan.request.limits, states=None))
-    if is_open and (advice := _search_advice(plan)):
-        click.echo(advice)
-    if is_open and report.kind.is_exhaustive and is_allowed(hunt, named):
-        click.echo(
-            "to search deeper: --search hunt (finds counterexamples, and never reports holds)"
-        )
 
 
 def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:

@@ -6,6 +6,7 @@ from typing import Any
 import attrs
 
 from splitbrain.checks.check import Report
+from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.plan import Plan
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.pictures import Pictures
@@ -56,6 +57,8 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "stopped": str(exploration.stopped or ""),
         "stopped_by": exploration.stopped.kind if exploration.stopped else None,
         "distinct": counts.distinct,
+        "states_in_all_passes": report.tally.states,
+        "covered_steps": {} if exploration.complete else report.tally.covered_steps,
         "bounded": counts.bounded,
         "limits_reached": list(report.limits) if exploration.complete else None,
         "transitions": counts.transitions,
@@ -69,6 +72,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "tallies": counts.tallies,
         "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
         "never_reached": report.missing,
+        "never_acted": inactivity(report)._asdict(),
         "notes": list(report.notes),
         "without_effect": report.idle_budgets,
         "livelock": livelock_of(report, pictures),

@@ -2,11 +2,13 @@
 
 import sys
 from collections.abc import Iterator, Mapping
+from contextlib import redirect_stdout
 from inspect import ismethod, signature
 from time import monotonic
 from typing import TYPE_CHECKING, Any
 
 import attrs
+import click
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, is_allowed
@@ -50,8 +52,15 @@ class LongCheck:
             self._advisor = Advisor(plan, self._begun, _tell)
         self._advisor.tick(counts)
 
-    def ways_on(self, report: Report) -> Iterator[str]:
+    def print_ways_on(self, report: Report) -> None:
         """If the search has ended without a verdict: what it has covered, and what to try next."""
+        # Keep the model's own output out of the result.
+        with redirect_stdout(sys.stderr):
+            lines = [*self._ways_on(report)]
+        for line in lines:
+            click.echo(printable(line))
+
+    def _ways_on(self, report: Report) -> Iterator[str]:
         if report.exploration.complete or report.verdict is not Verdict.UNDETERMINED:
             return
         if report.kind.is_exhaustive:

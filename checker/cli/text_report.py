@@ -338,14 +338,9 @@ def _print_search(console: Console, report: Report) -> None:
     states = counted(counts.distinct, "state" if report.reductions else "distinct state")
     if report.reductions == [SYMMETRY]:
         states += " (with symmetry reduction)"
+    if report.tally.states > counts.distinct:
+        if exploration.complete:
+            how += f" ({report.tally.states:,} in all passes)"
+        else:
+            states = f"{counted(report.tally.states, 'state')} in all passes"
     console.print(f"searched {states}, {escape(how)}")
-    if (
-        not exploration.complete
-        and report.verdict is Verdict.UNDETERMINED
-        and report.kind.is_exhaustive
-    ):
-        # Only an incomplete search needs this import.
-        from splitbrain.checks.growth import growing
-
-        for advice in growing(report.system):
-            console.print(f"[yellow]{escape(advice)}[/]")

@@ -6,27 +6,38 @@ from functools import partial
 from types import CodeType, FunctionType, MethodType
 from typing import Any, NamedTuple
 
+import attrs
+
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
-from splitbrain.search.sources import is_model_module
+from splitbrain.search.sources import is_model_module, is_shipped
+from splitbrain.semantics.environment import Budget
 from splitbrain.semantics.system import System
+from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Handler
 
 #: These change only by a fault, if at all.
 _FIXED_FIELDS = ("id", "up")
 #: The most names in a line.
 _MAX_NAMES = 6
+#: The search without faults ends after this many states if all the handlers that it called have acted.
+_MIN_STATES = 100
+#: Otherwise it gives up after this many.
+_MAX_STATES = 3_000
 
 
 class Inactivity(NamedTuple):
-    """handlers: each with its message, if it has one."""
+    """A handler is named with its message. without_faults: handlers that act only after a fault."""
 
     handlers: list[str]
+    without_faults: list[str]
     fields: list[str]
 
     def lines(self) -> Iterator[str]:
-        if self.handlers:
-            yield f"called, but never changed a state or sent a message: {_few(self.handlers)}"
+        idle = [*self.handlers, *(f"{name} in runs without faults" for name in self.without_faults)]
+        if idle:
+            yield f"called, but never changed a state or sent a message: {_few(idle)}"
         if self.fields:
             yield f"read by a property, but never changed: {_few(self.fields)}"
 
@@ -35,18 +46,49 @@ def inactivity(report: Report) -> Inactivity:
     """Nothing is named unless some search has visited every state, and found no violation."""
     system = _completely_searched(report, report.results)
     if system is None or not system.subject.is_pure:
-        return Inactivity([], [])
+        return Inactivity([], [], [])
+    idle = _idle_handlers(system)
+    # A timer that changes nothing is no step, so the report already says that it never happened.
+    names = system.event_names.of_handlers
+    handlers = [_label(h) for h in idle if h.message or names[h] not in report.missing]
+    without_faults = [*map(_label, _idle_without_faults(system))]
+    return Inactivity(handlers, without_faults, _constant_fields(report))
+
+
+def _label(handler: Handler) -> str:
+    return f"{handler.name} ({handler.message.__name__})" if handler.message else handler.name
+
+
+def _idle_handlers(system: System) -> list[Handler]:
     model = system.model_cache
-    handlers = []
-    missing = report.missing
-    for handler in model.table:
-        if model.activity.has_acted.get(handler.name) is not False:
-            continue
-        if handler.message:
-            handlers.append(f"{handler.name} ({handler.message.__name__})")
-        elif system.event_names.of_handlers[handler] not in missing:
-            handlers.append(handler.name)
-    return Inactivity(handlers, _constant_fields(report))
+    return [h for h in model.table if model.activity.has_acted.get(h.name) is False]
+
+
+def _idle_without_faults(searched: System) -> list[Handler]:
+    """A handler that ignores all its messages may still act by accident, as after a restart."""
+    budget = Budget(requests=searched.environment.budget.requests)
+    # A search from the end of a run, or one that shifts epochs, has not visited these states.
+    is_subset = type(searched) is System and not spread_of(searched.protocol)
+    if (
+        budget == searched.environment.budget
+        or is_shipped(type(searched.protocol))
+        or not is_subset
+    ):
+        return []
+    system = System(searched.protocol, attrs.evolve(searched.environment, budget=budget))
+    known = _idle_handlers(searched)
+    waiting = [*system.initial_states()]
+    seen = {*waiting}
+    suspects = []
+    while waiting:
+        for _, state in system.successors(waiting.pop()):
+            if state not in seen:
+                seen.add(state)
+                waiting.append(state)
+        suspects = [h for h in _idle_handlers(system) if h.message and h not in known]
+        if len(seen) > (_MAX_STATES if suspects else _MIN_STATES):
+            return []
+    return suspects
 
 
 def _constant_fields(report: Report) -> list[str]:
@@ -65,11 +107,10 @@ def _completely_searched(report: Report, results: Iterable[Result]) -> System | 
     """The system of a complete search that has given one of these results."""
     if report.verdict not in (Verdict.HOLDS, Verdict.VACUOUS):
         return None
-    names = {name for search in report.searches if search.complete for name in search.properties}
     for result in results:
         # A witness is decided early.
-        if result.property.name in names and not result.run:
-            return result.system or report.system
+        if not result.run and (system := report.tally.complete_systems.get(result.property.name)):
+            return system
     return None
 
 
