@@ -242,8 +242,8 @@ collision can hide a state.
 - All tools explore the same state spaces (`benchmarks/models/`, `benchmarks/peers/`). A state count
   that differs from the known value is shown in bold.
 - The tools run in turn. Time and peak memory cover the whole process in its fastest round.
-- The serial share is the part of the time that the second worker does not shorten. The figure for
-  eight cores follows from it by Amdahl's law. It is a projection, and ignores memory bandwidth.
+- The figure for eight cores is a projection from the CPU clocks of eight workers
+  (`benchmarks/critical_path.py`), not a measurement. It ignores memory bandwidth.
 - Peak memory cannot be measured below that of the benchmark's own process, so the
   smallest figures for Stateright are upper bounds.
 - splitbrain starts without cached tables, and its time includes checking that the model does not

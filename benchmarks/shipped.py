@@ -69,7 +69,7 @@ def small_check(before: Path) -> tuple[Grid, Floor]:
 def long_searches(repeat: int, with_bound: bool) -> Grid:
     """The gain from a second worker. Its upper bound is the gain of two independent searches."""
     columns = ["splitbrain check ...", "one worker, s", "two workers, s", "speed-up"]
-    columns += ["serial share", f"projection for {PROJECTED_CORES} cores"]
+    columns += [f"projected speed-up on {PROJECTED_CORES} cores"]
     columns += ["speed-up of two separate searches"] if with_bound else []
     rows = []
     for arguments in LONG:
@@ -78,15 +78,22 @@ def long_searches(repeat: int, with_bound: bool) -> Grid:
             raise ToolError(f"{arguments}: the counts depend on the number of workers")
         ones, twos = ([ran.seconds for ran in runs] for runs in zip(*rounds, strict=True))
         row = [f"`{arguments}`", f"{min(ones):.2f}", f"{min(twos):.2f}", str(ratio(ones, twos))]
-        # Amdahl's law, solved for the share that a second worker does not shorten.
-        serial = max(2 * median(two.seconds / one.seconds for one, two in rounds) - 1, 0)
-        row += [f"{100 * serial:.0f} %", f"{1 / (serial + (1 - serial) / PROJECTED_CORES):.1f}"]
+        cpu = median(one.cpu for one, _ in rounds)
+        row.append(f"{cpu / _critical_path(arguments):.1f}")
         if with_bound:
             with ThreadPoolExecutor(2) as pool:
                 both = max(ran.seconds for ran in pool.map(_check, [arguments] * 2))
             row.append(f"{2 * min(ones) / both:.2f}")
         rows.append(tuple(row))
     return Grid("Two workers on long searches", tuple(columns), tuple(rows), ("",) * len(rows))
+
+
+def _critical_path(arguments: str) -> float:
+    options = [*arguments.split(), f"--workers={PROJECTED_CORES}", "--json", "--no-cache"]
+    ran = run([sys.executable, "-m", "benchmarks.critical_path", "check", *options], ROOT)
+    if ran.code not in (0, 20):
+        raise ToolError(f"{arguments}: exit {ran.code}: {ran.err}")
+    return float(json.loads(ran.out.splitlines()[-1])["path"])
 
 
 def _check(arguments: str, before: Path | None = None, workers: int = 1) -> Ran:

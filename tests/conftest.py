@@ -41,7 +41,9 @@ collect_ignore = POSIX_ONLY if sys.platform == "win32" else []
 TIME_LIMITS = (
     "checks.diagnosis.growth._SECONDS",
     "checks.hunting.SILENT_SECONDS",
+    "checks.scout_workers.SILENT_SECONDS",
     "cli.deployment.SECONDS",
+    "cli.progress.HINT",
     "cli.progress.PLAIN",
     "cli.status.PLAIN",
     "cli.sweep.SECONDS",

@@ -8,7 +8,7 @@ from resource import RUSAGE_SELF, getrusage
 import pytest
 from attrs import evolve
 
-from benchmarks import measuring, model_calls, reduced, report, shipped
+from benchmarks import critical_path, measuring, model_calls, reduced, report, shipped
 from benchmarks.floors import floors
 from benchmarks.machine import facts
 from benchmarks.measuring import Ratio, Row, measure
@@ -369,3 +369,10 @@ def test_models_are_ranked_by_calls_per_state(monkeypatch, capsys):
     # The search of kafka-controller ends before the limit.
     assert [row[0] for row in rows] == ["etcd-locks", "paxos", "kafka-controller"]
     assert all("0" not in row for row in rows)
+
+
+def test_a_parallel_phase_saves_all_but_its_longest_part(monkeypatch):
+    monkeypatch.setattr(critical_path, "WAKE_SECONDS", 0)
+    assert critical_path.saving([6, 2], is_balanced=False) == 2
+    assert critical_path.saving([6, 2], is_balanced=True) == 4
+    assert critical_path.saving([6, 2], is_balanced=True, serial_seconds=5) == 3

@@ -1,16 +1,19 @@
 """Decides when a plain search is large enough to begin again with reductions.
 
-The decision uses only the number of states after each level. That is the same for both engines and any
-number of workers, whereas the number of calls to the model also depends on the table cache.
+The decision counts the states after each level, and the distinct local states and histories in them,
+each of which needs table entries. Both counts are the same for both engines and any number of workers,
+whereas the number of calls to the model also depends on the table cache.
 """
 
 from collections.abc import Mapping, Sequence
+from functools import cache
 from math import factorial, inf, prod
 
 import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, plan_searches
+from splitbrain.checks.tally import Tally
 from splitbrain.search.portfolio import projected
 from splitbrain.search.request import SYMMETRY
 
@@ -25,6 +28,10 @@ STATES_BEFORE_PASSES = 1 << 18
 STATES_BEFORE_WEAK_SYMMETRY = 1 << 20
 #: The states after which reductions are used if symmetry is not among them.
 STATES_WITHOUT_SYMMETRY = 1 << 21
+#: Filling the entries of a local state or history takes at least as long as visiting this many states.
+PART_COST = 64
+#: Those parts are counted in the first states only: in the largest of these numbers that is reached.
+COUNTED_STATES = (1 << 14, 1 << 15)
 #: A search continues plainly while it is projected to grow by less than this factor.
 MIN_GROWTH = 4
 #: A search is in its tail while a level is smaller than this share of the mean level.
@@ -39,8 +46,12 @@ def with_reductions(plan: Plan) -> Plan:
 class SizeTest:
     """Tests the size of one plain search."""
 
-    def __init__(self, plan: Plan, search: PlannedSearch, unusable: Mapping[str, str]) -> None:
+    def __init__(
+        self, plan: Plan, search: PlannedSearch, unusable: Mapping[str, str], tally: Tally
+    ) -> None:
         """unusable: the reductions that the check has given up."""
+        self._tally = tally
+        self._parts = cache(self._count_parts)
         reduced = attrs.evolve(with_reductions(plan), properties=search.properties)
         try:
             searches = plan_searches(reduced, unusable=unusable).searches
@@ -58,9 +69,18 @@ class SizeTest:
     def is_large(self, totals: Sequence[int]) -> bool:
         """Whether to end the search. totals: its number of states after each level."""
         states = totals[-1]
-        if states < self._min_states or _is_in_tail(totals):
+        if (
+            self._min_states == inf
+            or _is_in_tail(totals)
+            or projected(totals) < MIN_GROWTH * states
+        ):
             return False
-        return projected(totals) >= MIN_GROWTH * states
+        counted = max((count for count in COUNTED_STATES if count <= states), default=0)
+        return states >= self._min_states or PART_COST * self._parts(counted) >= self._min_states
+
+    def _count_parts(self, states: int) -> int:
+        count_parts = self._tally.counts.count_parts
+        return count_parts(states) if count_parts else 0
 
 
 def _is_in_tail(totals: Sequence[int]) -> bool:

@@ -127,7 +127,7 @@ class _Searches:
         task = _task(plan, self._system_for(plan, search), search, self._tally, self._begun)
         task = task._replace(scout=self._scout, progress=self._progress and self._report_progress)
         if plan.request.reduce_when_large and plan.properties:
-            size_test = SizeTest(self._plan, search, self._dropped)
+            size_test = SizeTest(self._plan, search, self._dropped, self._tally)
             task.system.model_cache.keeps_calls = size_test.expects_reuse
             task = task._replace(is_large=size_test.is_large)
         merged_views = task.system.merged_views

@@ -40,6 +40,11 @@ def bounding_knobs(plan: Plan) -> list[Knob]:
     return [knob for knob in plan.model.knobs() if knob.bounds and knob.name != "nodes"]
 
 
+def is_maximum(knob: Knob) -> bool:
+    """Whether a parameter bounds the runs of the whole cluster, and is no exact number."""
+    return bool(re.match(_MAXIMUM, knob.doc))
+
+
 def scope_line(plan: Plan, keeps_spread: bool = True) -> str:
     """The nodes, the bounds of the model and the fault model. Every command describes a scope so."""
     if text := plan.subject.scope_text():
@@ -58,7 +63,7 @@ def _bound(plan: Plan, knob: Knob, keeps_spread: bool) -> str:
         return f"terms or ballots {distance} apart"
     # Zero often means "no bound".
     is_count = type(value) is int and value > 0 and re.fullmatch(r"(?!max_)\w+[^su]s", knob.name)
-    if is_count and re.match(_MAXIMUM, knob.doc):
+    if is_count and is_maximum(knob):
         return f"up to {amount(value, knob.name.replace('_', ' '))}"
     return f"{knob.name}={short(stored_value(value))}"
 

@@ -11,7 +11,7 @@ import click
 from splitbrain.checks.diagnosis.growth import Growth
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.report import Report
-from splitbrain.checks.summary import bounding_knobs
+from splitbrain.checks.summary import bounding_knobs, is_maximum
 from splitbrain.cli.checkpoint import LIMIT_OPTIONS, without_options
 from splitbrain.cli.commands import WORDS
 from splitbrain.cli.options import choose
@@ -55,7 +55,7 @@ def _smaller_scopes(
     budgets.sort(key=lambda name: name != "partitions")
     for name in (*costly, *budgets):
         yield _with_smaller_budget(plan, name)
-    for knob in bounding_knobs(plan):
+    for knob in sorted(bounding_knobs(plan), key=is_maximum, reverse=True):
         value = getattr(plan.protocol, knob.name)
         # Zero often means "no bound".
         if type(value) is int and value > 1:

@@ -101,6 +101,13 @@ class Counts:
     earlier: int = attrs.field(default=0, eq=False)
     #: While an exhaustive search runs: returns the state at a fraction of those that it has stored.
     state_at: Callable[[float], Any] | None = attrs.field(default=None, eq=False, repr=False)
+    #: While a plain search runs: counts the distinct local states and histories in its first states.
+    count_parts: Callable[[int], int] | None = attrs.field(default=None, eq=False, repr=False)
+
+    def release_states(self) -> None:
+        """Let the stored states be freed, at the end of a search."""
+        self.state_at = None
+        self.count_parts = None
 
 
 @attrs.frozen

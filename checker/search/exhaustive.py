@@ -19,6 +19,7 @@ from splitbrain.search.reference import ReferenceSearch
 from splitbrain.search.runs import trace_back
 from splitbrain.search.sleep_sets import SleepSets, may_sleep
 from splitbrain.semantics.partitions import MOST_LISTED
+from splitbrain.semantics.state import count_parts
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
@@ -76,6 +77,7 @@ class Explorer(ReferenceSearch):
         run_to = partial(trace_back, self.system.successors, self.key, states.__getitem__, parents)
         self._trail = lambda: run_to(at) if at >= 0 else ()
         counts.state_at = lambda fraction: states[int(fraction * len(states))]
+        counts.count_parts = lambda count: count_parts(states[:count])
         if breadth_first:
             self._explored = lambda: Explored(states, fully_expanded, numbers, self.key, run_to)
 

@@ -75,7 +75,7 @@ class ReferenceSearch(ABC):
                 raise
             stopped = StopReason("failed")
         finally:
-            self.counts.state_at = None
+            self.counts.release_states()
         seconds = monotonic() - self._begun
         return Exploration(
             self.counts, stopped, seconds, self.runs, failure=failure, livelock=self._livelock

@@ -8,7 +8,6 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import CallError, ModelError
-from splitbrain.semantics.activity import Activity
 from splitbrain.semantics.beginnings import Beginnings, process_ids
 from splitbrain.semantics.environment import Storage
 from splitbrain.semantics.invoke import (
@@ -77,7 +76,8 @@ class ModelCache:
             self.value(Id(each.name, 0)): each for each in components(type(protocol))
         }
         self.calls: list[MemoisedCall] = []
-        self.activity = Activity()
+        #: By the name of each handler that was called, except for polls and joint steps.
+        self.has_acted: dict[str, bool] = {}
         #: Whether to memoise even the calls that a search tabulates, for a later search.
         self.keeps_calls = False
         self.table = subject_of(protocol).handlers()
@@ -239,13 +239,13 @@ class ModelCache:
         """The views that were computed so far."""
         return [call[-1] for views in self._views for call in views.results.values()]
 
-    def note_views(self, fields: Collection[str] | None = None) -> None:
-        """Record in `activity` which fields, or which of these, differ among the views so far."""
-        # With cached tables, the views of the initial states may not have been computed.
-        for local in chain(self.beginnings.locals(), *self.beginnings.shared()):
-            self.view(local)
-        calls = chain.from_iterable(views.results.values() for views in self._views)
-        self.activity.note_views(((local.id, view) for local, view in calls), fields)
+    def views_by_process(self) -> dict[Id, list[Any]]:
+        """`views_seen` for each process."""
+        found: dict[Id, list[Any]] = {}
+        for views in self._views:
+            for local, view in views.results.values():
+                found.setdefault(local.id, []).append(view)
+        return found
 
     def report(self, kind: str, local: Any, *event: Any) -> tuple[Effect, ...]:
         """The effects of a failure detector's report, a session expiry or a clock drift. event: the
@@ -428,8 +428,15 @@ class ModelCache:
         if run.takes_sender:
             shared = envelope.src, *shared
         effects = run.__call__(local, message, *shared)
-        self.activity.note_call(self._names[run], local, () if is_trial else effects)
+        self._note_call(self._names[run], local, () if is_trial else effects)
         return effects
+
+    def _note_call(self, handler: str, local: Any, effects: tuple[Effect, ...]) -> None:
+        if not self.has_acted.get(handler):
+            # A repeated call receives a copy of the local state.
+            self.has_acted[handler] = any(
+                effect.sends or effect.others or not same(effect.local, local) for effect in effects
+            )
 
     def _ignores(self, local: Any, envelope: Envelope) -> bool:
         if self.shares(type(envelope.message), local):
@@ -461,7 +468,7 @@ class ModelCache:
         run = self._taker(kind, local)
         if run is not None:
             effects = run(local, *event)
-            self.activity.note_call(self._names[run], local, effects)
+            self._note_call(self._names[run], local, effects)
             return effects
         return (Effect(local, ()),) if kind in ("restart", "ready") else ()
 
@@ -471,7 +478,7 @@ class ModelCache:
         if not self.guard(handler, local):
             return ()
         effects = run(local, *shared)
-        self.activity.note_call(handler.name, local, effects)
+        self._note_call(handler.name, local, effects)
         return effects
 
     def _exits_on_failed_disk(self, id: Id) -> bool:

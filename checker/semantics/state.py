@@ -1,5 +1,6 @@
 """The states of a cluster, and the actions that lead from one to the next."""
 
+from collections.abc import Sequence
 from typing import Any
 
 import attrs
@@ -8,7 +9,7 @@ from splitbrain.semantics.network import Flight
 from splitbrain.semantics.world import World
 from splitbrain.spec.properties import Event
 from splitbrain.spec.protocol import Envelope
-from splitbrain.spec.values import Id, same_items
+from splitbrain.spec.values import Exact, Id, same_items
 
 
 @attrs.frozen(cache_hash=True, unsafe_hash=True)
@@ -31,6 +32,12 @@ class ClusterState:
             and same_items(self.locals, other.locals)
             and same_items(self.history, other.history)
         )
+
+
+def count_parts(states: Sequence[ClusterState]) -> int:
+    """The distinct local states and histories in some states of one system."""
+    locals_ = {id(local) for state in states for local in state.locals}
+    return len(locals_) + len({Exact(state.history) for state in states})
 
 
 @attrs.frozen

@@ -13,6 +13,7 @@ from splitbrain.checks import auto_reduction
 from splitbrain.checks.check import check as check_plan
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
+from splitbrain.checks.tally import Tally
 from splitbrain.errors import SplitbrainError
 from splitbrain.loading.registry import installed
 from splitbrain.models.paxos.model import Paxos
@@ -123,7 +124,7 @@ def test_a_nearly_complete_search_continues(monkeypatch, growth, states):
 @pytest.mark.parametrize(("small_levels", "is_large"), [(4, False), (2_000, True)])
 def test_a_flat_tail_is_large_only_once_it_has_most_states(small_levels, is_large):
     plan = check(Dials(nodes=4), reduce="auto").report.plan
-    size_test = auto_reduction.SizeTest(plan, plan_searches(plan).searches[0], {})
+    size_test = auto_reduction.SizeTest(plan, plan_searches(plan).searches[0], {}, Tally())
     sizes = [1, 1_000, 100_000, 1_000, *[100] * small_levels]
     assert size_test.is_large(list(accumulate(sizes))) is is_large
 
@@ -258,3 +259,18 @@ def test_the_catalogue_keeps_its_verdicts(monkeypatch, model):
         if not row.slow:
             plan = plan.searched(symmetry=False, reduce=frozenset(), reduce_when_large=ALL)
             assert check_plan(plan).verdict == expected, row.name
+
+
+def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(monkeypatch):
+    def reduced_after(engine):
+        return check(Dials(nodes=4), reduce="auto", engine=engine).report.reduced_after
+
+    monkeypatch.setattr(auto_reduction, "COUNTED_STATES", (15,))
+    monkeypatch.setattr(portfolio, "MAX_LAST_STEPS", 0)
+    monkeypatch.setattr(auto_reduction, "MIN_GROWTH", 1)
+    # The first 15 states have three values of each dial, and the empty history.
+    for parts, expected in ((13, 15), (14, None)):
+        monkeypatch.setattr(
+            auto_reduction, "STATES_BEFORE_SYMMETRY", parts * auto_reduction.PART_COST
+        )
+        assert reduced_after("reference") == reduced_after("table") == expected

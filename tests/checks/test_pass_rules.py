@@ -18,8 +18,10 @@ from splitbrain.checks.report import Result, merged
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
+from splitbrain.cli.options import choose
 from splitbrain.properties.election import terms_never_fall
 from splitbrain.runs.continuation import _judged
+from splitbrain.search.deferred.explorer import DeferringExplorer
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import Statistics
@@ -352,3 +354,13 @@ def test_the_walks_of_a_silent_worker_are_taken_where_a_hang_is_noticed(coordina
     for _ in range(2):
         coordinator._receive(worker, 0)
     assert taken == [5, 7]
+
+
+def test_a_pass_that_has_skipped_states_is_repeated():
+    plan = choose("paxos", (), None, (), ["agreement"], all_properties=False).plan
+    system = plan.system()
+    monitor = Monitor(system, plan.properties, system.folds)
+    explorer = DeferringExplorer(system, monitor, plan.request, None, set())
+    assert not explorer.refine()
+    explorer._is_refuted = True
+    assert explorer.refine()

@@ -106,7 +106,8 @@ def test_a_limit_leaves_a_reduced_search_undetermined():
     assert check(Paxos(), reduce=True, max_states=20).verdicts["agreement"] == "undetermined"
 
 
-def test_a_long_search_gets_the_hint_once(capsys):
+def test_a_long_search_gets_the_hint_once(capsys, monkeypatch):
+    monkeypatch.setattr(progress, "HINT", 5)
     ticker = progress.Ticker(clock=count(step=2).__next__, hint=lambda: "add --reduce")
     for _ in range(6):
         ticker.tick(Counts())

@@ -353,7 +353,7 @@ def test_an_unbounded_field_is_named(command: Command, tmp_path: Path) -> None:
     limit = ", limit=lambda self, s: s.passed < self.rounds"
     endless = write_model(tmp_path, (limit, ""), name="endless.py")
     assert command("check", endless, "--max-states", "50") == 20
-    assert "passed still grew after 200 steps of random walks: without" in command.out
+    assert "passed still grew after 300 steps of random walks: without" in command.out
     assert command("check", write_model(tmp_path), "--max-states", "3") == 20
     assert "still grew" not in command.out
 

@@ -92,6 +92,12 @@ def test_a_seeded_share():
     assert_agreement(0, 10)
 
 
+@pytest.mark.parametrize("models", [2, pytest.param(300, marks=pytest.mark.slow)])
+def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.SURVEY_AFTER", 0)
+    assert_agreement(12, models)
+
+
 @pytest.mark.extended
 def test_a_tabulated_step_that_no_state_has_decides_nothing():
     case, expected = next(small(80313))

@@ -1,17 +1,24 @@
 """The hunt beside a breadth-first search, and runs that are shortened before they are shown."""
 
+import sys
 from itertools import accumulate
 
 import attrs
 import pytest
 
+import splitbrain
 from benchmarks.recall.rows import plan_of
+from splitbrain.checks import hunt_workers, scout_workers
+from splitbrain.checks.auto_reduction import SizeTest
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
 from splitbrain.loading.registry import find
-from splitbrain.search import portfolio
+from splitbrain.loading.transfer import MARK
+from splitbrain.models.paxos.model import Paxos
+from splitbrain.search import portfolio, scout
 from splitbrain.search.api import Limits
+from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.request import SearchRequest
 from splitbrain.search.shortening import shorten
 from splitbrain.semantics.stop_reason import StopReason
@@ -61,12 +68,70 @@ def test_walks_find_a_violation_that_the_search_would_find_late(early):
     assert [found(report) for report in reports[1:]] == [found(reports[0])] * 3
 
 
+def late_finding() -> Plan:
+    """A check whose first walks find nothing."""
+    return plan_of("paxos/own-value-beats-accepted", 5)[0].searched(engine="table")
+
+
+@pytest.fixture
+def delegating(monkeypatch):
+    """Start other processes after the first walk."""
+    monkeypatch.delenv(MARK)
+    monkeypatch.setattr(scout, "OWN_WALKS", 1)
+    monkeypatch.setattr(scout, "ALONE_SECONDS", 0)
+
+
+@pytest.fixture
+def own_walks(monkeypatch):
+    """The numbers of the walks that this process takes."""
+    numbers = []
+    walk = Hunter.walk
+    monkeypatch.setattr(Hunter, "walk", lambda h, n, names: numbers.append(n) or walk(h, n, names))
+    return numbers
+
+
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("states", [None, 200])
-def test_walks_that_overlap_the_next_level_give_the_same_result(early, states):
-    plan = unsafe(engine="table", limits=Limits(states=states))
+def test_walks_that_overlap_the_next_level_give_the_same_result(
+    early, delegating, own_walks, states
+):
+    plan = late_finding().searched(limits=Limits(states=states))
     report = check(plan.searched(workers=2))
-    assert "no_lasting_split_brain" in report.exploration.walked
+    assert "agreement" in report.exploration.walked
+    assert len(own_walks) <= own_walks[-1], "some walks were taken only by other processes"
     assert found(report) == found(check(plan))
+
+
+@pytest.mark.parametrize(
+    "code",
+    [None, "pass", "import time; time.sleep(3600)"],
+    ids=["absent", "exits", "silent"],
+)
+def test_the_check_takes_the_walks_of_a_failed_process(early, delegating, monkeypatch, code):
+    command = [sys.executable, "-c", code] if code else ["/absent/python"]
+    monkeypatch.setattr(hunt_workers, "interpreter", lambda code: (command, None))
+    if "sleep" in command[-1]:
+        monkeypatch.setattr(scout_workers, "SILENT_SECONDS", 0)
+    plan = late_finding()
+    assert found(check(plan.searched(workers=2))) == found(check(plan))
+
+
+def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypatch):
+    monkeypatch.setattr(portfolio, "STATES_PER_STEP", 10)
+    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 100)
+    report = splitbrain.check(Paxos(ballots=1), reduce="auto").report
+    assert report.reduced_after
+    assert len(own_walks) > 1
+    assert own_walks == [*range(len(own_walks))]
+
+
+def test_a_finding_of_a_walk_serves_a_search_of_fewer_properties(early, command, tmp_path):
+    trace = tmp_path / "run.trace"
+    options = "--nodes=5", "--reduce", "--max-states=300", "--workers=1"
+    model = plan_of("paxos/own-value-beats-accepted", 5)[0].model.name
+    assert command("check", model, *options, "--out", trace) == 12
+    assert "found by a hunt" in command.out
+    assert command("replay", trace) == 0
 
 
 @invariant()

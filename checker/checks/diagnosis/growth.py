@@ -6,9 +6,8 @@ from enum import Enum
 from itertools import islice
 from typing import Any, NamedTuple
 
-from splitbrain.checks.diagnosis.parts import Part, parts_of
+from splitbrain.checks.diagnosis.parts import Part, fields_of, parts_of
 from splitbrain.checks.diagnosis.walks import STYLES, walk
-from splitbrain.semantics.activity import fields_of
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog

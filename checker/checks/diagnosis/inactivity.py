@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 import attrs
 
+from splitbrain.checks.diagnosis.parts import fields_of
 from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.sources import is_model_module, is_shipped
@@ -17,8 +18,8 @@ from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler
 
-#: These change only by a fault, if at all.
-_FIXED_FIELDS = ("id", "up")
+#: The fields of the standard views that change only by a fault or a reconfiguration, if at all.
+_FIXED_FIELDS = {"id", "up", "member"}
 #: The most names in a line.
 _MAX_NAMES = 6
 #: The search without faults ends after this many states if all the handlers that it called have acted.
@@ -48,6 +49,9 @@ def inactivity(report: Report) -> Inactivity:
     if system is None or not system.subject.is_pure:
         return Inactivity([], [], [])
     idle = _idle_handlers(system)
+    if is_shipped(type(system.protocol)):
+        # It keeps settings in fields, and has handlers for settings that may be off.
+        return Inactivity([_label(h) for h in idle if h.message], [], [])
     # A timer that changes nothing is no step, so the report already says that it never happened.
     names = system.event_names.of_handlers
     handlers = [_label(h) for h in idle if h.message or names[h] not in report.missing]
@@ -61,7 +65,7 @@ def _label(handler: Handler) -> str:
 
 def _idle_handlers(system: System) -> list[Handler]:
     model = system.model_cache
-    return [h for h in model.table if model.activity.has_acted.get(h.name) is False]
+    return [h for h in model.table if model.has_acted.get(h.name) is False]
 
 
 def _idle_without_faults(searched: System) -> list[Handler]:
@@ -69,11 +73,7 @@ def _idle_without_faults(searched: System) -> list[Handler]:
     budget = Budget(requests=searched.environment.budget.requests)
     # A search from the end of a run, or one that shifts epochs, has not visited these states.
     is_subset = type(searched) is System and not spread_of(searched.protocol)
-    if (
-        budget == searched.environment.budget
-        or is_shipped(type(searched.protocol))
-        or not is_subset
-    ):
+    if budget == searched.environment.budget or not is_subset:
         return []
     system = System(searched.protocol, attrs.evolve(searched.environment, budget=budget))
     known = _idle_handlers(searched)
@@ -96,11 +96,19 @@ def _constant_fields(report: Report) -> list[str]:
     system = _completely_searched(report, [r for r in report.results if not r.property.blind])
     if system is None:
         return []
-    first_views = system.views(next(system.initial_states()))
-    read = _names_read(report.plan.properties, {*map(type, first_views)}).difference(_FIXED_FIELDS)
-    system.model_cache.note_views(read)
-    has_changed = system.model_cache.activity.has_changed
-    return sorted(name for name in read if has_changed.get(name) is False)
+    classes = {*map(type, system.model_cache.views_seen())}
+    read = {name for prop in report.plan.properties for name in _names_read(prop, classes)}
+    fields = set[str]()
+    changed = set[str]()
+    for views in system.model_cache.views_by_process().values():
+        # A process may have views of several classes.
+        for sample in {type(view): view for view in views}.values():
+            for name in (fields_of(sample).keys() & read) - changed - _FIXED_FIELDS:
+                fields.add(name)
+                value = getattr(sample, name)
+                if any(getattr(view, name, attrs.NOTHING) != value for view in views):
+                    changed.add(name)
+    return sorted(fields - changed)
 
 
 def _completely_searched(report: Report, results: Iterable[Result]) -> System | None:
@@ -114,15 +122,13 @@ def _completely_searched(report: Report, results: Iterable[Result]) -> System | 
     return None
 
 
-def _names_read(properties: Iterable[Property], view_classes: set[type]) -> set[str]:
-    """The attributes in the code of properties, of their histories and of all that they call.
+def _names_read(prop: Property, view_classes: set[type]) -> set[str]:
+    """The attributes in the code of a property, of its histories and of all that they call.
 
     Running them instead would show only what they read in some states.
     """
     names = set[str]()
-    waiting: list[Any] = []
-    for prop in properties:
-        waiting += [prop.function, *(fold.update for fold in prop.folds)]
+    waiting: list[Any] = [prop.function, *(fold.update for fold in prop.folds)]
     seen = set[FunctionType]()
     for value in waiting:
         if isinstance(value, partial):

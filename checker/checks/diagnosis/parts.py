@@ -2,9 +2,11 @@
 
 from collections import defaultdict
 from collections.abc import Sequence
+from functools import cache
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.semantics.activity import fields_of
+import attrs
+
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.properties import Fold
@@ -43,3 +45,13 @@ def parts_of(state: ClusterState, folds: Sequence[Fold]) -> dict[Part, list[Any]
         for fold, value in zip(folds, state.history, strict=True):
             parts[Part("history", fold.name)] = [value]
     return parts
+
+
+def fields_of(value: Any) -> dict[str, Any]:
+    """The fields of a record by name. Other values have none."""
+    return {name: getattr(value, name) for name in _field_names(value.__class__)}
+
+
+@cache
+def _field_names(cls: Any) -> tuple[str, ...]:
+    return tuple(attrs.fields_dict(cls) if attrs.has(cls) else getattr(cls, "_fields", ()))

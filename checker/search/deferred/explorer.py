@@ -29,6 +29,8 @@ from splitbrain.spec.values import same_items
 COST = 100
 #: Beyond this many states, a pass continues only if the reduction can make up for that.
 TRIAL = 1_000
+#: Beyond this many states, a pass tests its dead messages after each level.
+SURVEY_AFTER = 1_000
 #: The gain grows exponentially with the number of peers that reply.
 LEAST_PROCESSES = 4
 #: The states for which a stored state must stand, on average.
@@ -75,7 +77,7 @@ class DeferringExplorer:
         except CallError as error:
             raise NotApplicableError(DEFERRED_REPLIES, "the model fails") from error
         finally:
-            self.counts.state_at = None
+            self.counts.release_states()
         self.counts.distinct = len(self._parents)
         self.counts.coverage |= self._expansion.steps.coverage
         return Exploration(self.counts, stopped, monotonic() - begun, {})
@@ -123,7 +125,7 @@ class DeferringExplorer:
             if enough and (stopped := enough(len(parents))):
                 return stopped
             dead = self._system.dead_messages
-            if dead and len(parents) > TRIAL and not self._is_refuted:
+            if dead and len(parents) > SURVEY_AFTER and not self._is_refuted:
                 self._is_refuted = dead.is_refuted()
 
     def _is_novel(self, state: State) -> bool:

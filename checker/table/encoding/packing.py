@@ -67,6 +67,12 @@ class RowLayout:
         """Whether each field can hold its count of distinct values."""
         return all(map(le, counts, self._most))
 
+    def count_values(self, field: int, rows: Block, count: int) -> int:
+        """The distinct values of a field in the first rows."""
+        word, shift, mask = self._fields[field]
+        words = rows.flat[word : count * self.words : self.words]
+        return len({*map((mask << shift).__and__, words)})
+
     def pack(self, values: Sequence[int]) -> list[int]:
         row = [0] * self.words
         for (word, shift, _), value in zip(self._fields, values, strict=True):

@@ -196,6 +196,13 @@ class Workspace:
         """See `Counts.state_at`."""
         return self.tables.decode(self.store.rows.row(int(fraction * self.store.size)))
 
+    def count_parts(self, states: int) -> int:
+        """See `Counts.count_parts`. The interners will not do, because the table cache fills them."""
+        processes = len(self.system.ids)
+        # The fault state lies between the local states and the history.
+        fields = (*range(processes), processes + 1)
+        return sum(self.tables.layout.count_values(f, self.store.rows, states) for f in fields)
+
     def find_end(self, *, level_done: bool = False) -> StopReason | None:
         """Why the search ends before the next state is expanded: see `SearchRequest.find_end`."""
         return self.request.find_end(self.monitor, self.store.size, level_done=level_done)
@@ -260,6 +267,7 @@ def run_search(
         prepare(workspace)
         if not (workspace.request.takes_walks or workspace.request.sharding):
             workspace.counts.state_at = workspace.state_at
+            workspace.counts.count_parts = workspace.count_parts
         stopped = finish(search.exhaust())
     except KeyboardInterrupt:
         stopped = StopReason("interrupted")
@@ -282,7 +290,7 @@ def run_search(
             raise
         stopped = StopReason("failed")
     finally:
-        workspace.counts.state_at = None
+        workspace.counts.release_states()
         workspace.update_counts()
         workspace.pool.close()
     return Exploration(

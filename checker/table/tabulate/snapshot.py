@@ -12,10 +12,7 @@ from itertools import chain
 from operator import le
 from typing import Any
 
-import attrs
-
 from splitbrain.errors import ModelError
-from splitbrain.semantics.activity import Activity
 from splitbrain.semantics.state import ClusterState
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.encoding.schema import VIEW
@@ -61,9 +58,8 @@ def take(properties: PropertyTables) -> bytes:
         "numbering": tables.numbering,
     }
     pieces = {name: bytes(numbers) for name, numbers in parts.items()}
-    tables.system.model_cache.note_views()
     facts = {
-        "activity": attrs.asdict(tables.system.model_cache.activity),
+        "has_acted": tables.system.model_cache.has_acted,
         "counts": interners.counts(),
         "views": len(interners.views.items),
         "channels": storage.arena.tables.channels,
@@ -109,7 +105,9 @@ def restore(
         for name in facts["names"]:
             tables.interners.names(name)
     tables.system.model_cache.cached_limits = facts["limits"]
-    tables.system.model_cache.activity.add(Activity(**facts["activity"]))
+    has_acted = tables.system.model_cache.has_acted
+    for name, had_acted in facts["has_acted"].items():
+        has_acted[name] = had_acted or has_acted.get(name, False)
     initial = list(tables.system.initial_states())
     tables.unnumbered = Unnumbered(tables, facts, initial)
     if len(initial) > 1 or tables.interners.tells_events:

@@ -1,0 +1,225 @@
+"""Why a search does not end, what it has covered, and why it passed."""
+
+import json
+import shlex
+from itertools import count
+
+import pytest
+from attrs import evolve
+
+import splitbrain
+from splitbrain.checks.auto_reduction import SizeTest
+from splitbrain.checks.check import check
+from splitbrain.checks.diagnosis import advisor
+from splitbrain.checks.diagnosis.growth import growing
+from splitbrain.checks.diagnosis.inactivity import inactivity
+from splitbrain.checks.diagnosis.likeness import find_likeness
+from splitbrain.checks.diagnosis.variety import Variety
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.cli import progress
+from splitbrain.cli.options import choose
+from splitbrain.loading.registry import Model, installed
+from splitbrain.search.api import Counts, Limits
+from splitbrain.search.request import REDUCTIONS
+from tests.checks import voting
+from tests.checks.voting import Beating, Deaf, Echoing, Election, Favourite, Ordered, ticking
+
+
+def plan_of(model, **scope):
+    return Plan(Model("test", model), model(), change_environment(None, scope), model.properties)
+
+
+def path_of(model):
+    return f"{voting.__file__}:{model.__name__}"
+
+
+def offered(command):
+    (line,) = (line for line in command.out.splitlines() if ": splitbrain check" in line)
+    return shlex.split(line.partition(": splitbrain ")[2])
+
+
+# -- progress --------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(("reduce", "is_announced"), [((), True), (("dead-messages",), False)])
+def test_a_violation_is_announced_only_if_no_pass_can_withdraw_it(reduce, is_announced):
+    @splitbrain.invariant()
+    def nobody_stands(nodes):
+        """The first step violates this."""
+        return not any(node.stands for node in nodes)
+
+    plan = plan_of(ticking(0, lambda x: 1 - x, nobody_stands), crashes=1)
+    announced = set()
+    plan = plan.searched(until="decided", engine="reference", reduce=frozenset(reduce))
+    check(plan, lambda counts: announced.add(counts.violated))
+    assert announced == {is_announced}
+
+
+def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
+    monkeypatch.setattr(SizeTest, "is_large", lambda self, totals: totals[-1] > 50)
+    earlier = []
+    plan = plan_of(Election).searched(reduce_when_large=frozenset(REDUCTIONS))
+    report = check(plan, lambda counts: earlier.append(counts.earlier))
+    assert earlier[-1] >= report.reduced_after
+    assert report.tally.states == earlier[-1] + report.exploration.counts.distinct
+    command("check", path_of(Election))
+    assert f"({report.tally.states} in all passes)" in command.out
+
+
+# -- a large search --------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("model", "part", "remedy"),
+    [
+        (Beating, "Ping messages in flight", "timer beat, or use --network set"),
+        (Echoing, "the content of Ping messages", "the handler of Ping."),
+        (ticking(0, lambda x: x - 1), "extra", "limit= to the timer tick."),
+        (ticking((0, 0), lambda x: (0, x[1] + 1)), "extra", "timer tick."),
+        (ticking("a", lambda x: x + x), "extra", "timer tick."),
+        (ticking(0, lambda x: 1 - x, voting.counts_changes), "the history changes", "timer tick."),
+    ],
+)
+def test_what_grows_is_named_with_its_remedy(model, part, remedy):
+    (growth,) = growing(plan_of(model).system())
+    assert growth.text.startswith(f"{part} still grew")
+    assert remedy in growth.text
+
+
+@pytest.mark.parametrize("following", [lambda x: (x + 1) % 50, lambda x: min(x + 1, 100)])
+def test_a_bounded_counter_is_not_named(following):
+    assert growing(plan_of(ticking(0, following)).system()) == ()
+
+
+@pytest.mark.parametrize(
+    ("model", "groups"),
+    [(Election, "(self.processes(),)"), (Favourite, "(self.processes()[1:],)"), (Ordered, "")],
+)
+def test_symmetry_is_suggested_for_the_nodes_that_are_alike(model, groups):
+    def advice():
+        yield (yield from find_likeness(plan_of(model)))
+
+    *_, text = advice()
+    assert text.partition("def symmetric(self): return ")[2] == groups
+
+
+@pytest.mark.parametrize(
+    "options",
+    [["--engine=reference"], ["--engine=table"], ["--engine=table", "--search=dfs"]],
+    ids=" ".join,
+)
+def test_a_long_search_is_diagnosed_while_it_runs(command, monkeypatch, options):
+    arguments = "check", path_of(Beating), "--max-states=500", "--json", *options
+    command(*arguments)
+    undisturbed = json.loads(command.out)["transitions"]
+    monkeypatch.setattr(progress, "HINT", 0)
+    monkeypatch.setattr(advisor, "TIME_SHARE", 1e9)
+    monkeypatch.setattr(advisor, "MIN_STATES", 20)
+    monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", 0)
+    command(*arguments)
+    for text in ("sampled states differ most in", "still grew", "def symmetric"):
+        assert command.err.count(text) == 1
+    assert json.loads(command.out)["transitions"] == undisturbed
+
+
+def test_the_sample_names_the_varied_field_and_the_spent_budget():
+    plan = plan_of(Election, crashes=1, drops=1)
+    start = next(plan.system().initial_states())
+    variety = Variety(plan)
+    for value in range(20):
+        locals_ = (evolve(start.locals[0], extra=value), *start.locals[1:])
+        world = start.world.spending("crashes" if value < 15 else "drops")
+        variety.add(evolve(start, locals=locals_, world=world))
+    assert "most in extra (20 values). 75% have spent all of --crashes 1," in variety.describe()
+    assert variety.costly_budgets() == ["crashes"]
+
+
+def test_the_diagnosis_takes_only_its_share_of_the_time():
+    clock = count(4_000)
+    found = advisor.Advisor(plan_of(Beating), 0, print, clock.__next__)
+    for _ in range(3):
+        found.tick(Counts())
+    assert 50 < next(clock) - 4_000 <= 0.03 * 4_000
+
+
+# -- a stopped check -------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("engine", ["reference", "table"])
+def test_no_covered_run_is_a_counterexample(engine):
+    @splitbrain.invariant()
+    def is_low(nodes):
+        """The last node never ticks twice."""
+        return nodes[-1].extra < 2
+
+    plan = plan_of(ticking(0, lambda x: x + 1, is_low)).searched(engine=engine)
+    whole = check(plan)
+    covered = set()
+    for states in range(10, whole.exploration.counts.distinct, 20):
+        report = check(plan.searched(limits=Limits(states=states)))
+        covered.add(report.tally.covered_steps.get("is_low", 0))
+    assert len(whole.decisive[0].run) - 1 == 5
+    assert max(covered) == 4
+
+
+@pytest.mark.parametrize(
+    ("options", "text"),
+    [
+        (["--depth=3"], "covered: all runs of up to 3 steps; none violates a property"),
+        (["--search=dfs", "--max-states=30"], "covered: no length of runs, because only --search"),
+        (["--reduce", "--max-states=20"], "covered: no length of runs, because only a complete"),
+    ],
+)
+def test_a_stopped_check_says_what_it_covered(command, options, text):
+    assert command("check", path_of(Election), *options) == 20
+    assert text in command.out
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        ([path_of(Beating), "--network=bag"], "--network set"),
+        ([path_of(Election), "--crashes", "1", "--restarts=1"], "--crashes 0 --restarts 0"),
+        ([path_of(Election), "--heal", "never"], "--partitions 0"),
+        ([path_of(Election), "--set", "nodes=5"], "--nodes 4"),
+        (["paxos", "--set=ballots=2"], "--set ballots=1"),
+    ],
+)
+def test_a_stopped_check_offers_a_command_that_runs(command, arguments, expected):
+    assert command("check", *arguments, "--depth=1") == 20
+    words = offered(command)
+    assert words == ["check", arguments[0], "--depth=1", *expected.split()]
+    assert command(*words) == 20
+
+
+# -- a pass ----------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "options",
+    [[], ["--engine=table"], ["--reduce"], ["--network=set"], ["--network=set", "--reduce"]],
+    ids=" ".join,
+)
+def test_holds_names_what_never_acted(command, options):
+    assert command("check", path_of(Deaf), *options) == 0
+    assert "never changed a state or sent a message: tally (Vote)\n" in command.out
+    assert "read by a property, but never changed: leads\n" in command.out
+    assert command("check", path_of(Election), *options) == 0
+    assert "never changed" not in command.out
+
+
+def test_a_handler_that_acts_only_after_a_fault_is_named():
+    assert inactivity(check(plan_of(Deaf, crashes=1, restarts=1))) == ([], ["tally (Vote)"], [])
+
+
+def test_an_incomplete_search_names_nothing():
+    report = check(plan_of(Election).searched(limits=Limits(depth=2)))
+    assert inactivity(report) == ([], [], [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [model.name for model in installed()])
+def test_shipped_models_get_no_remark(name):
+    plan = choose(name, (), None, (), (), all_properties=False).plan
+    assert growing(plan.system()) == ()
+    assert inactivity(check(plan)) == ([], [], [])
