@@ -53,7 +53,8 @@ class Expansion:
         for sender, cell in compress(enumerate(numbers), ups):
             replies.append((sender, self.steps.replies[cells.cells[cell][0]]))
             for receiver, outbox in closures.outputs(cell, history):
-                if ups[receiver] and (sets := closures.offers(sender, outbox, numbers[receiver])):
+                is_peer = receiver != sender and ups[receiver]
+                if is_peer and (sets := closures.offers(sender, outbox, numbers[receiver])):
                     offers[receiver].append(sets)
         represented = 1
         for actor, cell in enumerate(numbers):
