@@ -20,6 +20,7 @@ from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
 import attrs
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.derived import DerivedFromIds, is_plain_form
 
 _DURABLE = "splitbrain_durable"
 
@@ -126,9 +127,9 @@ def value_type(cls: Any) -> ValueType:
     if cls is type(None):
         return ValueType(lambda value: (0,))
     if issubclass(cls, int):
-        return ValueType(lambda value: (2, int(value), *tag))
+        return _scalar_type(cls, lambda value: (2, int(value), *tag))
     if issubclass(cls, str):
-        return ValueType(lambda value: (3, str(value), *tag))
+        return _scalar_type(cls, lambda value: (3, str(value), *tag))
     if issubclass(cls, Enum):
         ranks = {member.name: (5, *names, at) for at, member in enumerate(cls)}
         # Combinations of flags follow the members.
@@ -144,6 +145,14 @@ def value_type(cls: Any) -> ValueType:
         build_set = partial(frozenset.__new__, cls)
         return ValueType(lambda v: (7, len(v), tuple(sorted(_keys(v))), *tag), iter, build_set)
     return ValueType(_no_value) if _fields(cls) is None else _record_type(cls)
+
+
+def _scalar_type(cls: Any, key: Callable[[Any], tuple[Any, ...]]) -> ValueType:
+    if not issubclass(cls, DerivedFromIds):
+        return ValueType(key)
+    # A model has few such values, but they recur in most of its states.
+    from_parts = cache(cls.from_parts)
+    return ValueType(key, cache(cls.parts), lambda parts: from_parts(tuple(parts)))
 
 
 def _record_type(cls: Any) -> ValueType:
@@ -173,7 +182,7 @@ def same(first: Any, second: Any) -> bool:
         return True
     cls = first.__class__
     if cls is not second.__class__ and {cls, second.__class__} != {frozenset, Reordered}:
-        return False
+        return is_plain_form(first, second) or is_plain_form(second, first)
     return first == second if cls in _LEAVES else _comparison(cls)(first, second)
 
 
@@ -389,7 +398,7 @@ def _coder(cls: Any) -> Callable[..., Callable[[Any], int]]:
         parts = "v._name_, v._value_" if issubclass(cls, Flag) else "v._name_ or v._value_"
     elif value_type(cls).key is _no_value:
         parts = "reject(v)"
-    elif value_type(cls).parts is None:
+    elif value_type(cls).parts is None or issubclass(cls, DerivedFromIds):
         parts = "v"
     elif issubclass(cls, tuple):
         parts = f"*[{coded('x')} for x in {'v' if cls is tuple else 'tuple.__iter__(v)'}]"
