@@ -64,10 +64,12 @@ from splitbrain.models.elasticsearch_zen2.state import (
     NOBODY,
     ClusterState,
     Join,
+    Name,
     Node,
     Peer,
     StartJoin,
     Voters,
+    with_suffix,
 )
 from splitbrain.models.elasticsearch_zen2.topology import bootstrap_lists, numbers
 from splitbrain.properties.commit import committed_states_agree
@@ -138,8 +140,26 @@ class ElasticsearchZen2(Publication):
             a_leader_is_elected,
         )
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        """Nodes with one role and bootstrap list, of which each list names all or none."""
+        # A subclass may single out a node or make plain names, so it declares its own groups.
+        if type(self) is not ElasticsearchZen2:
+            return ()
+        lists = bootstrap_lists(self.initial_master_nodes, self.nodes)
+        groups: dict[tuple[object, ...], list[Id]] = {}
+        for id, own_list in zip(self.processes(), lists, strict=True):
+            is_master = id.number == self.established
+            role = is_master, self.among(id, self.voting_only), self.among(id, self.retired)
+            is_listed = tuple(id.number in (listed or ()) for listed in lists)
+            groups.setdefault((role, own_list, is_listed), []).append(id)
+        return tuple(tuple(group) for group in groups.values() if len(group) > 1)
+
+    def _initial_name(self, id: Id) -> str:
+        """A process's first node id, which is renamed with it if nodes are interchangeable."""
+        return Name(id) if self.symmetric() else str(id)
+
     def boot(self, id: Id) -> Node:
-        return Node(id, str(id))
+        return Node(id, self._initial_name(id))
 
     def clusters(self) -> Iterator[Cluster]:
         """Of an even number of established nodes, any follower may be the one without a vote."""
@@ -149,21 +169,23 @@ class ElasticsearchZen2(Publication):
             return
         for voters in combinations(ids, self.nodes - 1 + self.nodes % 2):
             if ids[self.established - 1] in voters:
-                yield Cluster(self.member(id, frozenset(map(str, voters))) for id in ids)
+                config = frozenset(map(self._initial_name, voters))
+                yield Cluster(self.member(id, config) for id in ids)
 
     def member(self, id: Id, config: Voters) -> Node:
         """Return a node of the established cluster."""
         master = self.processes()[self.established - 1]
-        members = frozenset(map(str, self.processes()))
-        state = ClusterState(1, 1, config, config, members=members, uuid=str(master))
-        state = evolve(state, uuid_committed=True, updates=frozenset({f"{master}.1.1"}))
-        s = Node(id, str(id), 1, state, voted=master, master=master)
+        members = frozenset(map(self._initial_name, self.processes()))
+        uuid = self._initial_name(master)
+        state = ClusterState(1, 1, config, config, members=members, uuid=uuid)
+        state = evolve(state, uuid_committed=True, updates=frozenset({with_suffix(uuid, ".1.1")}))
+        s = Node(id, self._initial_name(id), 1, state, voted=master, master=master)
         return evolve(s, votes=members, won=True, members=members, applied=state) if s.leader else s
 
     @upon(DiskLost)
     def lose_data_path(self, s: Node) -> Outcomes:
         """The node id is stored in the data path, so the node returns as a new one."""
-        return Outcome(Node(s.id, f"{s.name}'", stopped=s.stopped))
+        return Outcome(Node(s.id, with_suffix(s.name, "'"), stopped=s.stopped))
 
     @upon(DiskFailed)
     def disk_fails(self, s: Node) -> Outcomes:

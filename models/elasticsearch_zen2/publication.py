@@ -15,6 +15,7 @@ from splitbrain.models.elasticsearch_zen2.state import (
     Node,
     Publish,
     Voters,
+    with_suffix,
 )
 from splitbrain.models.elasticsearch_zen2.topology import numbers
 
@@ -108,9 +109,8 @@ class Publication(Coordination):
     def client_update(self, s: Node) -> Outcomes:
         """A client changes the cluster state. It is acknowledged when it is committed."""
         updates = s.accepted.updates
-        return self.publish(
-            s, evolve(s.accepted, updates=updates | {f"{s.name}.{s.term}.{len(updates) + 1}"})
-        )
+        update = with_suffix(s.name, f".{s.term}.{len(updates) + 1}")
+        return self.publish(s, evolve(s.accepted, updates=updates | {update}))
 
     @timeout(when=lambda s: s.idle_leader)
     def reconfigure(self, s: Node) -> Outcomes:

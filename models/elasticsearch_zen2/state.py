@@ -1,8 +1,12 @@
 """The state of a Zen2 node, and its messages."""
 
+from string import digits
+from typing import Self
+
 from attrs import frozen
 
 from splitbrain import Id, durable
+from splitbrain.spec.derived import DerivedFromIds
 
 #: Node ids. A node that loses its data path gets a new one: n1, then n1'. A bootstrap placeholder,
 #: which never votes, starts with a question mark.
@@ -10,6 +14,28 @@ Voters = frozenset[str]
 #: The term and version of a cluster state.
 Age = tuple[int, int]
 NOBODY: Voters = frozenset()
+
+
+class Name(DerivedFromIds, str):
+    """A node id such as n1', or an update such as n1'.2.1: the id of a process, and a suffix."""
+
+    __slots__ = ()
+
+    def parts(self) -> tuple[Id, str]:
+        process = self.partition(".")[0].rstrip("'")
+        kind = process.rstrip(digits)
+        number = int(process.removeprefix(kind))
+        return Id(kind, number), self.removeprefix(process)
+
+    @classmethod
+    def from_parts(cls, parts: tuple[Id, str]) -> Self:
+        process, suffix = parts
+        return cls(f"{process}{suffix}")
+
+
+def with_suffix(name: str, suffix: str) -> str:
+    """Extend a name. Unlike `+`, this preserves the class `Name`."""
+    return type(name)(name + suffix)
 
 
 @frozen(cache_hash=True)

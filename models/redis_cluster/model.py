@@ -49,7 +49,7 @@ from splitbrain import (
     upon,
 )
 from splitbrain.models.redis_cluster.failover import Failover
-from splitbrain.models.redis_cluster.node import Node
+from splitbrain.models.redis_cluster.node import InitialEpoch, Node
 from splitbrain.models.redis_common import availability
 from splitbrain.properties.commit import (
     acknowledged_updates_survive,
@@ -170,6 +170,22 @@ class RedisCluster(Failover):
             a_leader_is_elected,
         )
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        """The masters of the other shards, whose configEpochs only BUMPEPOCH tells apart.
+
+        Replicas are not interchangeable: if their configEpochs collide, the smaller id wins.
+        """
+        # A subclass may single out a master or compute with its epoch, so it declares its own groups.
+        if type(self) is not RedisCluster or self.command == "bumpepoch" or self.nodes < 3:
+            return ()
+        return (self.masters()[1:],)
+
+    def _initial_epoch(self, master: Id) -> int:
+        """A master's first configEpoch, which is renamed with it if it is interchangeable."""
+        if any(master in group for group in self.symmetric()):
+            return InitialEpoch(master.number)
+        return master.number
+
     def boot(self, id: Id) -> Node:
         """A node that comes back, and has heard of nobody yet."""
         first = self.masters()[0]
@@ -179,7 +195,7 @@ class RedisCluster(Failover):
             owner=first,
             owner_epoch=1,
             epoch=self.nodes,
-            config_epoch=0 if replica else id.number,
+            config_epoch=0 if replica else self._initial_epoch(id),
             master=first if replica else None,
             updates=frozenset({DATA_SET}) if id in self.shard() else frozenset(),
             down=id == first,

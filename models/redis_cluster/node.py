@@ -1,13 +1,28 @@
 """The local state and the messages of a Redis Cluster node. `splitbrain.models.redis_cluster.model`
 describes the protocol."""
 
-from typing import Any
+from typing import Any, Self
 
 from attrs import frozen
 
 from splitbrain import Id, durable
+from splitbrain.spec.derived import DerivedFromIds
 
 NOBODY: frozenset[Id] = frozenset()
+
+
+class InitialEpoch(DerivedFromIds, int):
+    """The configEpoch that a master gets when the cluster is created: its own number."""
+
+    __slots__ = ()
+
+    def parts(self) -> tuple[Id]:
+        return (Id("m", int(self)),)
+
+    @classmethod
+    def from_parts(cls, parts: tuple[Id]) -> Self:
+        [master] = parts
+        return cls(master.number)
 
 
 @frozen
