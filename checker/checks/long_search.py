@@ -37,12 +37,25 @@ def with_storage(
         raise UsageError("--checkpoint-every needs a directory: add --checkpoint DIR")
     if not options:
         return plan
+    if resume and SYMMETRY in plan.request.reduce and _was_plain(resume):
+        # The model may have declared no symmetry when that search began.
+        plan = plan.searched(reduce=plan.request.reduce - {SYMMETRY})
     (search,) = plan_searches(plan, options).searches
     stored = plan.searched(symmetry=plan.request.symmetry or SYMMETRY in search.reductions)
     return plan.searched(
         sharding=_sharding(stored, spill, cluster),
         checkpoints=_checkpoints(stored, checkpoint, resume, every),
     )
+
+
+def _was_plain(directory: Path) -> bool:
+    """Whether a checkpoint is readable, and that of a search without symmetry reduction."""
+    from splitbrain.table.search.checkpoint_files import read_meta
+
+    try:
+        return read_meta(CheckpointPolicy.part(directory, 0))["identity"].get("symmetry") is False
+    except (AssumptionError, OSError):
+        return False
 
 
 def _sharding(plan: Plan, spill: Path | None, cluster: str | None) -> Sharding | None:

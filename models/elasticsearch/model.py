@@ -143,6 +143,13 @@ class Elasticsearch(Publisher[N]):
         """A node that knows of no cluster."""
         return cast("N", Node(id))
 
+    def search_advice(self) -> str:
+        if self.established:
+            return ""
+        return (
+            "to start from a formed cluster, which is a much smaller scope: add --set established=1"
+        )
+
     def initial(self, id: Id) -> N:
         s = self.boot(id)
         if not self.established:

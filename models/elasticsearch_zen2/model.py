@@ -154,6 +154,13 @@ class ElasticsearchZen2(Publication):
             groups.setdefault((role, own_list, is_listed), []).append(id)
         return tuple(tuple(group) for group in groups.values() if len(group) > 1)
 
+    def search_advice(self) -> str:
+        if self.established:
+            return ""
+        return (
+            "to start from a formed cluster, which is a much smaller scope: add --set established=1"
+        )
+
     def _initial_name(self, id: Id) -> str:
         """A process's first node id, which is renamed with it if nodes are interchangeable."""
         return Name(id) if self.symmetric() else str(id)

@@ -192,6 +192,12 @@ def test_a_stopped_check_offers_a_command_that_runs(command, arguments, expected
     assert command(*words) == 20
 
 
+@pytest.mark.parametrize("model", ["elasticsearch", "elasticsearch-zen2"])
+def test_a_cold_start_of_elasticsearch_offers_a_formed_cluster(command, model):
+    assert command("check", model, "--nodes=2", "--depth=1") == 20
+    assert "add --set established=1" in command.out
+
+
 # -- a pass ----------------------------------------------------------------------------------------
 
 
