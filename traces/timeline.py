@@ -23,6 +23,8 @@ class Entry:
     #: The number of equal calls that it stands for, and the time of the last.
     count: int = 1
     until: str = ""
+    #: The store that answers a call here; "" if none does.
+    store: str = ""
 
     @property
     def repetition(self) -> str:

@@ -21,12 +21,18 @@ class _Narrator(Listener):
         self.entries: list[Entry] = []
         #: The index of the entry for each kind of call since the last event.
         self._polls: dict[object, int] = {}
+        #: The store of each executed call that has no entry yet, by sender and number.
+        self._served: dict[tuple[int, int], str] = {}
+
+    def on_serve(self, flight: Flight) -> None:
+        self._served[flight.sender, flight.call.number] = flight.call.store
 
     def on_call(self, world: World, flight: Flight, remark: str = "", fault: str = "") -> None:
         call = flight.call
         lane = world.contenders[flight.sender].identity.name
         text = self._program.call_text(call, flight.reply)
         kind = (lane, self._program.call_kind(call), text.partition(" → ")[2])
+        store = self._served.pop((flight.sender, call.number), "")
         if fault:
             self._polls.clear()
         elif kind in self._polls:
@@ -37,7 +43,7 @@ class _Narrator(Listener):
             return
         else:
             self._polls[kind] = len(self.entries)
-        self._add(world, lane, f"{text} {remark}".strip(), fault, str(call.site))
+        self._add(world, lane, f"{text} {remark}".strip(), fault, str(call.site), store)
 
     def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
         self._polls.clear()
@@ -46,7 +52,9 @@ class _Narrator(Listener):
         else:
             self._add(world, lane, text, "")
 
-    def _add(self, world: World, lane: str, text: str, fault: str, source: str = "") -> None:
+    def _add(
+        self, world: World, lane: str, text: str, fault: str, source: str = "", store: str = ""
+    ) -> None:
         contenders = {each.identity.name: each for each in world.contenders}
         entry = Entry(
             step=self.step,
@@ -55,6 +63,7 @@ class _Narrator(Listener):
             text=text,
             fault=fault,
             source=source,
+            store=store,
             running=tuple(name for name, each in contenders.items() if each.status is RUNNING),
             paused=tuple(name for name, each in contenders.items() if each.status is PAUSED),
             holders=tuple(name for name, each in contenders.items() if each.holds),

@@ -63,6 +63,9 @@ class Listener:
     def on_call(self, world: World, flight: Flight, remark: str = "", fault: str = "") -> None:
         """A call has been answered or blocked, or a fault has struck it."""
 
+    def on_serve(self, flight: Flight) -> None:
+        """A store has executed a call."""
+
     def on_write(self, world: World, call: Call, before: Any) -> None:
         """A call has changed the data of its store."""
 
@@ -383,6 +386,7 @@ class Steps:
         data, reply, defect = self._program.serve(before, call, world.now_ms)
         if reply is None:
             return flight._replace(stage=BLOCKED, since_ms=world.now_ms)
+        self._listener.on_serve(flight)
         if defect and not world.error:
             world.error = f"{call.store} raises {defect} ({call.site})"
         if data != before:
