@@ -1,108 +1,64 @@
-"""A picture as Graphviz source with pinned positions.
+"""A run as a Graphviz graph: its nodes are the events, and its paths are the happens-before order.
 
-Every part is given its place, so Graphviz only draws: the text is the same on every machine and
-needs no Graphviz to be made. The file itself names the layout that leaves all where it is, so that
-plain `dot -Tsvg` draws it. Graphviz counts y upwards.
+No node or edge exists only for the layout, so other tools can read the graph as it is.
 """
 
-from itertools import pairwise
+from collections.abc import Iterable
 
 import graphviz
 
-from splitbrain.traces.picture import HEAD, Label, Line, Picture, Point, Shape, number
+from splitbrain.traces import summary
+from splitbrain.traces.characters import printable
+from splitbrain.traces.events import Edge, Event, event_graph
+from splitbrain.traces.lines import broken
+from splitbrain.traces.naming import with_roles
+from splitbrain.traces.picture import BLUE, GREEN, GREY, PALE, PALE_AMBER, PURPLE, SLATE, WHITE
+from splitbrain.traces.story import Story, story
+from splitbrain.traces.trace import Trace
 
-_POINTS_PER_INCH = 72.0
+_FONT = "Helvetica"
+#: Characters in a line.
+_EVENT_WIDTH = 40
+_CAPTION_WIDTH = 100
+_EDGE_STYLES = {
+    "process": {"color": GREY},
+    "message": {"color": BLUE},
+    "read": {"color": PURPLE, "style": "dashed"},
+}
+_EDGE_LEGEND = {
+    "process": "grey arrow: order in a process",
+    "message": "blue arrow: message",
+    "read": "dashed arrow: state that a step reads",
+}
 
 
-def to_dot(picture: Picture) -> str:
+def to_dot(trace: Trace) -> str:
     """The source of the graph."""
-    source: str = graph(picture).source
-    return source
-
-
-def graph(picture: Picture) -> graphviz.Digraph:
-    """The graph, ready to be drawn."""
-    # Labels are nodes without a frame; lines are edges between two invisible corners of the page.
-    page = graphviz.Digraph(
+    content = story(trace)
+    events, edges = event_graph(with_roles(trace), content)
+    graph = graphviz.Digraph(
         "trace",
         graph_attr={
-            "layout": "nop2",
-            "outputorder": "edgesfirst",
-            "splines": "true",
-            "bgcolor": "white",
-            "pad": "0",
+            "label": _label(_caption(content, edges, trace), _CAPTION_WIDTH),
+            "labelloc": "t",
+            "labeljust": "l",
+            "fontname": _FONT,
+            "fontsize": "11",
+            "ranksep": "0.2",
         },
-        node_attr={"fixedsize": "shape", "margin": "0", "label": ""},
-        edge_attr={"arrowhead": "none"},
+        node_attr={"shape": "box", "style": "rounded,filled", "fontname": _FONT, "fontsize": "10"},
+        edge_attr={"arrowsize": "0.6"},
     )
-    corners = {"lower": (0.0, picture.height), "upper": (picture.width, 0.0)}
-    for name, corner in corners.items():
-        place = _place(corner, picture)
-        page.node(name, pos=f"{place}!", shape="point", style="invis", width="0", height="0")
-    for line in picture.lines:
-        _line(page, line, picture)
-    for index, shape in enumerate(picture.shapes):
-        _shape(page, f"shape{index}", shape, picture)
-    for index, label in enumerate(picture.labels):
-        _label(page, f"label{index}", label, picture)
-    return page
-
-
-def _line(page: graphviz.Digraph, line: Line, picture: Picture) -> None:
-    points = list(line.points)
-    tip = ""
-    attributes = {
-        "class": line.role,
-        "color": line.color,
-        "penwidth": number(line.width),
-        "style": line.dash,
+    # The starts come first. A lane's own name could be taken for a port or a keyword.
+    names = {
+        event: f"e{event.number}" if event.number else f"start{index}"
+        for index, event in enumerate(events, 1)
     }
-    if line.head:
-        x, y = points[-1]
-        from_x, from_y = points[-2]
-        length = ((x - from_x) ** 2 + (y - from_y) ** 2) ** 0.5
-        tip = f"e,{_place((x, y), picture)} "
-        points[-1] = (x - HEAD * (x - from_x) / length, y - HEAD * (y - from_y) / length)
-        attributes |= {"arrowhead": "normal", "arrowsize": number(HEAD / 10)}
-    spline = [points[0]]
-    for start, end in pairwise(points):
-        spline += [_between(start, end, 1 / 3), _between(start, end, 2 / 3), end]
-    pos = tip + " ".join(_place(point, picture) for point in spline)
-    page.edge("lower", "upper", pos=pos, **attributes)
-
-
-def _shape(page: graphviz.Digraph, name: str, shape: Shape, picture: Picture) -> None:
-    styles = (["rounded"] if shape.kind == "box" else []) + (["filled"] if shape.fill else [])
-    page.node(
-        name,
-        pos=_place((shape.x, shape.y), picture) + "!",
-        shape=shape.kind,
-        style=",".join(styles),
-        fillcolor=shape.fill or "transparent",
-        color=shape.stroke or shape.fill or "transparent",
-        penwidth=number(shape.stroke_width if shape.stroke else 0),
-        width=_inches(shape.width),
-        height=_inches(shape.height),
-        **{"class": shape.role},
-    )
-
-
-def _label(page: graphviz.Digraph, name: str, label: Label, picture: Picture) -> None:
-    font = "DejaVu Sans Mono" if label.mono else "Helvetica"
-    look = ("-Bold" if label.bold else "") + ("-Oblique" if label.italic else "")
-    middle = (label.x + label.width / 2, label.y + label.height / 2)
-    page.node(
-        name,
-        label=quoted(label.text) + ("" if label.centred else "\\l"),
-        pos=_place(middle, picture) + "!",
-        shape="plaintext",
-        fontname=font + look,
-        fontsize=number(label.size),
-        fontcolor=label.color,
-        width=_inches(label.width),
-        height=_inches(label.height),
-        **{"class": label.role},
-    )
+    for event, name in names.items():
+        graph.node(name, **_event_attributes(event))
+    for edge in edges:
+        graph.edge(names[edge.before], names[edge.after], **_edge_attributes(edge))
+    return str(graph.source)
 
 
 def quoted(text: str) -> str:
@@ -110,13 +66,54 @@ def quoted(text: str) -> str:
     return str(graphviz.escape(text.replace("&", "&amp;")))
 
 
-def _between(start: Point, end: Point, share: float) -> Point:
-    return start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share
+def _event_attributes(event: Event) -> dict[str, str]:
+    process = _value(event.lanes[0] if event.lanes else "")
+    background = WHITE if event.number else PALE
+    return {
+        "label": _label(event.lines, _EVENT_WIDTH),
+        "kind": _value(event.kind),
+        "process": process,
+        "group": process,
+        "fillcolor": PALE_AMBER if event.is_decisive else background,
+        "color": GREEN if event.leads else SLATE,
+        "penwidth": "3" if event.leads else "1",
+    }
 
 
-def _place(point: Point, picture: Picture) -> str:
-    return f"{number(point[0])},{number(picture.height - point[1])}"
+def _edge_attributes(edge: Edge) -> dict[str, str]:
+    is_lifeline = (
+        edge.kind == "process" and edge.before.lanes[0] == edge.after.lanes[0] == edge.subject
+    )
+    return {
+        "kind": edge.kind,
+        "message" if edge.kind == "message" else "process": _value(edge.subject),
+        # Each step gets a rank of its own, so time runs downwards.
+        "minlen": str(edge.after.number - edge.before.number),
+        "weight": "10" if is_lifeline else "1",
+        "penwidth": "2.5" if is_lifeline else "1",
+        **_EDGE_STYLES[edge.kind],
+    }
 
 
-def _inches(points: float) -> str:
-    return f"{points / _POINTS_PER_INCH:.4f}".rstrip("0").rstrip(".")
+def _caption(content: Story, edges: Iterable[Edge], trace: Trace) -> list[str]:
+    lines = []
+    if claim := summary.headline(content):
+        lines += [claim, summary.expectation(content), *summary.outcome(content)]
+    lines += map(summary.operation_text, content.operations)
+    marks = [*dict.fromkeys(_EDGE_LEGEND[edge.kind] for edge in edges)]
+    if trace.timeline:
+        marks += ["green frame: holds the lock", "shaded: fault"]
+    else:
+        marks += ["green frame: leads", "shaded: decisive step"]
+    return [*lines, content.title, *content.settings, "; ".join(marks)]
+
+
+def _label(paragraphs: Iterable[str], width: int) -> str:
+    lines = (line for text in paragraphs for line in broken(printable(text), width, rest="  "))
+    return "".join(f"{quoted(line)}\\l" for line in lines)
+
+
+def _value(text: str) -> str:
+    """A text in an attribute that is not drawn, which must not be taken for HTML."""
+    value: str = graphviz.escape(printable(text))
+    return value
