@@ -8,12 +8,13 @@ import graphviz
 from attrs import evolve
 
 from splitbrain.traces import itf, jsonl, schedule
-from splitbrain.traces.dot import graph, to_dot
+from splitbrain.traces.dot import to_dot
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.html import to_html
 from splitbrain.traces.mermaid import to_mermaid
+from splitbrain.traces.pinned import graph
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.text import trace_text
 from splitbrain.traces.trace import Trace
@@ -97,8 +98,8 @@ _WRITERS: dict[str, Callable[[Trace, Path], bytes]] = {
     ".mmd": lambda trace, _: to_mermaid(trace).encode(),
     ".png": _graphviz,
     ".pdf": _graphviz,
-    ".dot": lambda trace, _: to_dot(draw(trace)).encode(),
-    ".gv": lambda trace, _: to_dot(draw(trace)).encode(),
+    ".dot": lambda trace, _: to_dot(trace).encode(),
+    ".gv": lambda trace, _: to_dot(trace).encode(),
     ".txt": lambda trace, _: trace_text(trace).encode(errors="replace"),
     ".trace": lambda trace, _: schedule.dump(trace).encode(),
     ".json": lambda trace, _: itf.dump(trace).encode(),

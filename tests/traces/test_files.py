@@ -14,6 +14,7 @@ from hypothesis import given, settings
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.itf import dump, load, read
+from splitbrain.traces.pinned import graph
 from splitbrain.traces.render import render
 from splitbrain.traces.svg import to_svg
 from tests.support.processes import HUNG
@@ -160,9 +161,9 @@ def test_graphviz_draws_the_image(name: str, start: bytes, tmp_path: Path) -> No
 
 
 @needs_graphviz
-def test_plain_dot_draws_the_dot_file_as_it_was_laid_out(tmp_path: Path) -> None:
+def test_graphviz_draws_a_picture_as_it_was_laid_out(tmp_path: Path) -> None:
     file = tmp_path / "a.dot"
-    render(split_brain(), file)
+    graph(draw(split_brain())).save(file)
     drawn = run(["dot", "-Tsvg", file], check=True, capture_output=True, text=True, timeout=HUNG)
     assert drawn.stderr == ""
     picture = draw(split_brain())

@@ -9,8 +9,8 @@ import pytest
 from attrs import evolve
 from hypothesis import Phase, given, settings
 
-from splitbrain.traces.dot import to_dot
 from splitbrain.traces.drawing import draw
+from splitbrain.traces.pinned import graph
 from splitbrain.traces.svg import to_svg
 from splitbrain.traces.trace import Action, Envelope, Trace, Trap
 from tests.support.counterexamples import STORED, stored_trace
@@ -163,7 +163,7 @@ def test_an_arrow_ends_at_the_dot_of_its_receipt() -> None:
 
 
 def test_dot_pins_every_part() -> None:
-    source = to_dot(draw(split_brain()))
+    source = graph(draw(split_brain())).source
     for line in source.splitlines():
         if "[" in line and not line.strip().startswith(("graph", "node", "edge")):
             assert " pos=" in line
@@ -178,7 +178,7 @@ def test_svg_holds_any_text() -> None:
 
 
 def test_dot_holds_any_text() -> None:
-    source = to_dot(draw(Run("n1").local("n1", '<b>&amp;"', note="a\\lb").trace()))
+    source = graph(draw(Run("n1").local("n1", '<b>&amp;"', note="a\\lb").trace())).source
     assert 'label="<b>&amp;amp;\\"\\l"' in source
     assert 'label="a\\\\lb\\l"' in source
 
@@ -191,7 +191,7 @@ def test_both_formats_show_the_same_labels(run: Run) -> None:
     root = ElementTree.fromstring(to_svg(picture))
     texts = ["".join(text.itertext()) for text in root.iter(f"{SVG}text")]
     assert texts == [label.text for label in picture.labels]
-    assert to_dot(picture).count("shape=plaintext") == len(texts)
+    assert graph(picture).source.count("shape=plaintext") == len(texts)
 
 
 def test_messages_that_wait_at_once_wait_beside_each_other() -> None:
