@@ -48,12 +48,18 @@ LARGEST = 10_000
     metavar="N",
     help=f"Reject a larger graph.  [default: {LARGEST_PICTURE} for a diagram, {LARGEST:,} for data]",
 )
+@click.option(
+    "--merge-by",
+    metavar="FIELDS",
+    help="Merge the states that agree on these fields, such as leads,down or n1.term.",
+)
 @click.option("--depth", type=click.IntRange(0), metavar="N", help="Maximum number of steps.")
 @click.option("--symmetry/--no-symmetry", default=False, help="Enable symmetry reduction.")
 @json_option
 def graph(
     out: str,
     max_states: int | None,
+    merge_by: str | None,
     depth: int | None,
     symmetry: bool,
     as_json: bool,
@@ -67,22 +73,38 @@ def graph(
     if ending not in (*PICTURES, *DATA):
         known = ", ".join((*PICTURES, *DATA))
         raise UsageError(f"{out}: unknown extension; use one of {known}")
+    if merge_by is not None and symmetry:
+        raise UsageError(
+            "--merge-by compares the fields of each node, and --symmetry renames the nodes: omit one"
+        )
     writable_place(out)
     plan = single_plan(choose(**options)).searched(symmetry=symmetry, limits=Limits(depth=depth))
-    _refuse_larger(plan, max_states or (LARGEST_PICTURE if ending in PICTURES else LARGEST))
+    largest = max_states or (LARGEST_PICTURE if ending in PICTURES else LARGEST)
+    _refuse_larger(plan, largest if merge_by is None else max_states or LARGEST)
     # Imported after the size check, because networkx is slow to load.
-    from splitbrain.runs.graph_files import WRITERS
+    from splitbrain.runs.graph_files import MOST_DETAILED, WRITERS
+    from splitbrain.runs.merged_graph import merged_graph
     from splitbrain.runs.state_graph import state_graph
 
     made = state_graph(plan)
+    counts = {"states": len(made), "transitions": made.number_of_edges()}
+    size = f"{counted(len(made), 'state')}, {counted(made.number_of_edges(), 'transition')}"
+    if merge_by is not None:
+        made = merged_graph(made, [field.strip() for field in merge_by.split(",")])
+        if len(made) > largest:
+            raise UsageError(
+                f"{len(made):,} merged states are more than {largest:,}: give --merge-by fewer"
+                " fields, or raise --max-states"
+            )
+        counts["merged_states"] = len(made)
+        size += f", merged into {counted(len(made), 'state')}"
     write_whole(out, WRITERS[ending](made, ending))
-    states = len(made)
-    transitions = made.number_of_edges()
     if as_json:
-        facts = {"states": states, "transitions": transitions, "file": out}
-        print_json(0, {"command": "graph", **facts})
-    else:
-        click.echo(f"{counted(states, 'state')}, {counted(transitions, 'transition')}: {out}")
+        print_json(0, {"command": "graph", **counts, "file": out})
+        return 0
+    click.echo(f"{size}: {out}")
+    if ending in PICTURES and len(made) > MOST_DETAILED and not (merge_by or symmetry):
+        click.echo("for a smaller diagram, add --merge-by FIELDS, such as --merge-by leads,down")
     return 0
 
 
@@ -106,6 +128,8 @@ def _refuse_larger(plan: Plan, largest: int) -> None:
         # Breadth-first search has completed all shallower levels.
         fits = found.counts.depth - 1
         less = f" limit the depth (--depth {fits} fits)," if fits > 0 else ""
+        if largest == LARGEST_PICTURE:
+            less += " merge states (--merge-by leads),"
         raise UsageError(
             f"the graph has more than {largest:,} states: make the scope smaller,{less} enable"
             " symmetry reduction (--symmetry), or raise --max-states"

@@ -15,8 +15,9 @@ from splitbrain.traces.characters import printable
 from splitbrain.traces.dot import quoted
 from splitbrain.traces.lines import broken
 from splitbrain.traces.partitions import label as cut_label
-from splitbrain.traces.picture import CODE, FAINT, INK, PALE_RED, RED, SLATE, WHITE
+from splitbrain.traces.picture import AMBER, CODE, FAINT, INK, RED, SLATE, WHITE
 from splitbrain.traces.plain import NOTHING, short
+from splitbrain.traces.scope import amount
 from splitbrain.traces.story import envelope_text
 from splitbrain.traces.trace import Envelope
 
@@ -94,7 +95,7 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
     # Boxes are wide, so stack the states of a level vertically if there are many.
     depths = Counter(graph.nodes[node]["depth"] for node in graph)
     direction = "LR" if max(depths.values()) > len(depths) else "TB"
-    entries = _entries(graph) if len(graph) > MOST_DETAILED else {}
+    entries = _entries(graph) if _is_compact(graph) else {}
     drawing = graphviz.Digraph(
         "states",
         graph_attr={
@@ -117,7 +118,7 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
         shown = {name: fact for name, fact in facts[node].items() if name in varying}
         whole = "\n".join(f"{' '.join(name).strip()}: {fact}" for name, fact in facts[node].items())
         violates = bool(attributes["violates"])
-        title = f"state {node}"
+        title = _title(node, attributes)
         if edge := entries.get(node):
             title = f"{node}. {graph.edges[edge]['label'].partition(' (')[0]}"
             before = facts[edge[0]]
@@ -127,7 +128,8 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
             _box(title, attributes, shown, _WIDEST_COMPACT if entries else _WIDEST),
             tooltip=quoted(whole),
             color=RED if attributes["on_counterexample"] or violates else INK,
-            fillcolor=PALE_RED if violates else _LEADS if attributes["leads"] else WHITE,
+            fillcolor=_fill(attributes),
+            fontcolor=WHITE if violates else "black",
             penwidth="3" if attributes["initial"] else "1",
             peripheries="2" if attributes["at_rest"] else "1",
         )
@@ -154,6 +156,24 @@ def _drawing(graph: Graph) -> graphviz.Digraph:
     return drawing
 
 
+def _is_compact(graph: Graph) -> bool:
+    """A merged state is not the result of one step, so its box always shows its fields."""
+    return len(graph) > MOST_DETAILED and "merged_by" not in graph.graph
+
+
+def _title(number: int, node: Attributes) -> str:
+    if "states" not in node:
+        return f"state {number}"
+    title = amount(node["states"], "states")
+    return f"{title}, {node['violating']:,} violating" if node["violating"] else title
+
+
+def _fill(node: Attributes) -> str:
+    if node["violates"]:
+        return RED
+    return {0: WHITE, 1: _LEADS}.get(len(node.get("leads", ())), AMBER)
+
+
 def _entries(graph: Graph) -> dict[int, tuple[int, int, int]]:
     """The edge that first reaches each state."""
     return {n: min(graph.in_edges(n, keys=True)) for n in graph if not graph.nodes[n]["initial"]}
@@ -163,17 +183,22 @@ def _caption(graph: Graph) -> str:
     """The legend for the marks in this graph."""
     nodes = [attributes for _, attributes in graph.nodes(data=True)]
     edges = [attributes for *_, attributes in graph.edges(data=True)]
+    fills = {*map(_fill, nodes)}
+    fields = ", ".join(graph.graph.get("merged_by", ()))
     marks = {
+        f"merged by {fields}, so not every path is a run": bool(fields),
         "thick frame: initial": True,
         "double frame: quiescent": any(node["at_rest"] for node in nodes),
-        "green: has a leader": any(node["leads"] for node in nodes),
+        "green: one leader": _LEADS in fills,
+        "amber: several leaders": AMBER in fills,
         "red: a violation and a shortest path to it": any(
             each["violates"] for each in (*nodes, *edges)
         ),
+        "frames and red: true of some state in the box": bool(fields),
         "...: successors omitted": not all(node["expanded"] for node in nodes),
         "symmetric states are merged": graph.graph["symmetry"],
         "a box shows the step of its solid arrow and the changed fields; dashed: other steps": (
-            len(graph) > MOST_DETAILED
+            _is_compact(graph)
         ),
     }
     name = graph.graph["model"].rpartition("/")[2]
@@ -189,11 +214,12 @@ def _facts(node: Attributes, lanes: tuple[str, ...]) -> Facts:
         for lane, fields in node["processes"].items()
         for name, value in fields.items()
     }
-    flying = (envelope_text(Envelope(**envelope)) for envelope in node["network"])
+    flying = (envelope_text(Envelope(**envelope)) for envelope in node.get("network", ()))
     facts["in flight", ""] = ", ".join(flying)
-    facts["down", ""] = " ".join(node["down"])
-    facts["paused", ""] = " ".join(node["paused"])
-    facts["partition", ""] = cut_label(lanes, frozenset(node["blocked"])) if node["blocked"] else ""
+    facts["down", ""] = " ".join(node.get("down", ()))
+    facts["paused", ""] = " ".join(node.get("paused", ()))
+    if blocked := node.get("blocked"):
+        facts["partition", ""] = cut_label(lanes, frozenset(blocked))
     for name, value in node["extra"].items():
         group, _, budget = name.rpartition(".")
         facts["left" if group == "budget" else name, budget if group else ""] = short(value)
@@ -203,7 +229,10 @@ def _facts(node: Attributes, lanes: tuple[str, ...]) -> Facts:
 def _box(title: str, node: Attributes, facts: Facts, width: int) -> str:
     """The label of a state, with a line for each process or other subject."""
     marks = [f"violates {name}" for name in node["violates"]]
-    marks += [f"{lane} leads{f' ({term})' if term else ''}" for lane, term in node["leads"].items()]
+    leaders = node.get("leads", {})
+    marks += [f"{lane} leads{f' ({term})' if term else ''}" for lane, term in leaders.items()]
+    if "states" in node and "leads" in node and not leaders:
+        marks.append("no leader")
     lines: dict[str, list[str]] = {}
     for (about, name), fact in facts.items():
         lines.setdefault(about, []).append(f"{name} {fact}".strip())

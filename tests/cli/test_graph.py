@@ -186,3 +186,51 @@ def test_too_large_a_graph_is_refused(command: Command, tmp_path: Path) -> None:
     assert command(*args, STATES) == 0
     assert command("graph", *RAFT, "--out", tmp_path / "raft.txt") == 2
     assert not file.exists()
+
+
+UNSAFE_BULLY = ("bully", "--nodes=2", "--set=confirm=off", "--set=quorum=off", "--set=votes=off")
+
+
+def test_a_merged_graph_is_the_quotient(command: Command, tmp_path: Path) -> None:
+    whole = written(command, tmp_path / "a.json", *UNSAFE_BULLY)
+    merged = written(command, tmp_path / "b.json", *UNSAFE_BULLY, "--merge-by", "n1.role")
+
+    def role(graph: "nx.MultiDiGraph[int]", node: int) -> str:
+        return str(graph.nodes[node]["processes"]["n1"]["role"])
+
+    steps = {(role(whole, a), role(whole, b)) for a, b in whole.edges()}
+    moves = [(role(merged, a), role(merged, b)) for a, b in merged.edges()]
+    assert sorted(moves) == sorted((a, b) for a, b in steps if a != b)
+    for node, data in merged.nodes(data=True):
+        members = [whole.nodes[n] for n in whole if role(whole, n) == role(merged, node)]
+        assert data["states"] == len(members)
+        assert {*data["violates"]} == {name for each in members for name in each["violates"]}
+    assert any(0 < data["violating"] < data["states"] for _, data in merged.nodes(data=True))
+
+
+def test_merging_keeps_a_violating_transition(command: Command, tmp_path: Path) -> None:
+    ring = write_model(tmp_path, ("leads=s.holds, term=1", "term=-s.passed"))
+    options = ("--property", "terms_never_fall", "--merge-by", "down")
+    ((source, target, violates),) = edges(
+        written(command, tmp_path / "x.json", ring, *options), "violates"
+    )
+    assert (source, target, [*violates]) == (0, 0, ["terms_never_fall"])
+
+
+def test_two_leaders_and_violations_have_their_own_colours(
+    command: Command, tmp_path: Path
+) -> None:
+    file = tmp_path / "bully.dot"
+    for merging, kinds in (((), 4), (("--merge-by", "leads"), 3)):
+        assert command("graph", *UNSAFE_BULLY, *merging, "--out", file) == 0
+        boxes = re.findall(r'<B>(.*) fillcolor="(#\w+)"', file.read_text(encoding="utf-8"))
+        looks = {("violates" in text or str(text.count(" leads")), fill) for text, fill in boxes}
+        assert len(looks) == len({fill for _, fill in looks}) == kinds
+
+
+def test_merging_refuses_an_unknown_field_and_symmetry(command: Command, tmp_path: Path) -> None:
+    args = ("graph", *UNSAFE_BULLY, "--out", tmp_path / "x.dot", "--merge-by")
+    assert command(*args, "rol") == 2
+    assert 'did you mean "role"' in command.err
+    assert command(*args, "role", "--symmetry") == 2
+    assert "omit one" in command.err
