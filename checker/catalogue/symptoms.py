@@ -1,4 +1,4 @@
-"""The symptom that a violated property has, in the words that operators search for."""
+"""The symptoms and common causes of bugs, in the words that operators search for."""
 
 import re
 
@@ -9,6 +9,8 @@ DATA_LOSS = "data-loss"
 UNAVAILABLE = "availability"
 STALE_READ = "stale-read"
 FLAPPING = "flapping"
+FALSE_SUSPICION = "false-suspicion"
+LATE_MESSAGE = "late-message"
 
 #: The words in a property's name that give its symptom.
 _PROPERTIES = {
@@ -20,6 +22,7 @@ _PROPERTIES = {
     r"|no_process_fails",
     STALE_READ: r"reads",
     FLAPPING: r"^a_working_leader",
+    FALSE_SUSPICION: r"^a_working_leader",
 }
 #: A violation of these kinds of property means that progress has stopped.
 _PROGRESS_KINDS = ("recoverable", "eventually", "eventually_always")
@@ -29,10 +32,13 @@ _INCONSISTENT = (
     rf"(?:inconsisten(?:t|cy|cies)|diverge(?:d|nt|nce|s)?|diverging|out of sync)(?: {_DATA})?"
     rf"|(?:different|corrupt(?:ed)?) {_DATA}|{_DATA} (?:differs?|mismatch|corruption)"
 )
+_MESSAGE = r"(?:messages?|repl(?:y|ies)|responses?|answers?|votes?|heartbeats?|requests?|victory)"
+_LATE = r"(?:late|delayed|stale|expired|outdated|old)"
 #: The words of a sentence that say nothing about its cause.
 _FILLER = re.compile(
     r"an?|the|my|our|i|we|it|in|on|of|at|to|for|from|with|and|between|across|among|after|during|when"
     r"|why|is|are|was|were|has|have|had|does|gets?|got|sees?|shows?|returns?|some|data"
+    r"|how|what|can|be|but|by|that|must|uses?|prevent|avoid|problems?|bugs?|algorithm"
     r"|(?:cluster|ensemble|node|member|server)s?"
 )
 #: The phrases for each symptom, in lower case and without punctuation.
@@ -46,6 +52,14 @@ _PHRASES = {
     r"|no (?:leader|master|primary|quorum|failover)|quorum los[st]|lost quorum",
     STALE_READ: r"stale reads?",
     FLAPPING: r"(?:leader )?flapping|(?:frequent|repeated) elections",
+    FALSE_SUSPICION: r"(?:false|fake|feign(?:ed|s)?|apparent|pseudo) (?:death|dead)"
+    r"|false (?:suspicions?|positives?|failovers?|failure(?: detection)?)|suspended animation"
+    r"|(?:falsely|wrongly|mistakenly) (?:suspect(?:ed|s)?|(?:declared |considered )?dead)"
+    r"|(?:appears?|seems?|presumed|plays?|playing) dead"
+    r"|(?:paused|frozen|hung|unresponsive|overloaded|zombie) (?:leader|master|primary)",
+    LATE_MESSAGE: rf"{_LATE} (?:election )?{_MESSAGE}"
+    rf"|{_MESSAGE} (?:(?:is|are|arrives?) )?(?:{_LATE}|delays?|latency|expiry)"
+    r"|(?:message|reply|response) timeouts?",
 }
 
 
@@ -57,9 +71,19 @@ def symptoms_of(property_name: str, kind: str) -> set[str]:
     return found
 
 
+def causes_in(title: str, story: str) -> set[str]:
+    """Return the causes that a bug names. Many a story has a late message that is not the cause."""
+    texts = {FALSE_SUSPICION: f"{title} {story}", LATE_MESSAGE: title}
+    return {cause for cause, text in texts.items() if _names(" ".join(words_of(text)), cause)}
+
+
+def _names(text: str, symptom: str) -> bool:
+    return bool(re.search(rf"\b(?:{_PHRASES[symptom]})\b", text))
+
+
 def split_query(query: str) -> tuple[set[str], list[str]]:
     """Return the symptoms that a query names, and its other words that may name a cause."""
     text = " ".join(words_of(query))
-    symptoms = {name for name, words in _PHRASES.items() if re.search(rf"\b(?:{words})\b", text)}
+    symptoms = {symptom for symptom in _PHRASES if _names(text, symptom)}
     others = re.sub(rf"\b(?:{'|'.join(_PHRASES.values())})\b", "", text).split()
     return symptoms, [word for word in others if not _FILLER.fullmatch(word)]

@@ -6,25 +6,15 @@ from collections.abc import Mapping, Sequence
 from attrs import evolve, field, frozen
 
 from splitbrain.catalogue.catalogue import Bug, Catalogue
-from splitbrain.catalogue.symptoms import split_query, symptoms_of
+from splitbrain.catalogue.chinese import in_english
+from splitbrain.catalogue.ranking import Document, score
+from splitbrain.catalogue.symptoms import causes_in, split_query, symptoms_of
 from splitbrain.catalogue.words import has_phrase, has_term, words_of
 from splitbrain.cli.guides import Guide, Message, quoted_messages
 from splitbrain.errors import UsageError
+from splitbrain.loading.products import is_model_of
 from splitbrain.spec.releases import EVER, Release, release_of
 
-#: The systems whose models do not begin with their name, and the beginnings of those models' names.
-_MODELS = {
-    "zookeeper": ("zab",),
-    "zk": ("zab",),
-    "kafka": ("kafka", "kraft"),
-    "opensearch": ("elasticsearch-zen2", "elasticsearch-shards"),
-    "valkey": ("redis",),
-    "sentinel": ("redis-sentinel",),
-    "mongo": ("mongodb",),
-    "postgres": ("patroni",),
-    "postgresql": ("patroni",),
-    "k8s": ("kubernetes",),
-}
 #: The release from which a fork with numbers of its own descends.
 _FORKS: dict[str, Release] = {"opensearch": (7, 10, 2)}
 #: The first release with a model's protocol, and the first without it.
@@ -40,6 +30,10 @@ _LIFETIMES: dict[str, tuple[Release, Release]] = {
 _RELEASE = re.compile(r"v?(?:\d\d?(?:\.(?:\d+|x)){0,2}|0\.(?:8|9|10|11)\.\d\.\d)")
 #: A longer query is a line of a log, whose numbers are no releases.
 _MAX_TERMS = 5
+#: Rows that lack a term fill a shorter list up to this length.
+_SHORT_LIST = 8
+#: Such a row needs this share of the best score.
+_LEAST_SHARE = 1 / 3
 
 
 def is_fixed(fixes: Sequence[str], release: Release) -> bool:
@@ -52,8 +46,7 @@ def is_fixed(fixes: Sequence[str], release: Release) -> bool:
 
 def models_of(system: str, catalogues: Sequence[Catalogue]) -> list[Catalogue]:
     """Return the catalogues of a system or a model, and of its variants."""
-    starts = tuple(f"{name}-" for name in _MODELS.get(system, (system,)))
-    return [c for c in catalogues if f"{c.system}-".startswith(starts)]
+    return [c for c in catalogues if is_model_of(c.system, system)]
 
 
 Row = tuple[Catalogue, Bug]
@@ -63,6 +56,7 @@ Row = tuple[Catalogue, Bug]
 class Answer:
     """The result of a search. rules: each id with its meaning.
 
+    closest: the best of the other rows. missing: the terms that each of them lacks, by full name.
     suggestions: the system's rows on availability, if nothing matches.
     helpful: the systems whose command output would show more.
     """
@@ -72,6 +66,8 @@ class Answer:
     messages: Sequence[Message] = ()
     suggestions: Sequence[Row] = ()
     helpful: Sequence[Guide] = ()
+    closest: Sequence[Row] = ()
+    missing: Mapping[str, Sequence[str]] = field(factory=dict)
 
 
 @frozen
@@ -87,8 +83,8 @@ class Query:
     def parse(cls, terms: Sequence[str], catalogues: Sequence[Catalogue]) -> "Query":
         """The first name of a system and a version number are not words. Raises UsageError."""
         line = " ".join(terms)
-        words = line.lower().split()
-        symptoms, others = split_query(line)
+        words = in_english(line).lower().split()
+        symptoms, others = split_query(" ".join(words))
         is_log = len(others if symptoms else words) > _MAX_TERMS
         # In a log, only a leading name or a term of its own selects a system.
         names = [*words[:1], *(t.lower() for t in terms if len(terms) <= 3)] if is_log else words
@@ -106,9 +102,47 @@ class Query:
         return cls(system, _FORKS.get(system, release) if release else (), rest, line)
 
     def answer(self, catalogues: Sequence[Catalogue], guides: Sequence[Guide]) -> Answer:
-        """Look for the known messages in the terms, or else for the texts that have every word."""
+        """Find what matches every term, best first, and then the rows that match most of them."""
         own = models_of(self.system, catalogues) if self.system else catalogues
         rows = [(c, bug) for c in own for bug in c.bugs if self._may_occur(c, bug)]
+        answer = self._exact(own, rows, guides)
+        if not self.words or quoted_messages(self.line, answer.helpful):
+            return answer
+        return self._ranked(answer, rows)
+
+    def _ranked(self, answer: Answer, rows: Sequence[Row]) -> Answer:
+        symptoms, words = split_query(" ".join(self.words))
+        documents = [
+            Document(
+                title=f"{catalogue.full_name(bug)} {bug.title}",
+                text=_text(catalogue, bug),
+                symptoms=symptoms_of_row(catalogue, bug) if symptoms else set(),
+            )
+            for catalogue, bug in rows
+        ]
+        scored = zip(score(documents, symptoms, words), rows, strict=True)
+        ranked = sorted(scored, key=lambda pair: -pair[0].score)
+        exact = [row for _, row in ranked if row in answer.rows]
+        others = [(match, row) for match, row in ranked if row not in exact]
+        terms = {*symptoms, *words, self.system} - {""}
+        near = [(match, row) for match, row in others if match.is_close(terms, symptoms)]
+        closest: list[Row] = []
+        missing = {}
+        for match, (catalogue, bug) in near:
+            has_room = len(exact) + len(closest) < _SHORT_LIST
+            is_relevant = match.score > _LEAST_SHARE * ranked[0][0].score
+            # These are the answer to the query without the words that spoil it.
+            is_like_best = not exact and match.missing == near[0][0].missing
+            if is_like_best or (has_room and is_relevant):
+                closest.append((catalogue, bug))
+                missing[catalogue.full_name(bug)] = match.missing
+        outages = [row for row in answer.suggestions if row not in closest]
+        return evolve(answer, rows=exact, closest=closest, missing=missing, suggestions=outages)
+
+    def _exact(
+        self, own: Sequence[Catalogue], rows: Sequence[Row], guides: Sequence[Guide]
+    ) -> Answer:
+        """Look for the known messages in the terms, or else for the texts that have every word."""
         guides = [guide for guide in guides if models_of(guide.name, own)]
         known = [(guide, message) for guide in guides for message in guide.messages]
         quoted = quoted_messages(self.line, guides)
@@ -136,7 +170,7 @@ class Query:
         if found or rules or quoted:
             helpful = [*dict.fromkeys(guide for guide, _ in quoted)]
             return Answer(found, rules, [message for _, message in quoted], helpful=helpful)
-        if not self.system and len(catalogues) > 1:
+        if not self.system and len(own) > 1:
             guides = [guide for guide in guides if guide.system.mentioned(self.line)]
             own = [catalogue for guide in guides for catalogue in models_of(guide.name, own)]
         outages = [row for row in rows if row[0] in own and _concerns_availability(*row)]
@@ -170,14 +204,21 @@ class Query:
         return not self.release or (is_real and not is_fixed(bug.fixed_in, self.release))
 
     def _has_words(self, catalogue: Catalogue, bug: Bug) -> bool:
-        about = (bug.title, bug.story, bug.source, bug.property, bug.kind, *bug.ids, *bug.set)
-        text = " ".join((catalogue.full_name(bug), *about, *bug.control))
+        text = _text(catalogue, bug)
         return all(has_term(text, word) for word in self.words)
 
 
+def _text(catalogue: Catalogue, bug: Bug) -> str:
+    about = (bug.title, bug.story, bug.source, bug.property, bug.kind, *bug.ids, *bug.set)
+    text = " ".join((catalogue.full_name(bug), *about, *bug.control))
+    # A user's catalogue may be in Chinese, and a query is translated.
+    return text if text.isascii() else f"{text} {in_english(text)}"
+
+
 def symptoms_of_row(catalogue: Catalogue, bug: Bug) -> set[str]:
-    """Return the symptoms of the property that a bug violates."""
-    return symptoms_of(bug.property, _property_kind(catalogue, bug))
+    """Return the symptoms of the property that a bug violates, and the causes that it names."""
+    causes = causes_in(f"{bug.name} {bug.title}", bug.story)
+    return symptoms_of(bug.property, _property_kind(catalogue, bug)) | causes
 
 
 def _property_kind(catalogue: Catalogue, bug: Bug) -> str:

@@ -2,6 +2,7 @@
 
 import re
 import shlex
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -99,12 +100,12 @@ def _is_system(name: str | None) -> bool:
 @json_option
 @click.pass_obj
 def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: bool) -> int:
-    """List the bugs and rules that match all terms, one on each line.
+    """List the bugs and rules that match the terms, best first.
 
     A term is a system's usual name (zookeeper, redis, opensearch), a release, a setting, a symptom
-    (split brain, data loss, outage, stale read, flapping), a word of the description, or a quoted error
-    message or line of a log. A release omits the bugs that are recorded as fixed in it, and textbook
-    mutations.
+    (split brain, data loss, outage, stale read, flapping, false death), a word in English or Chinese,
+    or a quoted error message or line of a log. A release omits the bugs that are recorded as fixed in
+    it, and textbook mutations.
     """
     model = inherited[0]
     as_json = as_json or inherited[1]
@@ -115,14 +116,16 @@ def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: 
     query = Query.parse(terms, known)
     answer = query.answer(known, installed_guides() if query.words else ())
     matched = answer.rows or answer.rules or answer.messages
-    if terms and not matched and (suggestion := did_you_mean(terms[0], ["show"])):
+    # After a misspelt `show` comes one name, whose own row is then the closest.
+    is_sentence = answer.closest and not re.fullmatch(r"\S+ \S*[-/#\d]\S*", query.line)
+    if terms and not (matched or is_sentence) and (suggestion := did_you_mean(terms[0], ["show"])):
         raise UsageError(f"no command {terms[0]!r}{suggestion}, and no bug has that word")
     if as_json:
         facts = {
             "bugs": [bug_facts(*row) for row in answer.rows],
             "rules": dict(answer.rules),
             "messages": {message.texts[0]: message.meaning for message in answer.messages},
-            "suggestions": [catalogue.full_name(bug) for catalogue, bug in answer.suggestions],
+            "suggestions": [c.full_name(bug) for c, bug in (*answer.closest, *answer.suggestions)],
         }
         print_json(0, {"command": "bugs", **facts})
     else:
@@ -133,15 +136,14 @@ def search(inherited: tuple[str | None, bool], terms: tuple[str, ...], as_json: 
 def _print_answer(answer: Answer, query: Query) -> None:
     for message in answer.messages:
         click.echo(f'"{message.texts[0]}": {message.meaning}')
+    for catalogue, bug in (*answer.rows, *answer.closest):
+        _print_row(catalogue, bug, answer.missing.get(catalogue.full_name(bug), ()))
     if answer.suggestions:
-        click.echo("Nothing matches. These bugs concern the system's availability:")
-    rows = answer.rows or answer.suggestions
-    for catalogue, bug in rows:
-        fixes = [f"fixed in {' and '.join(bug.fixed_in)}"] if bug.fixed_in else []
-        tags = ", ".join(filter(None, (*catalogue.references(bug), *fixes))) or bug.kind
-        click.echo(
-            printable(f"{catalogue.full_name(bug)}  {bug.title}" + (f" ({tags})" if tags else ""))
-        )
+        nothing = "Nothing matches exactly" if answer.closest else "Nothing matches"
+        click.echo(f"{nothing}. These bugs concern the system's availability:")
+    for catalogue, bug in answer.suggestions:
+        _print_row(catalogue, bug)
+    rows = [*answer.rows, *answer.closest, *answer.suggestions]
     for id, meaning in answer.rules.items():
         click.echo(f"{id}  {meaning} (rule)")
     if rows:
@@ -156,6 +158,16 @@ def _print_answer(answer: Answer, query: Query) -> None:
         click.echo(
             f"To see the state, give `splitbrain audit -` the output of {system.state_commands}."
         )
+
+
+def _print_row(catalogue: Catalogue, bug: Bug, missing: Sequence[str] = ()) -> None:
+    line = f"{catalogue.full_name(bug)}  {bug.title}"
+    fixes = [f"fixed in {' and '.join(bug.fixed_in)}"] if bug.fixed_in else []
+    if tags := ", ".join(filter(None, (*catalogue.references(bug), *fixes))) or bug.kind:
+        line += f" ({tags})"
+    if missing:
+        line += f" [no match for: {', '.join(missing)}]"
+    click.echo(printable(line))
 
 
 @bugs.command("show")
@@ -202,8 +214,13 @@ def show_bug(
     if ".py" in catalogue.model.name:
         # A model file is executed only if the command names it.
         replay += f" --model {shlex.quote(catalogue.model.name)}"
-    commands = [
-        ("the bug", f"{command(catalogue, bug)} --out {bug.name}.svg"),
+        commands = [("the bug", f"{command(catalogue, bug)} --out {bug.name}.svg")]
+    else:
+        commands = [
+            ("the bug", f"splitbrain check {catalogue.full_name(bug)} --out {bug.name}.svg"),
+            ("the same search, with its options", command(catalogue, bug)),
+        ]
+    commands += [
         ("the control", command(catalogue, bug, control=True)),
         ("the stored counterexample", replay),
     ]

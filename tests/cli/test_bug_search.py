@@ -176,3 +176,43 @@ def test_audit_explains_a_message_that_it_cannot_read(command, tmp_path, form):
     (tmp_path / "paste.txt").write_text("  [ERR] consul: 'a' and 'b' are both in bootstrap mode.\n")
     assert command("audit", tmp_path / "paste.txt", "--format", form) == 10
     assert "consul/several-bootstraps" in command.out
+
+
+@pytest.fixture(scope="module")
+def listed():
+    known = catalogues(None)
+
+    def search(line):
+        answer = Query.parse(line.split(), known).answer(known, ())
+        return [catalogue.full_name(bug) for catalogue, bug in (*answer.rows, *answer.closest)]
+
+    return search
+
+
+@pytest.mark.parametrize(
+    ("line", "row"),
+    [
+        ("false death", "bully/one-link-deposes-leader"),
+        ("ES主节点假死问题", "elasticsearch/third-node-counted-twice"),
+        ("bully如何防止脑裂", "bully/leader-on-each-side"),
+        ("bully delayed election message", "bully/late-victory-followed"),
+        ("选举时消息延时/过期会干扰集群", "bully/late-victory-followed"),
+        ("raft split vote random timeout", "raft-election/endless-split-votes"),
+        ("two votes in one term", "raft/two-votes-in-one-term"),
+    ],
+)
+def test_a_problem_is_found_by_its_usual_name(listed, line, row):
+    assert row in listed(line)[:3]
+
+
+def test_an_unknown_word_hides_no_row(listed):
+    assert len(listed("raft vote")) > 10
+    assert {*listed("raft vote")} <= {*listed("raft vote banana")}
+    assert not listed("raft 香蕉")
+
+
+def test_a_partial_match_says_what_it_lacks(command):
+    assert command("bugs", "--model", "kafka", "unclean", "banana") == 0
+    first = command.out.splitlines()[0]
+    assert first.startswith("kafka/unclean-election ")
+    assert first.endswith("[no match for: banana]")
