@@ -19,11 +19,6 @@ class Command(click.Command):
         super().__init__(*args, **more)
         self.groups = groups
 
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Parse, and save the raw arguments so that the command can be repeated."""
-        ctx.meta[WORDS] = tuple(args)
-        return super().parse_args(ctx, args)
-
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the options, group by group."""
         options = [p for p in self.get_params(ctx) if isinstance(p, click.Option)]
@@ -73,7 +68,9 @@ class LazyGroup(click.Group):
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
         if cmd_name in self._places and cmd_name not in self.commands:
             module, _, name = self._places[cmd_name].partition(":")
-            self.add_command(getattr(import_module(module), name), cmd_name)
+            command = getattr(import_module(module), name)
+            _add_short_out(command)
+            self.add_command(command, cmd_name)
         return super().get_command(ctx, cmd_name)
 
     def resolve_command(
@@ -88,7 +85,28 @@ class LazyGroup(click.Group):
         found = super().resolve_command(ctx, args)
         if found[1] is not None:
             _refuse_repeated(ctx, found[1], found[2])
+        ctx.meta[WORDS] = tuple(found[2])
         return found
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Say how to write a parameter or a value that was given as an option."""
+        try:
+            return super().invoke(ctx)
+        except click.NoSuchOption as error:
+            # Needed only after an error.
+            from splitbrain.cli.guessed_options import intended_option
+
+            unknown = error.option_name
+            if intended := intended_option(error.ctx or ctx, unknown, ctx.meta[WORDS]):
+                raise UsageError(f"there is no option {unknown}: write {intended}") from error
+            raise
+
+
+def _add_short_out(command: click.Command) -> None:
+    """Let `-o` stand for `--out`."""
+    for option in command.params:
+        if "--out" in option.opts and "-o" not in option.opts:
+            option.opts.append("-o")
 
 
 def _refuse_repeated(parent: click.Context, command: click.Command, args: list[str]) -> None:

@@ -37,7 +37,9 @@ def cli(debug: bool) -> None:
     \b
     Where to start:
       a cluster     splitbrain audit .
-      an algorithm  splitbrain new my_election
+      an algorithm  splitbrain check paxos
+      a known bug   splitbrain check bully/leader-on-each-side -o bug.svg
+      your model    splitbrain new my_election
       a lock        splitbrain new my_lock --adapter lock
       a library     splitbrain new my_library --adapter python
 

@@ -14,6 +14,7 @@ import attrs
 
 from splitbrain.errors import ModelError, SplitbrainError, UsageError, did_you_mean, is_engine
 from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
+from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
 from splitbrain.spec.knobs import Knob, check_value, knobs_of, parse_value
@@ -199,6 +200,11 @@ def find_installed(name: str) -> Model:
     if entry is None:
         entries = entry_points()
         if name not in entries:
+            if meant := models_meant(name, entries):
+                raise UsageError(
+                    f"unknown model {name!r}: use {' or '.join(meant)}; `splitbrain models`"
+                    " describes each model"
+                )
             raise UsageError(
                 f"unknown model {name!r}{did_you_mean(name, entries)}; installed models:"
                 f" {', '.join(entries) or 'none'}; for your own model, use path/to/file.py:Class"
