@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Any, TypeVar, get_origin
 
 import attrs
-import tomlkit
 
 from splitbrain.checks.plan import Plan, requested_environment, select_properties
 from splitbrain.checks.planner import named_reductions
@@ -308,6 +307,9 @@ def plan_of_bug(model: Model, bug: Bug, control: bool = False) -> Plan:
 
 def rewrite(catalogue: Catalogue, numbers: Mapping[str, Mapping[str, Any]]) -> str:
     """The catalogue's text with these keys updated, and its formatting preserved."""
+    # It is slow to load, and a check that holds reads the catalogue.
+    import tomlkit
+
     document = tomlkit.parse(catalogue.path.read_text(encoding="utf-8"))
     for table in ("scope", "bug"):
         for row in document.get(table, []):

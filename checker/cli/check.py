@@ -237,6 +237,8 @@ def check_command(
         from splitbrain.cli.text_report import print_gate, print_report, print_verdict
 
         print_report(report, selected, pictures.files, sweep, verbose)
+        if report.verdict is Verdict.HOLDS and not selected.configuration:
+            _print_nearby_bugs(plan)
         _suggest_other_searches(plan, named, report)
         _print_advice(plan, named, report, pictures)
         if gated:
@@ -340,6 +342,14 @@ def _print_advice(plan: Plan, named: set[str], report: Report, pictures: Picture
     pictures.report()
     _suggest_spill(plan, named, report)
     _print_resumption(plan, report)
+
+
+def _print_nearby_bugs(plan: Plan) -> None:
+    # Only this verdict needs the catalogue.
+    from splitbrain.cli.nearby_bugs import nearby_bugs
+
+    if line := nearby_bugs(plan):
+        click.echo(line)
 
 
 def _search_advice(plan: Plan) -> str:
