@@ -120,7 +120,7 @@ class Query:
             )
             for catalogue, bug in rows
         ]
-        scored = zip(score(documents, symptoms, words), rows, strict=True)
+        scored = zip(score(documents, symptoms, [*dict.fromkeys(words)]), rows, strict=True)
         ranked = sorted(scored, key=lambda pair: -pair[0].score)
         exact = [row for _, row in ranked if row in answer.rows]
         others = [(match, row) for match, row in ranked if row not in exact]
