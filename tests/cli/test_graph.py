@@ -234,3 +234,9 @@ def test_merging_refuses_an_unknown_field_and_symmetry(command: Command, tmp_pat
     assert 'did you mean "role"' in command.err
     assert command(*args, "role", "--symmetry") == 2
     assert "omit one" in command.err
+
+
+def test_a_merged_state_violates_what_any_member_does(command: Command, tmp_path: Path) -> None:
+    merged = written(command, tmp_path / "x.json", *UNSAFE_BULLY, "--merge-by", "down")
+    assert merged.nodes[0]["initial"]
+    assert "no_lasting_split_brain" in merged.nodes[0]["violates"]
