@@ -52,7 +52,7 @@ from splitbrain.spec.protocol import (
 )
 from splitbrain.spec.recovery import Recovery
 from splitbrain.spec.refinement import refines
-from splitbrain.spec.values import Id, durable, ids
+from splitbrain.spec.values import DURABLE, Id, durable, ids
 
 if TYPE_CHECKING:
     from splitbrain.api import check_model as check
@@ -60,9 +60,11 @@ if TYPE_CHECKING:
     from splitbrain.implementation.subprocesses import Subprocess
     from splitbrain.locks.contenders import Contenders as Contenders
     from splitbrain.runs.simulation import Simulation
+    from splitbrain.spec.frozen_dict import FrozenDict
 
 # `Contenders` needs an extra, without which `import *` must still work.
 __all__ = [
+    "DURABLE",
     "UNLIMITED",
     "AtLeast",
     "Budget",
@@ -76,6 +78,7 @@ __all__ = [
     "Environment",
     "Epoch",
     "Expire",
+    "FrozenDict",
     "Id",
     "Implementation",
     "Outcome",
@@ -124,6 +127,7 @@ __all__ = [
 #: Imported on first use, because most models and commands do not need them.
 _LATER = {
     "Contenders": ("locks.contenders", "Contenders"),
+    "FrozenDict": ("spec.frozen_dict", "FrozenDict"),
     "Implementation": ("implementation.objects", "Implementation"),
     "Simulation": ("runs.simulation", "Simulation"),
     "Subprocess": ("implementation.subprocesses", "Subprocess"),

@@ -4,7 +4,12 @@ A message gives the location and the fix. The command line prints a traceback on
 """
 
 from collections.abc import Iterable
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
+
+#: Surrounds each of several independent checks. One that catches ModelError lets the others run.
+Attempt = AbstractContextManager[None]
+STOP_AT_FIRST: Attempt = nullcontext()
 
 
 def is_engine(module: str) -> bool:

@@ -9,11 +9,12 @@ from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.proofs.result import ProofReport
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.shorthands import name_of
 
 
 def prove(
     model: Protocol,
-    property: str | None = None,
+    property: str | Property | None = None,
     *,
     proof: str | Path | None = None,
     infer: bool = False,
@@ -26,7 +27,7 @@ def prove(
 
     Args:
         model: An instance of a model.
-        property: The name of the invariant. It can be omitted if the model's default properties
+        property: The invariant or its name. It can be omitted if the model's default properties
             have only one.
         proof: A proof file to check, instead of inferring lemmas.
         infer: Infer lemmas even if splitbrain ships a proof.
@@ -60,7 +61,7 @@ def prove(
         raise UsageError("a proof file is checked without inference: omit one of the two options")
     from splitbrain.proofs.attempt import Attempt
 
-    attempt = Attempt(model, _select(model, property), world, time_limit, progress)
+    attempt = Attempt(model, _select(model, name_of(property)), world, time_limit, progress)
     return attempt.run(None if proof is None else Path(proof), infer, seed)
 
 

@@ -5,7 +5,7 @@ whose exchange leaves the state unchanged (twins) need not be permuted among the
 the remaining images is the same for every state of an orbit, so orbits are counted exactly.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
 from itertools import chain, combinations, groupby, product
 from typing import Any
@@ -52,7 +52,7 @@ class Orbits:
         if not inner:
             return [crc32(repr(value).encode(errors="replace"))] * len(self.members)
         # Renaming may reorder a tuple too, if a converter keeps it sorted.
-        if isinstance(value, tuple | frozenset):
+        if isinstance(value, tuple | frozenset | Mapping):
             return [_mixed(sorted(column)) for column in zip(*inner, strict=True)]
         name = crc32(value.__class__.__name__.encode())
         return [_mixed([name, *column]) for column in zip(*inner, strict=True)]

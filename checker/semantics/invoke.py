@@ -4,10 +4,10 @@ Every call is checked for mutation of its arguments. To detect nondeterminism, a
 calls and a sample of the later ones are made twice, and their results compared.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from inspect import getsourcefile, getsourcelines, signature, unwrap
 from pathlib import Path
-from types import NoneType
+from types import GeneratorType, NoneType
 from typing import Any, ClassVar
 
 import attrs
@@ -28,6 +28,13 @@ SAMPLED = 16
 FAULTS = (Exception, SystemExit, KeyboardInterrupt)
 #: The result of a disabled event. The empty tuple is a singleton.
 NOTHING: tuple[Any, ...] = ()
+#: The fixes for Python's own errors about immutable values, by a part of the error.
+_FIXES = {
+    'concatenate tuple (not "list")': "write (*first, *second)",
+    'concatenate list (not "tuple")': "write (*first, *second)",
+    "FrozenInstanceError": "return a copy, made with attrs.evolve or dataclasses.replace",
+    "'FrozenDict' object does not support item": "use mapping | {key: value}, or discard(key)",
+}
 
 
 # Not frozen, because that triples the cost of construction.
@@ -111,7 +118,8 @@ def raised(
     shown = ", ".join(str(a) for a in args if not isinstance(a, Protocol))
     return CallError(
         f"{last.filename}:{last.lineno}",
-        f"{name or function.__qualname__} raised {type(error).__name__}: {str(error) or last.line}",
+        f"{name or function.__qualname__} raised {type(error).__name__}: {str(error) or last.line}"
+        + next((f": {fix}" for text, fix in _FIXES.items() if text in repr(error)), ""),
         shown,
     )
 
@@ -276,7 +284,8 @@ class HandlerCall:
         if first is not again and first != again:
             for outcome in (*first, *again):
                 # An invalid value may not even equal itself.
-                accept(method, (outcome.state, outcome.sends), order_key)
+                accept(method, outcome.state, self._value)
+                self._sent(local.id, outcome.sends)
             raise ModelError(
                 f"{place(method)} is not deterministic: for the same state and event it returned"
                 f" first {first} and then {again}. Return all choices as a tuple of outcomes."
@@ -317,7 +326,7 @@ class HandlerCall:
     def _outcomes(self, made: Any) -> tuple[Outcome, ...]:
         if made.__class__ is Outcome:
             return (made,)
-        outcomes = made if isinstance(made, tuple) else (made,)
+        outcomes = made if isinstance(made, tuple) else self._alternatives(made)
         for outcome in outcomes:
             if not isinstance(outcome, Outcome):
                 raise misused(
@@ -326,6 +335,24 @@ class HandlerCall:
                     " event is not enabled",
                 )
         return outcomes
+
+    @calls_model
+    def _alternatives(self, made: Any) -> tuple[Any, ...]:
+        """The items of a list or generator, or else the result itself."""
+        if not isinstance(made, GeneratorType):
+            return tuple(made) if isinstance(made, list) else (made,)
+        outcomes = []
+        try:
+            while True:
+                outcomes.append(next(made))
+        except StopIteration as end:
+            if end.value:
+                raise misused(self._method, "both yields and returns outcomes: yield all") from end
+        except ModelError:
+            raise
+        except FAULTS as error:
+            raise raised(self._method, (), error) from error
+        return tuple(outcomes)
 
     def _effect(
         self, local: Any, outcome: Outcome, partners: tuple[Any, ...], peers: dict[Id, Any]
@@ -338,13 +365,13 @@ class HandlerCall:
             raise misused(self._method, f"has the label {outcome.label!r}: use a string")
         envelopes: tuple[Envelope, ...] = ()
         if outcome.sends:
-            envelopes = tuple([self._envelope(local.id, send) for send in outcome.sends])
+            envelopes = self._sent(local.id, outcome.sends)
         after = self._after(local, outcome.state, outcome.sync)
         others = NOTHING
         if outcome.others:
             for before, made in self._changed(local, outcome, partners, peers):
                 if isinstance(made, Outcome):
-                    envelopes += tuple([self._envelope(before.id, s) for s in made.sends])
+                    envelopes += self._sent(before.id, made.sends)
                     state = self._after(before, made.state, made.sync)
                 else:
                     state = self._after(before, made, outcome.sync)
@@ -428,9 +455,21 @@ class HandlerCall:
             )
         return made
 
+    def _sent(self, src: Id, sends: Iterable[Any]) -> tuple[Envelope, ...]:
+        """The envelopes of an outcome. Its sends may be nested, and each may list its messages."""
+        envelopes: list[Envelope] = []
+        for send in sends:
+            if not isinstance(send, Send):
+                if type(send) not in (tuple, list):
+                    raise misused(self._method, f"sends {send!r}: use Send(dst, message) or to()")
+                envelopes += self._sent(src, send)
+            elif type(send.message) is list:
+                envelopes += [self._envelope(src, Send(send.dst, each)) for each in send.message]
+            else:
+                envelopes.append(self._envelope(src, send))
+        return tuple(envelopes)
+
     def _envelope(self, src: Id, send: Send) -> Envelope:
-        if not isinstance(send, Send):
-            raise misused(self._method, f"sends {send!r}: use Send(dst, message) or to()")
         key = (src, send.dst, send.message)
         try:
             known = self._envelopes[key]
@@ -442,7 +481,7 @@ class HandlerCall:
             raise misused(
                 self._method,
                 f"sends to {send.dst}, which is not a node of this cluster"
-                f" ({', '.join(map(str, self._ids))})",
+                f" ({', '.join(map(str, self._ids))}): Send takes one id, and to() several",
             )
         sender = None if type(send.message) in self._anonymous else src
         made = Envelope(sender, send.dst, send.message)

@@ -40,7 +40,7 @@ class Share(NamedTuple):
     needed: bool
 
 
-def shared(cut: bool = True) -> Callable[[F], F]:
+def shared(cut: bool | Callable[..., Any] = True) -> Callable[[F], F]:
     """Declare a shared component, such as a store that handlers read and write in one step.
 
     The method takes `(self, id)`, and returns the initial state or a tuple of alternatives. A
@@ -54,6 +54,9 @@ def shared(cut: bool = True) -> Callable[[F], F]:
     Returns:
         A decorator for a method of the model.
     """
+
+    if callable(cut):
+        return shared()(cut)  # The decorator has no parentheses.
 
     def decorate(function: F) -> F:
         setattr(function, _MARK, Component(function.__name__, cut))

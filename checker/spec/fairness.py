@@ -6,6 +6,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import ModelError
+from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.values import Id
 
 
@@ -50,7 +51,7 @@ def strong(*handlers: str | Callable[..., Any], processes: Iterable[Id] | None =
 
 
 def _condition(is_strong: bool, handlers: Iterable[Any], processes: Any) -> Condition:
-    names = tuple(str(getattr(handler, "__name__", handler)) for handler in handlers)
+    names = tuple(str(name_of(handler)) for handler in handlers)
     if processes is None:
         return Condition(is_strong, names, None)
     chosen: frozenset[Any] = frozenset(

@@ -7,7 +7,7 @@ that need more redundant.
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations
 from math import inf
 from typing import Any, NamedTuple
@@ -156,6 +156,8 @@ def _returned_values(operations: Iterable[Operation]) -> set[Any]:
         found.add(value)
         if isinstance(value, tuple | frozenset):
             waiting |= set(value) - found
+        elif isinstance(value, Mapping):
+            waiting.update(value.items())
         elif type(value) is not int and attrs.has(type(value)):
             waiting.update(attrs.astuple(value, recurse=False))
     return found

@@ -3,16 +3,11 @@
 from collections.abc import Callable, Iterable
 
 from splitbrain.errors import ModelError
-from splitbrain.spec.properties import (
-    Decorator,
-    Fold,
-    Property,
-    make_property,
-    with_parentheses,
-)
+from splitbrain.spec.properties import Decorator, Fold, Property, make_property
+from splitbrain.spec.shorthands import optional_parentheses
 
 
-@with_parentheses
+@optional_parentheses
 def eventually(*, folds: Iterable[Fold] = (), fields: Iterable[str] | None = None) -> Decorator:
     """Declare a goal that every fair run reaches (`<>P` in TLA+).
 
@@ -60,7 +55,7 @@ def eventually(*, folds: Iterable[Fold] = (), fields: Iterable[str] | None = Non
     return lambda function: make_property("eventually", function, folds=folds, fields=fields)
 
 
-@with_parentheses
+@optional_parentheses
 def infinitely_often(
     *, folds: Iterable[Fold] = (), fields: Iterable[str] | None = None
 ) -> Decorator:
@@ -77,7 +72,7 @@ def infinitely_often(
     return lambda function: make_property("infinitely_often", function, folds=folds, fields=fields)
 
 
-@with_parentheses
+@optional_parentheses
 def eventually_always(
     *, folds: Iterable[Fold] = (), fields: Iterable[str] | None = None
 ) -> Decorator:

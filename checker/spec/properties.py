@@ -14,9 +14,8 @@ reads besides `id`, so that one call can serve many views.
 import inspect as signatures
 import re
 from collections.abc import Callable, Iterable
-from functools import wraps
 from inspect import getdoc, isfunction
-from typing import Any, Literal, ParamSpec, TypeVar, get_args
+from typing import Any, Literal, get_args
 
 import attrs
 
@@ -30,6 +29,7 @@ from splitbrain.spec.locality import (
     whole_cluster,
 )
 from splitbrain.spec.protocol import BOUND, Protocol
+from splitbrain.spec.shorthands import optional_parentheses
 from splitbrain.spec.signatures import check_signature
 from splitbrain.spec.values import Id, inspect
 
@@ -134,6 +134,10 @@ class Property:
     is_shipped: bool = False
 
     @property
+    def __name__(self) -> str:
+        return self.name
+
+    @property
     def triggers(self) -> Fields:
         """The fields whose change causes it to be evaluated; None for all."""
         return self.fields if self.is_shipped else None
@@ -170,14 +174,14 @@ class Property:
 
 
 Decorator = Callable[[Callable[..., bool | str]], Property]
-P = ParamSpec("P")
-T = TypeVar("T")
+#: A `reachable` property, or a function of the views.
+Precondition = Property | Callable[..., bool | str]
 
 
 def make_property(
     kind: Kind,
     function: Callable[..., bool | str],
-    about: Property | None = None,
+    about: Precondition | None = None,
     folds: Iterable[Fold] = (),
     healed: bool = False,
     after: tuple[Help, ...] = (),
@@ -185,14 +189,16 @@ def make_property(
     fields: Iterable[str] | None = None,
     untitled: str = "",
 ) -> Property:
-    """Validate a decorated function. untitled: its sentence if it has no docstring."""
-    folds = tuple(folds)
+    """Validate a decorated function. untitled: replaces its name if it has no docstring."""
+    folds = (folds,) if isinstance(folds, Fold) else tuple(folds)
     name = getattr(function, "__name__", repr(function))
     for fold in folds:
         if not isinstance(fold, Fold):
             raise ModelError(
                 f"property {name}: {fold!r} is not a history: decorate it with @history(...)"
             )
+    if isfunction(about):
+        about = make_property("reachable", about, untitled="The precondition holds.")
     if about is not None and not (isinstance(about, Property) and about.kind == "reachable"):
         raise ModelError(f"property {name}: about takes a property made with @reachable()")
     words, others = _words_of(function)
@@ -211,12 +217,8 @@ def make_property(
     taken = [*views, *(fold.name for fold in folds), *words]
     check_signature(function, f"property {name}", ", ".join(taken))
     _check_named_arguments(f"property {name}", others, taken)
-    doc = " ".join((getdoc(function) or untitled).split())
-    if not doc:
-        raise ModelError(
-            f"property {name} has no docstring: state it in one sentence, with its source in square"
-            " brackets"
-        )
+    from_name = name.replace("_", " ").strip().capitalize()
+    doc = " ".join((getdoc(function) or untitled or f"{from_name}.").split())
     match = re.fullmatch(r"(.*?)\s*\[([^\]]*)\]", doc)
     sentence, source = match.groups() if match else (doc, "")
     is_shipped = is_shipped_declaration(function)
@@ -280,26 +282,10 @@ def _check_named_arguments(subject: str, leading: list[str], taken: list[str]) -
             raise ModelError(f"{subject} would never get `{name}`: make it the last parameter")
 
 
-def with_parentheses(decorator: Callable[P, T]) -> Callable[P, T]:
-    """Make a decorator raise ModelError if it is used without parentheses."""
-
-    @wraps(decorator)
-    def checked(*args: P.args, **named: P.kwargs) -> T:
-        if args and isfunction(args[0]):
-            name = decorator.__name__
-            raise ModelError(
-                f"{args[0].__name__} has the decorator @{name} without parentheses: write"
-                f" @{name}({'initial' if name == 'history' else ''})"
-            )
-        return decorator(*args, **named)
-
-    return checked
-
-
-@with_parentheses
+@optional_parentheses
 def invariant(
     *,
-    about: Property | None = None,
+    about: Precondition | None = None,
     folds: Iterable[Fold] = (),
     over: Over = "cluster",
     fields: Iterable[str] | None = None,
@@ -307,8 +293,8 @@ def invariant(
     """Declare a property that must be true in every reachable state.
 
     The function takes the views of all processes. It returns `True` if the property holds, and
-    otherwise `False` or a string that explains the violation. It needs a docstring, which reports
-    quote.
+    otherwise `False` or a string that explains the violation. Reports quote its docstring, or else
+    its name.
 
     It may also take last parameters named `messages` (each an `Envelope`) and `world` (a
     `Situation`). With either of these, it can omit the views.
@@ -345,10 +331,10 @@ def invariant(
     )
 
 
-@with_parentheses
+@optional_parentheses
 def step(
     *,
-    about: Property | None = None,
+    about: Precondition | None = None,
     folds: Iterable[Fold] = (),
     over: Over = "cluster",
     fields: Iterable[str] | None = None,
@@ -375,10 +361,10 @@ def step(
     return lambda function: make_property("step", function, about, folds, over=over, fields=fields)
 
 
-@with_parentheses
+@optional_parentheses
 def at_rest(
     *,
-    about: Property | None = None,
+    about: Precondition | None = None,
     folds: Iterable[Fold] = (),
     healed: bool = False,
     over: Over = "cluster",
@@ -407,7 +393,7 @@ def at_rest(
     )
 
 
-@with_parentheses
+@optional_parentheses
 def reachable(
     *, folds: Iterable[Fold] = (), over: Over = "cluster", fields: Iterable[str] | None = None
 ) -> Decorator:
@@ -428,7 +414,7 @@ def reachable(
     )
 
 
-@with_parentheses
+@optional_parentheses
 def recoverable(
     *,
     healed: bool = True,
@@ -469,7 +455,6 @@ def recoverable(
     )
 
 
-@with_parentheses
 def history(
     initial: Any, *, fields: Iterable[str] | None = None
 ) -> Callable[[Callable[[Any, Any, Any], Any]], Fold]:
@@ -507,6 +492,11 @@ def history(
         assert "leader_never_changes" in simulation.violations
         ```
     """
+    if isfunction(initial):
+        raise ModelError(
+            f"{initial.__name__} has the decorator @history without parentheses: write"
+            " @history(initial), such as @history(frozenset())"
+        )
     inspect(initial)
     names = declared_fields(fields)
 

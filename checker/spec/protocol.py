@@ -1,13 +1,14 @@
 """The API for models: a frozen attrs class with parameters and handlers.
 
-A handler is a pure function of one node's local state and one event. It returns an `Outcome`, a tuple
+A handler is a pure function of one node's local state and one event. It returns an `Outcome`, a list
 of them (a choice), or `()` if the event is disabled. It never sees the network or the faults. An
 annotation such as `s: Sentinel` restricts it to the nodes with that class of local state.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from inspect import isfunction
+from inspect import isfunction, signature
+from types import UnionType
 from typing import (
     TYPE_CHECKING,
     Annotated,
@@ -17,12 +18,14 @@ from typing import (
     Literal,
     NamedTuple,
     TypeVar,
+    Union,
     get_args,
+    get_origin,
 )
 
 import attrs
 
-from splitbrain.errors import ModelError
+from splitbrain.errors import STOP_AT_FIRST, Attempt, ModelError
 from splitbrain.spec.components import Share, shares_of
 from splitbrain.spec.events import (
     DiskDamaged,
@@ -39,12 +42,13 @@ from splitbrain.spec.events import (
 from splitbrain.spec.fairness import Condition
 from splitbrain.spec.options import refuse_options
 from splitbrain.spec.roles import Roles, named, overlap, roles_of
+from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.values import Id, ids, same
 
 _NOT_INHERITED = "__splitbrain_not_inherited__"
 _MARK = "__splitbrain_handler__"
-#: Marks a decorator that has not been given its method yet.
-_UNUSED = "__splitbrain_decorator__"
+#: Attribute of a handler: the functions that were given as `reply` and `select`.
+_HELPERS = "__splitbrain_helpers__"
 #: Metadata key of a parameter's name in the real system.
 SETTING = "splitbrain_setting"
 #: Metadata key of a parameter that bounds the scope.
@@ -68,7 +72,7 @@ class Send:
 
     Args:
         dst: The process that receives it.
-        message: An immutable value, usually an instance of a frozen attrs class.
+        message: An immutable value, usually an instance of a frozen class, or a list of messages.
     """
 
     dst: Id
@@ -94,7 +98,7 @@ class Outcome:
 
     Args:
         state: The next local state of the process.
-        sends: The messages that it sends.
+        sends: The messages that it sends. A list can mix `Send` and `to`.
         note: The reason for this outcome, which diagrams show. It does not affect behaviour.
         sync: Flush the durable fields before sending. Otherwise, with write-back storage, messages
             can overtake the flush.
@@ -117,7 +121,7 @@ class Outcome:
     def __init__(
         self,
         state: Any,
-        sends: Iterable[Send] | Send = (),
+        sends: Iterable[Send | Sequence[Send]] | Send = (),
         note: str = "",
         sync: bool = False,
         others: tuple[tuple[str, Any], ...] = (),
@@ -213,7 +217,7 @@ class Handler(NamedTuple):
     name: str
     message: type | None = None
     when: Callable[..., bool] | None = None
-    limit: Callable[[Any, Any], bool] | None = None
+    limit: Callable[..., bool] | None = None
     reply: str = ""
     roles: Roles = ()
     met: Roles = ()
@@ -225,31 +229,70 @@ class Handler(NamedTuple):
     select: str = ""
 
 
-def _mark(
-    make: Callable[[str], Sequence[Handler]], fairness: Fair = "weak", link: Link | None = None
-) -> Callable[[F], F]:
-    if link not in (None, "round-trip", "incoming"):
-        raise ModelError(f"link={link!r} is not one of round-trip, incoming")
-    if fairness not in get_args(Fair):
-        raise ModelError(f"fairness={fairness!r} is not one of {', '.join(get_args(Fair))}")
+class _Decorator:
+    """Marks a method as a handler.
 
-    def decorate(function: F) -> F:
-        if hasattr(function, _MARK):
+    `@timeout` and `@timeout(guard)` make the same call. They differ only later, when the result is
+    either assigned in a class or called with the method.
+    """
+
+    def __init__(
+        self,
+        make: Callable[[str], Sequence[Handler]],
+        fairness: Fair = "weak",
+        link: Link | None = None,
+        first: Any = None,
+        **helpers: Any,
+    ) -> None:
+        """first: the decorator's first argument. helpers: its `reply` and `select`."""
+        if link not in (None, "round-trip", "incoming"):
+            raise ModelError(f"link={link!r} is not one of round-trip, incoming")
+        if fairness not in get_args(Fair):
+            raise ModelError(f"fairness={fairness!r} is not one of {', '.join(get_args(Fair))}")
+        self._make = make
+        self._fairness = fairness
+        self._link = link
+        self._first = first
+        self._helpers = helpers
+        self.__name__ = _helper_name(first)
+
+    def __call__(self, function: F) -> F:
+        if _is_handler(function):
             raise ModelError(
-                f"{function.__qualname__} has two decorators: write a method for each kind of event"
-                " (@upon takes several classes at once)"
+                f"{getattr(function, '__qualname__', function.__name__)} has two decorators: write a"
+                " method for each kind of event (@upon takes several classes at once)"
             )
-        made = tuple(h._replace(fairness=fairness, link=link) for h in make(function.__name__))
-        if link == "incoming" and any(h.kind in NAMED and not h.reply for h in made):
+        made = self._make(function.__name__)
+        made = tuple(h._replace(fairness=self._fairness, link=self._link) for h in made)
+        if self._link == "incoming" and any(h.kind in NAMED and not h.reply for h in made):
             raise ModelError(
                 f"{function.__qualname__} has link='incoming', so it cannot change its peers: add"
                 " reply="
             )
         setattr(function, _MARK, made)
+        if any(self._helpers.values()):
+            setattr(function, _HELPERS, self._helpers)
         return function
 
-    setattr(decorate, _UNUSED, True)
-    return decorate
+    def __set_name__(self, owner: type, name: str) -> None:
+        # `declared_handlers` reports a decorator that stays in the class.
+        if name == self.__name__ and not _is_handler(self._first):
+            (handler,) = self._make(name)
+            bare = (
+                handler._replace(reply="")
+                if handler.kind == "poll"
+                else handler._replace(when=None)
+            )
+            setattr(self._first, _MARK, (bare._replace(fairness=self._fairness, link=self._link),))
+            setattr(owner, name, self._first)
+
+
+def _is_handler(function: Any) -> bool:
+    return isinstance(function, _Decorator) or hasattr(function, _MARK)
+
+
+def _helper_name(helper: Any) -> str:
+    return str(name_of(helper)) if helper else ""
 
 
 #: Events other than messages.
@@ -267,13 +310,39 @@ _BEFALLING: dict[type, Kind] = {
 }
 
 
+def _event_classes(events: Iterable[Any]) -> Iterator[Any]:
+    for event in events:
+        if type(event) in (list, tuple):
+            yield from _event_classes(event)
+        elif get_origin(event) in (Union, UnionType):
+            yield from get_args(event)
+        else:
+            yield event
+
+
+def _annotated_message(method: Callable[..., Any]) -> Any:
+    """The annotation of the message of a method under a bare `@upon`."""
+    names = [*signature(method).parameters]
+    with suppress(LookupError, NameError):
+        annotation = method.__annotations__[names[2]]
+        if isinstance(annotation, str):
+            annotation = eval(annotation, method.__globals__)
+        # An Id is the peer of an event such as Suspect.
+        if annotation not in (Any, object, Id):
+            return annotation
+    raise ModelError(
+        f"{method.__qualname__} does not say which message it handles: write @upon(Message)"
+    )
+
+
 def upon(
-    *events: type, anonymous: bool = False, fairness: Fair = "weak", link: Link | None = None
+    *events: Any, anonymous: bool = False, fairness: Fair = "weak", link: Link | None = None
 ) -> Callable[[F], F]:
     """Declare the handler of a message, with the signature `(self, s, msg, src)`.
 
     If the handler omits `src`, states that differ only in the message's sender are merged, unless
     the network has partitions or is FIFO, or a property reads messages. `Protocol` has an example.
+    A bare `@upon` takes the class from the annotation of `msg`.
 
     Args:
         *events: The classes of the messages. These events are accepted too, each with its own
@@ -291,6 +360,10 @@ def upon(
     Returns:
         A decorator for a method of the model.
     """
+    if len(events) == 1 and isfunction(method := events[0]):
+        message = _annotated_message(method)
+        return upon(message, anonymous=anonymous, fairness=fairness, link=link)(method)
+    events = tuple(_event_classes(events))
     wrong = [event for event in events if not isinstance(event, type)]
     if wrong or not events:
         given = f"not {wrong[0]!r}" if wrong else "and none is given"
@@ -299,7 +372,7 @@ def upon(
         raise ModelError("faults and restarts are never fair: remove fairness=")
     if link and {*events} - {Suspect, Trust}:
         raise ModelError("@upon takes link= only for Suspect and Trust: remove it")
-    return _mark(
+    return _Decorator(
         lambda name: [
             Handler(_BEFALLING[e], name)
             if e in _BEFALLING
@@ -323,7 +396,7 @@ def timeout(
 
     Args:
         when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
-        limit: A bound of the scope, `limit(self, s)`. It disables the event like `when`, but a
+        limit: A bound of the scope, written like `when`. It disables the event too, but a
             process that only a limit stops does not count as quiescent.
         times: How often the event may occur at each node, as a number or the name of a parameter.
             Only an `Implementation` or a `Subprocess` can use it.
@@ -334,8 +407,10 @@ def timeout(
     Returns:
         A decorator for a method of the model.
     """
-    return _mark(
-        lambda name: [Handler("timeout", name, when=when, limit=limit, times=times)], fairness
+    return _Decorator(
+        lambda name: [Handler("timeout", name, when=when, limit=limit, times=times)],
+        fairness,
+        first=when,
     )
 
 
@@ -348,13 +423,13 @@ def request(when: Callable[..., bool] | None = None) -> Callable[[F], F]:
     Returns:
         A decorator for a method of the model.
     """
-    return _mark(lambda name: [Handler("request", name, when=when)])
+    return _Decorator(lambda name: [Handler("request", name, when=when)], first=when)
 
 
 def poll(
     reply: Callable[..., Any] | None = None,
     when: Callable[..., bool] | None = None,
-    limit: Callable[[Any, Any], bool] | None = None,
+    limit: Callable[..., bool] | None = None,
     fairness: Fair = "weak",
     link: Link | None = None,
     select: Callable[..., Any] | None = None,
@@ -369,10 +444,10 @@ def poll(
     the peers' local states and returns those that change, as in `Outcome(s, peers={t.id: t})`.
 
     Args:
-        reply: A method that takes a peer's local state and returns its reply, or `None` for no
-            reply.
+        reply: A method or function that takes a peer's local state and returns its reply, or `None`
+            for no reply.
         when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
-        limit: A bound of the scope, `limit(self, s)`. It disables the event like `when`, but a
+        limit: A bound of the scope, written like `when`. It disables the event too, but a
             process that only a limit stops does not count as quiescent.
         fairness: The assumption for liveness properties. With `"weak"`, a step that stays enabled
             is eventually taken. With `"strong"`, so is one that is enabled infinitely often. With
@@ -388,10 +463,18 @@ def poll(
         A decorator for a method of the model.
     """
     if select and not reply:
-        raise ModelError(f"select={select.__name__} has no replies to select from: add reply=")
-    asked, selected = (method.__name__ if method else "" for method in (reply, select))
+        raise ModelError(f"select={name_of(select)} has no replies to select from: add reply=")
+    asked = _helper_name(reply)
+    selected = _helper_name(select)
     handler = Handler("poll", "", when=when, limit=limit, reply=asked, select=selected)
-    return _mark(lambda name: [handler._replace(name=name)], fairness, link)
+    return _Decorator(
+        lambda name: [handler._replace(name=name)],
+        fairness,
+        link,
+        first=reply,
+        reply=reply,
+        select=select,
+    )
 
 
 def not_inherited(select: F) -> F:
@@ -412,7 +495,7 @@ def not_inherited(select: F) -> F:
 
 def meet(
     when: Callable[..., bool] | None = None,
-    limit: Callable[[Any, Any], bool] | None = None,
+    limit: Callable[..., bool] | None = None,
     reply: Callable[..., Any] | None = None,
     fairness: Fair = "weak",
     link: Link | None = None,
@@ -425,7 +508,7 @@ def meet(
 
     Args:
         when: The guard, `when(s)` or `when(self, s)`. The event is enabled only while it is true.
-        limit: A bound of the scope, `limit(self, s)`. It disables the event like `when`, but a
+        limit: A bound of the scope, written like `when`. It disables the event too, but a
             process that only a limit stops does not count as quiescent.
         reply: If the process only reads from the peer, the method that returns the value read, as
             in `poll`.
@@ -439,9 +522,13 @@ def meet(
     Returns:
         A decorator for a method of the model.
     """
-    asked = reply.__name__ if reply else ""
-    return _mark(
-        lambda name: [Handler("meet", name, when=when, limit=limit, reply=asked)], fairness, link
+    asked = _helper_name(reply)
+    return _Decorator(
+        lambda name: [Handler("meet", name, when=when, limit=limit, reply=asked)],
+        fairness,
+        link,
+        first=when,
+        reply=reply,
     )
 
 
@@ -479,9 +566,7 @@ def bound(default: Any = attrs.NOTHING) -> Any:
     if default is attrs.NOTHING:
         return _mark_bound
     if isfunction(default):
-        raise ModelError(
-            f"{default.__qualname__} has the decorator @bound without parentheses: write @bound()"
-        )
+        return _mark_bound(default)
     return attrs.field(default=default, metadata={BOUND: True})
 
 
@@ -679,51 +764,81 @@ class Protocol(Generic[State]):
 LATER_METHODS = ("search_advice",)
 
 
-def declared_handlers(protocol: type) -> tuple[Handler, ...]:
+def declared_handlers(protocol: type, attempt: Attempt = STOP_AT_FIRST) -> tuple[Handler, ...]:
     """The decorated methods of a class, those of a base class first, in the order of definition."""
     found: dict[str, tuple[Handler, ...]] = {}
     for cls in reversed(protocol.__mro__):
-        for name, member in vars(cls).items():
-            if hasattr(member, _UNUSED):
-                raise ModelError(
-                    f"{cls.__name__}.{name} has a decorator without parentheses, which takes the method"
-                    " for an argument: write @timeout(), @request(), @meet() or @poll(reply=...)"
-                )
+        for name, member in [*vars(cls).items()]:
             # A staticmethod hides the attributes of its function.
-            marked = getattr(getattr(member, "__func__", member), _MARK, None)
+            function = getattr(member, "__func__", member)
+            marked = getattr(function, _MARK, None) or getattr(member, _MARK, None)
             if marked is not None:
+                marked = [_with_helpers(protocol, cls, function, h) for h in marked]
                 found[name] = tuple(h._replace(select=_selection(protocol, cls, h)) for h in marked)
-            elif _hides_handler(member):
-                raise ModelError(
-                    f"{cls.__name__}.{name} has a decorator that hides its handler: put"
-                    " splitbrain's decorator above it, or use functools.wraps"
-                )
-    return tuple(
-        handler._replace(
-            name=handler.name if hasattr(protocol, handler.name) else name,
-            when=_overridden(protocol, handler.when),
-            limit=_overridden(protocol, handler.limit),
-            roles=roles_of(protocol, name),
-            met=roles_of(protocol, name, 1) if handler.kind == "meet" and not handler.reply else (),
-            shares=shares_of(protocol, name),
-        )
-        for name, marked in found.items()
-        for handler in marked
+            elif isinstance(function, _Decorator) or _hides_handler(member):
+                with attempt:
+                    raise ModelError(
+                        f"{cls.__name__}.{name} has a decorator that hides its handler: put"
+                        " splitbrain's decorator above it, or call that with parentheses and use"
+                        " functools.wraps"
+                    )
+    table = []
+    for name, marked in found.items():
+        with attempt:
+            table += [_resolved(protocol, name, handler) for handler in marked]
+    return tuple(table)
+
+
+def _resolved(protocol: type, name: str, handler: Handler) -> Handler:
+    return handler._replace(
+        name=handler.name if hasattr(protocol, handler.name) else name,
+        when=_overridden(protocol, handler.when),
+        limit=_overridden(protocol, handler.limit),
+        roles=roles_of(protocol, name),
+        met=roles_of(protocol, name, 1) if handler.kind == "meet" and not handler.reply else (),
+        shares=shares_of(protocol, name),
     )
 
 
-def handlers(protocol: type[Protocol]) -> tuple[Handler, ...]:
+def _with_helpers(protocol: type, declaring: type, method: Any, handler: Handler) -> Handler:
+    """Turn a `reply` or `select` that is a plain function into a method, which the engines expect."""
+    names: dict[str, Any] = {}
+    for option, helper in getattr(method, _HELPERS, {}).items():
+        if not callable(helper):
+            continue
+        takes_self = required_arguments(helper) == (2 if option == "reply" else 4)
+        name = getattr(handler, option)
+        is_in_class = "." in getattr(helper, "__qualname__", "").rpartition("<locals>.")[2]
+        if hasattr(protocol, name) and (takes_self or is_in_class):
+            continue
+        # No method of the author can have this name.
+        names[option] = f"{handler.name}.{option}"
+        setattr(declaring, names[option], helper if takes_self else staticmethod(helper))
+    return handler._replace(**names)
+
+
+def required_arguments(function: Callable[..., Any]) -> int:
+    """The number of positional parameters without a default; 0 if the signature is unknown."""
+    try:
+        parameters = signature(function).parameters.values()
+    except (TypeError, ValueError):
+        return 0
+    return sum(p.default is p.empty and p.kind <= p.POSITIONAL_OR_KEYWORD for p in parameters)
+
+
+def handlers(protocol: type[Protocol], attempt: Attempt = STOP_AT_FIRST) -> tuple[Handler, ...]:
     """The handlers of a protocol. Raises ModelError if two handle the same event."""
-    table = declared_handlers(protocol)
+    table = declared_handlers(protocol, attempt)
     for at, handler in enumerate(table):
-        if handler.times is not None:
-            raise ModelError(
-                f"{protocol.__name__}.{handler.name}: times= is for implementations: count the"
-                " events in the local state, and write limit="
-            )
-        for other in table[:at]:
-            if _same_event(handler, other) and overlap(other.roles, handler.roles):
-                raise ModelError(f"{protocol.__name__}: {_both(other, handler)}")
+        with attempt:
+            if handler.times is not None:
+                raise ModelError(
+                    f"{protocol.__name__}.{handler.name}: times= is for implementations: count the"
+                    " events in the local state, and write limit="
+                )
+            for other in table[:at]:
+                if _same_event(handler, other) and overlap(other.roles, handler.roles):
+                    raise ModelError(f"{protocol.__name__}: {_both(other, handler)}")
     return table
 
 
@@ -748,10 +863,12 @@ def _overridden(protocol: type, condition: Any) -> Any:
 
 def _hides_handler(member: Any) -> bool:
     """Whether this function wraps a handler."""
+    if isinstance(getattr(member, "__wrapped__", None), _Decorator):
+        return True
     cells = getattr(member, "__closure__", None) or ()
     for cell in cells:
         with suppress(ValueError):  # The cell may be empty.
-            if hasattr(cell.cell_contents, _MARK):
+            if _is_handler(cell.cell_contents):
                 return True
     return False
 

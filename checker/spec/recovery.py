@@ -8,14 +8,16 @@ from typing import Any
 import attrs
 
 from splitbrain.spec.properties import Property
+from splitbrain.spec.shorthands import Named, name_of
 
 DEFAULT_ROUNDS = 150
 #: The stages that an adapter can name in `Recovery.waive`.
 WAIVABLE_STAGES = ("catch_up", "write", "answer", "read")
 
 
-def _names(value: str | Iterable[str]) -> tuple[str, ...]:
-    return (value,) if isinstance(value, str) else tuple(value)
+def _names(value: Named | Iterable[Named]) -> tuple[str, ...]:
+    given = [value] if isinstance(value, str) or callable(value) else value
+    return tuple(map(name_of, given))
 
 
 @attrs.frozen(kw_only=True)
@@ -24,7 +26,7 @@ class Recovery:
 
     The running nodes must agree on a leader. If `write` is given, they must then catch up while the
     cluster is idle, and apply a new write. If the adapter has `clients`, they must also answer that
-    write and a read.
+    write and a read. A method can stand for its name.
 
     Args:
         periodic: The names of the timers that fire in every round.
@@ -44,8 +46,8 @@ class Recovery:
 
     periodic: tuple[str, ...] = attrs.field(default=(), converter=_names)
     election: tuple[str, ...] = attrs.field(default=(), converter=_names)
-    write: str = ""
-    read: str = ""
+    write: str = attrs.field(default="", converter=name_of)
+    read: str = attrs.field(default="", converter=name_of)
     goal: Callable[[tuple[Any, ...]], object] | None = None
     voters: Callable[[Any], Iterable[Collection[Any]]] | None = None
     learners: Callable[[Any], Iterable[Any]] | None = None

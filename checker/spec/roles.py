@@ -5,9 +5,8 @@ from functools import cache
 from types import UnionType
 from typing import Any, TypeVar, Union, get_args, get_origin
 
-import attrs
-
 from splitbrain.errors import ModelError
+from splitbrain.spec.values import has_fields
 
 #: Classes of local states; () means all.
 Roles = tuple[type, ...]
@@ -68,7 +67,8 @@ def _annotated(cls: type, name: str, place: int) -> Roles | None:
         raise ModelError(
             f"{code.co_filename}:{code.co_firstlineno}: {cls.__name__}.{name} is for nodes"
             f" whose {state.name} is a {_text(state.annotation)}: name the class of a local state"
-            " that is defined when the file is loaded, several (Sentinel | Server), or Any"
+            " that is defined when the file is loaded (a frozen attrs class or dataclass),"
+            " several (Sentinel | Server), or Any"
         )
     return found
 
@@ -91,7 +91,7 @@ def _classes(annotation: Any, names: dict[str, Any]) -> Roles | None:
     cls = get_origin(annotation) or getattr(annotation, "__forward_arg__", annotation)
     if isinstance(cls, str):
         return _classes(cls, names)
-    return (cls,) if isinstance(cls, type) and attrs.has(cls) else None
+    return (cls,) if isinstance(cls, type) and has_fields(cls) else None
 
 
 def _union(annotations: tuple[Any, ...], names: dict[str, Any]) -> Roles | None:

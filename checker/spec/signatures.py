@@ -4,10 +4,10 @@ import inspect
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from splitbrain.errors import ModelError, did_you_mean
+from splitbrain.errors import STOP_AT_FIRST, Attempt, ModelError, did_you_mean
 from splitbrain.spec.components import components
 from splitbrain.spec.locations import class_location
-from splitbrain.spec.protocol import Kind, Protocol, handlers
+from splitbrain.spec.protocol import Handler, Kind, Protocol, handlers, required_arguments
 from splitbrain.spec.roles import method_of
 
 #: The arguments of each kind of handler, after `self`.
@@ -43,42 +43,58 @@ METHODS = {
 }
 
 
-def check_signatures(protocol: type[Protocol]) -> None:
-    """Raise ModelError for the first function with a wrong signature."""
-    for handler in handlers(protocol):
-        shares = [share.name for share in handler.shares]
-        method = getattr(protocol, handler.name)
-        if handler.kind != "deliver" or takes_sender(method, len(shares), bound=False):
-            taken = ", ".join([TAKEN[handler.kind], *shares])
-            known = [component.name for component in components(protocol)]
-            _check_method(protocol, handler.name, taken, known)
-            if handler.kind == "deliver":
-                _check_sender(protocol, handler.name)
-            names = [*inspect.signature(method).parameters]
-            if shares and names[-len(shares) :] != shares:
-                raise ModelError(
-                    f"{protocol.__name__}.{handler.name} takes ({', '.join(names)}): name shared"
-                    f" components last, as in ({taken})"
-                )
-        for option, taken in ("reply", "s"), ("select", "s, peer, reply"):
-            if not (helper := getattr(handler, option)):
-                continue
-            if not hasattr(protocol, helper):
-                raise ModelError(
-                    f"{_place(method)}{protocol.__name__}.{handler.name}: {option}={helper} is not a"
-                    f" method of the model: define one, (self, {taken}), above the handler and pass it"
-                )
-            _check_method(protocol, helper, taken)
-        name = f"{protocol.__name__}.{handler.name}"
-        if handler.when is not None:
-            taken = "self, s" if takes_model(handler.when) else "s"
-            check_signature(handler.when, f"the guard (when) of {name}", taken)
-        if handler.limit is not None:
-            check_signature(handler.limit, f"the limit of {name}", "self, s")
-    for component in components(protocol):
-        _check_method(protocol, component.name, "id")
-    for name, taken in METHODS.items():
-        _check_method(protocol, name, taken)
+def check_signatures(protocol: type[Protocol], attempt: Attempt = STOP_AT_FIRST) -> None:
+    """Raise ModelError for a function with a wrong signature."""
+    for handler in handlers(protocol, attempt):
+        for check in _check_handler, _check_helpers, _check_guard, _check_limit:
+            with attempt:
+                check(protocol, handler)
+    methods = {component.name: "id" for component in components(protocol)}
+    for name, taken in (methods | METHODS).items():
+        with attempt:
+            _check_method(protocol, name, taken)
+
+
+def _check_handler(protocol: type[Protocol], handler: Handler) -> None:
+    shares = [share.name for share in handler.shares]
+    method = getattr(protocol, handler.name)
+    if handler.kind != "deliver" or takes_sender(method, len(shares), bound=False):
+        taken = ", ".join([TAKEN[handler.kind], *shares])
+        known = [component.name for component in components(protocol)]
+        _check_method(protocol, handler.name, taken, known)
+        if handler.kind == "deliver":
+            _check_sender(protocol, handler.name)
+        names = [*inspect.signature(method).parameters]
+        if shares and names[-len(shares) :] != shares:
+            raise ModelError(
+                f"{protocol.__name__}.{handler.name} takes ({', '.join(names)}): name shared"
+                f" components last, as in ({taken})"
+            )
+
+
+def _check_helpers(protocol: type[Protocol], handler: Handler) -> None:
+    for option, taken in ("reply", "s"), ("select", "s, peer, reply"):
+        if not (helper := getattr(handler, option)):
+            continue
+        if not hasattr(protocol, helper):
+            raise ModelError(
+                f"{_place(getattr(protocol, handler.name))}{protocol.__name__}.{handler.name}:"
+                f" {option}={helper} is not a method of the model: pass a function of ({taken})"
+            )
+        _check_method(protocol, helper, taken)
+
+
+def _check_guard(protocol: type[Protocol], handler: Handler) -> None:
+    if handler.when is not None:
+        taken = "self, s" if takes_model(handler.when) else "s"
+        name = f"the guard (when) of {protocol.__name__}.{handler.name}"
+        check_signature(handler.when, name, taken)
+
+
+def _check_limit(protocol: type[Protocol], handler: Handler) -> None:
+    if handler.limit is not None:
+        taken = "self, s" if limit_takes_model(handler.limit) else "s"
+        check_signature(handler.limit, f"the limit of {protocol.__name__}.{handler.name}", taken)
 
 
 def _check_sender(protocol: type[Protocol], name: str) -> None:
@@ -97,11 +113,15 @@ def _check_sender(protocol: type[Protocol], name: str) -> None:
 
 def takes_model(guard: Callable[..., Any]) -> bool:
     """Whether a guard is written (self, s) instead of (s)."""
-    try:
-        parameters = inspect.signature(guard).parameters.values()
-    except (TypeError, ValueError):
-        return False
-    return sum(p.default is p.empty and p.kind <= p.POSITIONAL_OR_KEYWORD for p in parameters) == 2
+    return required_arguments(guard) == 2
+
+
+def limit_takes_model(limit: Callable[..., Any]) -> bool:
+    """Whether a limit is called with (self, s) instead of (s), as it is in doubt."""
+    if required_arguments(limit) != 1:
+        return True
+    first, *others = inspect.signature(limit).parameters
+    return first == "self" or (bool(others) and first != "s")
 
 
 def takes_sender(method: Callable[..., Any], shares: int = 0, bound: bool = True) -> bool:

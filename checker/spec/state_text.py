@@ -6,7 +6,7 @@ from typing import Any
 
 import attrs
 
-from splitbrain.spec.values import Id
+from splitbrain.spec.values import Id, is_record
 
 
 def state_text(value: Any, with_types: bool = False) -> str:
@@ -77,7 +77,7 @@ def _differences(old: Any, new: Any, path: str) -> Iterator[str]:
 def _parts(value: Any) -> Mapping[Any, Any]:
     if isinstance(value, Id):
         return {}
-    if attrs.has(type(value)):
+    if is_record(type(value)) or attrs.has(type(value)):
         return attrs.asdict(value, recurse=False)
     if hasattr(value, "_fields"):
         return dict(zip(value._fields, value, strict=True))

@@ -8,15 +8,26 @@ import attrs
 
 from splitbrain.errors import ModelError
 from splitbrain.spec.options import Option, options_of
+from splitbrain.spec.values import is_dataclass, value_type
 from splitbrain.traces.plain import NOTHING, plain
 
 
 def stored_value(value: Any) -> Any:
     """Plain data. A value that no state can contain, such as a float, is stored as its `repr`."""
+    # `plain` knows a dataclass only once a state has contained it, and a replay comes before that.
+    if _has_dataclass(value):
+        return repr(value)
     try:
         return plain(value)
     except TypeError:
         return repr(value)
+
+
+def _has_dataclass(value: Any) -> bool:
+    parts = value_type(value.__class__).parts
+    if parts is None:
+        return False
+    return is_dataclass(type(value)) or any(map(_has_dataclass, parts(value)))
 
 
 def is_stored_as(value: Any, stored: Any) -> bool:

@@ -1,15 +1,23 @@
 """The values that states and messages consist of, and generic operations on them.
 
-A value is None, a bool, an int, a str, an enum member, an `Id`, a tuple or frozenset of values, or
-a frozen attrs instance whose fields are values. Such values are compared, ordered and renamed
-structurally, so no model writes any of that by hand.
+A value is None, a bool, an int, a str, an enum member, an `Id`, a tuple, frozenset or `FrozenDict`
+of values, or a record: a frozen attrs class or dataclass whose fields are values. Such values are
+compared, ordered and renamed structurally, so no model writes any of that by hand.
 
 Python's `==` is too coarse to identify states: True equals 1, and named tuples of different classes
 are equal. The engine uses `same`, which compares the exact class and every field.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import (
+    Callable,
+    Iterable,
+    Iterator,
+    Mapping,
+    MutableSequence,
+    MutableSet,
+    Sequence,
+)
 from contextvars import ContextVar
 from enum import Enum, Flag
 from functools import cache, lru_cache, partial
@@ -19,9 +27,11 @@ from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
 
 import attrs
 
-from splitbrain.errors import ModelError
+from splitbrain.errors import ModelError, is_engine
 
 _DURABLE = "splitbrain_durable"
+#: Declares a field of a dataclass `durable`, as in `term: int = field(default=0, metadata=DURABLE)`.
+DURABLE: Mapping[str, bool] = {_DURABLE: True}
 
 T = TypeVar("T")
 
@@ -64,7 +74,7 @@ def ids(kind: str, count: int) -> tuple[Id, ...]:
 def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
     """Declare a field of a local state that survives a crash, as in `term: int = durable(0)`.
 
-    A crash resets all other fields except `id`.
+    A crash resets all other fields except `id`. In a dataclass, use `DURABLE` instead.
 
     Args:
         default: The default value. Without one, the field is required.
@@ -74,7 +84,7 @@ def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
         An attrs field.
     """
     options: dict[str, Any] = {"kw_only": True} if kw_only else {}
-    return attrs.field(default=default, metadata={_DURABLE: True}, **options)
+    return attrs.field(default=default, metadata=DURABLE, **options)
 
 
 @cache
@@ -143,7 +153,14 @@ def value_type(cls: Any) -> ValueType:
     if issubclass(cls, frozenset):
         build_set = partial(frozenset.__new__, cls)
         return ValueType(lambda v: (7, len(v), tuple(sorted(_keys(v))), *tag), iter, build_set)
+    if _is_frozen_dict(cls):
+        return ValueType(lambda v: (9, len(v), _keys(v._pairs)), attrgetter("_pairs"), cls)
     return ValueType(_no_value) if _fields(cls) is None else _record_type(cls)
+
+
+def is_value_class(cls: type) -> bool:
+    """Whether the instances of a class are values, provided that their parts are."""
+    return value_type(cls).key is not _no_value
 
 
 def _record_type(cls: Any) -> ValueType:
@@ -160,11 +177,41 @@ def _record_type(cls: Any) -> ValueType:
     )
 
 
+def _is_frozen_dict(cls: type) -> bool:
+    # A subclass could have attributes or an order of its own.
+    return "_is_frozen_dict" in vars(cls)
+
+
+def is_dataclass(cls: type) -> bool:
+    """Whether `dataclasses` has defined the fields of a class. This saves importing that module."""
+    return hasattr(cls, "__dataclass_fields__") and "__attrs_props__" not in vars(cls)
+
+
+def has_fields(cls: type) -> bool:
+    """Whether this is an attrs class or a dataclass, which need not be a valid record."""
+    return attrs.has(cls) or is_dataclass(cls)
+
+
+def is_record(cls: type) -> bool:
+    """Whether a class is a valid record. If so, `attrs.fields` and `attrs.evolve` work on it."""
+    return _fields(cls) is not None
+
+
+@cache
 def _fields(cls: Any) -> tuple[str, ...] | None:
-    """The field names of a frozen attrs class that compares by content; None for any other class."""
-    if attrs.has(cls) and attrs.inspect(cls).is_frozen and cls.__eq__ is not object.__eq__:
-        return tuple(f.name for f in attrs.fields(cls))
-    return None
+    """The field names of a frozen class that compares by content; None for any other class."""
+    if is_dataclass(cls):
+        # Most models have no dataclass.
+        from splitbrain.spec.dataclass_values import adopt, objections
+
+        if any(objections(cls)):
+            return None
+        adopt(cls)
+    else:
+        is_frozen = "__attrs_props__" in vars(cls) and attrs.inspect(cls).is_frozen
+        if not is_frozen or cls.__eq__ is object.__eq__:
+            return None
+    return tuple(f.name for f in attrs.fields(cls))
 
 
 def same(first: Any, second: Any) -> bool:
@@ -183,6 +230,8 @@ def _comparison(cls: Any) -> Callable[[Any, Any], bool]:
     compare: Callable[[Any, Any], bool] = eq
     if issubclass(cls, Enum):
         return lambda a, b: a._name_ == b._name_ and a._value_ == b._value_
+    if _is_frozen_dict(cls):
+        return lambda a, b: same_items(a._pairs, b._pairs)
     if issubclass(cls, _CONTAINERS):
         compare = same_items if issubclass(cls, tuple) else _same_members
     elif names := _fields(cls):
@@ -240,10 +289,75 @@ def _keys(values: Iterable[Any]) -> tuple[tuple[Any, ...], ...]:
 
 
 def _no_value(value: Any) -> NoReturn:
+    if is_dataclass(type(value)):
+        raise ModelError(remedy(type(value)))
     raise ModelError(
-        f"{value!r} of type {type(value).__name__} cannot be part of a state: use None, bool, int,"
-        " str, an enum, Id, tuple, frozenset or a class made with attrs.frozen (and without eq=False)"
+        f"{value!r} of type {type(value).__name__} cannot be part of a state: {remedy(type(value))}"
     )
+
+
+def remedy(cls: type) -> str:
+    """What to write in place of a class whose instances are not values."""
+    if is_dataclass(cls):
+        from splitbrain.spec.dataclass_values import objections
+
+        return "; ".join(text for _, text in objections(cls))
+    for kind, replacement in _REPLACEMENTS.items():
+        if issubclass(cls, kind):
+            return f"use {replacement}"
+    return (
+        "use None, bool, int, str, an enum, Id, tuple, frozenset, FrozenDict, or a class made with"
+        " dataclass(frozen=True) or attrs.frozen (and without eq=False)"
+    )
+
+
+_REPLACEMENTS: dict[type, str] = {
+    Mapping: "splitbrain.FrozenDict",
+    MutableSet: "a frozenset",
+    MutableSequence: "a tuple",
+    float: "an int",
+    bytes: "a str",
+}
+
+
+def field_problem(owner: str, name: str, cls: type) -> str:
+    """The message for a field that holds an instance of a class that is no value."""
+    return f"{owner}.{name} holds a {cls.__name__}: {remedy(cls)}"
+
+
+def _field_problems(value: Any, field: tuple[str, str] | None = None) -> Iterator[str]:
+    """Name each field in a value that holds no value. field: the innermost one around it."""
+    cls = value.__class__
+    key, parts, _ = value_type(cls)
+    if key is _no_value and field:
+        yield field_problem(*field, cls)
+    elif names := parts and (_fields(cls) or getattr(cls, "_fields", None)):
+        for name in names:
+            owned = None if is_engine(cls.__module__) else (cls.__name__, name)
+            yield from _field_problems(getattr(value, name), owned)
+    elif parts:
+        for part in parts(value):
+            yield from _field_problems(part, field)
+
+
+def _require_exact(value: Any) -> None:
+    """Raise ModelError unless an instance of a dataclass can be rebuilt from its fields."""
+    cls = value.__class__
+    names = _fields(cls) or ()
+    if cls.__dictoffset__ and (undeclared := vars(value).keys() - names):
+        raise ModelError(
+            f"{cls.__name__}.{min(undeclared)} is stored outside the fields: declare it as a field,"
+            " or write a @property"
+        )
+    if hasattr(cls, "__post_init__"):
+        # Crashes and renaming call the constructor again.
+        rebuilt = attrs.evolve(value)
+        for name in names:
+            if not same(getattr(value, name), getattr(rebuilt, name)):
+                raise ModelError(
+                    f"{cls.__name__}.__post_init__ changes {name} in every copy: compute the value"
+                    " before calling the constructor"
+                )
 
 
 def inspect(value: Any) -> None:
@@ -253,6 +367,8 @@ def inspect(value: Any) -> None:
     if key is _no_value or (cls.__dictoffset__ and _attributes(value)):
         _no_value(value)
     if parts is not None:
+        if is_dataclass(cls):
+            _require_exact(value)
         for inner in parts(value):
             if inner.__class__ not in _LEAVES:
                 inspect(inner)
@@ -281,6 +397,8 @@ def _hold(value: Any, parts: list[Any]) -> None:
     if not isinstance(value, _CONTAINERS):
         get = _twice(value.__class__)
         if get is None:
+            if _is_frozen_dict(value.__class__):
+                _hold(value._pairs, parts)
             return
         content = get(value)
         parts.append((value, get, content))
@@ -292,8 +410,11 @@ def _hold(value: Any, parts: list[Any]) -> None:
 
 @cache
 def _twice(cls: Any) -> Callable[[Any], tuple[Any, ...]] | None:
-    """A getter of a frozen class's fields, or None. It repeats one field to always return a tuple."""
+    """A getter of a frozen class's fields, or None. An extra last item makes its result a tuple."""
     names = _fields(cls)
+    if names is not None and is_dataclass(cls) and cls.__dictoffset__:
+        # An instance without slots can also gain attributes.
+        return lambda value: (*[getattr(value, name) for name in names], len(vars(value)))
     return attrgetter(*names, names[0]) if names else None
 
 
@@ -343,8 +464,9 @@ class Interned(Generic[T]):
         """The canonical instance of a value, so that `is` can replace `same`."""
         try:
             code = self._known.get(id(value)) or self._coders[type(value)](value)
-        except ModelError:
-            _require_hashable(value)
+        except ModelError as error:
+            if problems := sorted({*_field_problems(value)}):
+                raise ModelError("; ".join(problems)) from error
             raise
         if code not in self._numbers:
             _require_hashable(value)
@@ -395,10 +517,15 @@ def _coder(cls: Any) -> Callable[..., Callable[[Any], int]]:
         parts = f"*[{coded('x')} for x in {'v' if cls is tuple else 'tuple.__iter__(v)'}]"
     elif issubclass(cls, frozenset):
         parts = f"*sorted([{coded('x')} for x in v])"
+    elif _is_frozen_dict(cls):
+        parts = f"*[{coded('x')} for x in v._pairs]"
     else:
         parts = ", ".join(coded(f"v.{name}") for name in _fields(cls) or ())
     check = "reject(v) if attributes(v) else " if cls.__dictoffset__ and not attrs.has(cls) else ""
+    if is_dataclass(cls) and is_record(cls):
+        check = "require_exact(v) or "
     names = {
+        "require_exact": _require_exact,
         "cls": frozenset if cls is Reordered else cls,
         "__name__": __name__,
         "reject": _no_value,
@@ -412,6 +539,6 @@ def _require_hashable(value: Any) -> None:
         hash(value)
     except TypeError as error:
         raise ModelError(
-            f"{type(value).__name__} is not hashable ({error}): a state is made of immutable"
-            " values, so use tuple and frozenset in place of list, dict and set"
+            f"{type(value).__name__} is not hashable ({error}): remove the `__eq__` that has no"
+            " `__hash__`, or add one"
         ) from error

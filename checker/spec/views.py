@@ -11,6 +11,7 @@ from splitbrain.errors import ModelError, did_you_mean
 from splitbrain.spec.locality import is_shipped_function
 from splitbrain.spec.properties import Property, folds_of
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.values import is_record
 
 
 def check_views(protocol: type[Protocol], prop: Property) -> None:
@@ -97,7 +98,7 @@ def classes_in(function: Callable[..., Any], place: int | None = None) -> tuple[
 
 
 def _named_in(annotation: Any) -> Iterator[type]:
-    if isinstance(annotation, type) and attrs.has(annotation):
+    if isinstance(annotation, type) and (is_record(annotation) or attrs.has(annotation)):
         yield annotation
     for part in get_args(annotation):
         yield from _named_in(part)

@@ -75,7 +75,7 @@ def check_value_class(cls: type) -> None:
         return
     own = vars(cls)
     is_record = type(cls) is type and all(
-        base in (object, Generic) or "__attrs_attrs__" in vars(base) for base in cls.__mro__
+        base in (object, Generic) or "__attrs_props__" in vars(base) for base in cls.__mro__
     )
     if not (is_record and "__init__" in own and "__eq__" in own and attrs.inspect(cls).is_frozen):
         raise outside_subset(
