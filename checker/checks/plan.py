@@ -19,6 +19,7 @@ from splitbrain.spec.components import parted
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Property, bounds_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
+from splitbrain.spec.shorthands import name_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.subject import Subject, subject_of
 from splitbrain.spec.views import check_views
@@ -188,7 +189,9 @@ def requested_environment(
 
 
 def select_properties(
-    protocol: Protocol, names: Sequence[str], which: Literal["promised", "all"] = "promised"
+    protocol: Protocol,
+    names: Sequence[str | Property],
+    which: Literal["promised", "all"] = "promised",
 ) -> tuple[Property, ...]:
     """The named properties or, without names, the default ones or all."""
     lists = (protocol.properties, protocol.promises())
@@ -202,11 +205,11 @@ def select_properties(
                 )
     if not names:
         return tuple(protocol.promises() if which == "promised" else known.values())
-    for name in names:
-        if isinstance(name, Property):
-            raise UsageError(
-                f"properties takes names: write {name.name!r}, and list it in the model"
-            )
+    for given in names:
+        if not isinstance(given, str) and known.get(name_of(given)) is not given:
+            raise UsageError(f"{name_of(given)} is not a property of the model: list it there")
+    chosen = dict.fromkeys(map(name_of, names))
+    for name in chosen:
         if built_in := subject_of(protocol).built_in(name):
             known.setdefault(name, built_in)
         if name not in known:
@@ -214,13 +217,13 @@ def select_properties(
                 f"{type(protocol).__name__} has no property {name!r}{did_you_mean(name, known)};"
                 f" it has {', '.join(known) or 'none'}"
             )
-    return tuple(known[name] for name in dict.fromkeys(names))
+    return tuple(known[name] for name in chosen)
 
 
 def _declared(protocol: Protocol, offered: Any) -> None:
     """Raise ModelError unless this is a tuple of properties, each of them once."""
     name = type(protocol).__name__
-    if not isinstance(offered, tuple):
+    if not isinstance(offered, tuple | list):
         kind = type(offered).__name__
         raise ModelError(f"{name} declares its properties as a {kind}: write a tuple, (one, two)")
     for prop in offered:

@@ -59,7 +59,7 @@ def requested_plan(
     protocol: Protocol,
     request: SearchRequest,
     rules: Mapping[str, Any],
-    names: Sequence[str],
+    names: Sequence[str | Property],
     all_properties: bool,
     given: Collection[str] = (),
 ) -> Plan:

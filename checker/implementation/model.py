@@ -240,13 +240,13 @@ def _property_members(declarations: Declarations) -> dict[str, Any]:
     """The model's `properties`, which are all that it has, and `promises`, the default ones."""
     defaults = declarations.adapter.properties
     optional = declarations.adapter.optional_properties or ()
-    if not (isinstance(defaults, tuple) and isinstance(optional, tuple)):
+    if not (isinstance(defaults, tuple | list) and isinstance(optional, tuple | list)):
         raise ModelError(
             f"{declarations.error_prefix}: properties and optional_properties must be tuples, as in"
             " (one, two) or (one,)"
         )
     optional = tuple(prop for prop in dict.fromkeys(optional) if prop not in defaults)
-    defaults = counting_voters(defaults, declarations.recovery)
+    defaults = counting_voters(tuple(defaults), declarations.recovery)
     optional = counting_voters(optional, declarations.recovery)
     if declarations.clients:
         defaults += (linearizability(declarations.clients, client_history),)

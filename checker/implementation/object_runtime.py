@@ -36,7 +36,7 @@ from splitbrain.implementation.node import (
 from splitbrain.implementation.outbox import Outbox, Snapshot
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.implementation.views import NEW_FIELD_ADVICE, ViewBuilder, json_fields, view_fields
-from splitbrain.spec.values import Id
+from splitbrain.spec.values import Id, is_record
 
 #: How many levels of attributes are searched for the one that is not deterministic.
 SEARCHED_LEVELS = 5
@@ -142,7 +142,7 @@ class ObjectRuntime(Runtime):
         """An immutable copy of a node's view."""
         raw_view = instance.view()
         view_class = type(raw_view)
-        if not attrs.has(view_class):
+        if not (attrs.has(view_class) or is_record(view_class)):
             raise TypeError(
                 f"view() returned {raw_view!r}: return a view, such as LeaderView(id=self.id)"
             )

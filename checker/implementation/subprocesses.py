@@ -4,8 +4,6 @@ import re
 from collections.abc import Sequence
 from typing import Any, ClassVar
 
-import attrs
-
 from splitbrain.errors import ModelError
 from splitbrain.implementation.adapter import Adapter
 from splitbrain.implementation.builds import forget_build
@@ -15,6 +13,7 @@ from splitbrain.implementation.node_processes import NodeProcessRuntime
 from splitbrain.implementation.parameters import is_command, is_own_member
 from splitbrain.implementation.runtime import Runtime
 from splitbrain.spec.protocol import Protocol
+from splitbrain.spec.values import is_record
 
 
 class Subprocess(Adapter):
@@ -100,7 +99,7 @@ def _check_members(adapter: Any, location: str) -> None:
         raise ModelError(
             f'{location}: command is {adapter.command!r}: write command = ["./driver"]'
         )
-    if not (isinstance(adapter.view_class, type) and attrs.has(adapter.view_class)):
+    if not (isinstance(adapter.view_class, type) and is_record(adapter.view_class)):
         raise ModelError(
             f"{location}: view_class is {adapter.view_class!r}: name the class of the views, as in"
             " view_class = LeaderView"

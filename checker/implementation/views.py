@@ -186,6 +186,8 @@ def json_value(value: Any) -> Any:
         return [json_value(item) for item in value]
     if isinstance(value, frozenset):
         return [json_value(item) for item in sorted(value, key=order_key)]
+    if isinstance(value, Mapping):
+        return [json_value(pair) for pair in value.items()]
     if attrs.has(type(value)):
         names = attrs.fields_dict(type(value))
         return {name: json_value(getattr(value, name)) for name in names}

@@ -16,7 +16,7 @@ from splitbrain.semantics.invoke import FAULTS, accept, call, misused, place, ra
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.protocol import Cluster, Envelope, Protocol
-from splitbrain.spec.values import Exact, Id, Interned, order_key, volatile_fields
+from splitbrain.spec.values import Exact, Id, Interned, has_fields, order_key, volatile_fields
 
 
 def process_ids(protocol: Protocol) -> Sequence[Id]:
@@ -125,14 +125,14 @@ class Beginnings:
     def _started(self, start: Callable[[Id], Any], id: Id) -> tuple[Any, ...]:
         made = call(start, id)
         # A NamedTuple is a single state, not a tuple of choices.
-        locals_ = made if type(made) is tuple else (made,)
+        locals_ = made if type(made) in (tuple, list) else (made,)
         if not locals_:
             raise ModelError(f"{place(start)}: {start.__name__}({id}) returns no initial state")
         for local in locals_:
-            if getattr(local, "id", None) == id and not attrs.has(type(local)):
+            if getattr(local, "id", None) == id and not has_fields(type(local)):
                 raise ModelError(
                     f"{place(start)}: the local state {type(local).__name__} must be a class made with"
-                    " attrs.frozen"
+                    " attrs.frozen or dataclass(frozen=True)"
                 )
             if getattr(local, "id", None) != id:
                 raise ModelError(

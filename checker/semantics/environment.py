@@ -35,6 +35,10 @@ def _word(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
     _known_word(field.name, value, get_args(field.type))
 
 
+def _list_as_tuple(value: Any) -> Any:
+    return tuple(value) if isinstance(value, list) else value
+
+
 def _shapes(instance: Any, field: "attrs.Attribute[Any]", value: Any) -> None:
     if not isinstance(value, tuple):
         raise ModelError(f"cuts: {value!r} is not a tuple of shapes: write cuts=({CUTS[0]!r},)")
@@ -191,7 +195,9 @@ class Environment(_Fixed):
     detector: Detector = attrs.field(default="none", validator=_word)
     network: NetworkKind = attrs.field(default="bag", validator=_word)
     storage: Storage = attrs.field(default="write-through", validator=_word)
-    cuts: tuple[Cut, ...] = attrs.field(default=("symmetric",), validator=_shapes)
+    cuts: tuple[Cut, ...] = attrs.field(
+        default=("symmetric",), converter=_list_as_tuple, validator=_shapes
+    )
     budget: Budget = attrs.field(factory=Budget)
     gate: Gate = attrs.field(default="started", validator=_word)
     heal: Heal = attrs.field(default="any", validator=_word)

@@ -29,9 +29,9 @@ from splitbrain.spec.components import Share, components
 from splitbrain.spec.knobs import check_overrides
 from splitbrain.spec.protocol import Envelope, Handler, Protocol, handlers
 from splitbrain.spec.roles import belongs, named, roles_of
-from splitbrain.spec.signatures import takes_model, takes_sender
+from splitbrain.spec.signatures import limit_takes_model, takes_model, takes_sender
 from splitbrain.spec.subject import subject_of
-from splitbrain.spec.values import Id, Interned, Parts, same
+from splitbrain.spec.values import Id, Interned, Parts, is_record, same
 
 Replies = tuple[tuple[Id, Any], ...]
 #: The view of a shared component that properties do not see.
@@ -82,6 +82,9 @@ class ModelCache:
         unanswered = self._unanswered = unanswered_meetings(self.table) if one_way else {}
         self.table += tuple(unanswered)
         self._guards_with_model = {h.name for h in self.table if h.when and takes_model(h.when)}
+        self._limits_with_model = {
+            h.name for h in self.table if h.limit and limit_takes_model(h.limit)
+        }
         #: Each distinct tuple of replies, by the `id()` of its peers and replies.
         self._heard: dict[tuple[int, ...], Replies] = {}
         #: The same in the order of ids, by the `id()` of a renamed tuple.
@@ -468,7 +471,8 @@ class ModelCache:
 
     def _bounded(self, handler: Handler, local: Any) -> bool:
         assert handler.limit is not None
-        return is_within(handler.limit, self.protocol, memory(local))
+        model = (self.protocol,) if handler.name in self._limits_with_model else ()
+        return is_within(handler.limit, *model, memory(local))
 
     def _replied(self, handler: Handler, local: Any) -> Any:
         if not handler.reply:
@@ -516,7 +520,7 @@ class ModelCache:
 
 def _marked_down(view: Any) -> Any:
     """The view with `up` False, if it has such a field. A computed `up` is the model's own."""
-    if attrs.has(type(view)):
+    if is_record(type(view)):
         field = attrs.fields_dict(type(view)).get("up")
         return attrs.evolve(view, **{field.alias or "up": False}) if field and field.init else view
     return view._replace(up=False) if "up" in getattr(view, "_fields", ()) else view
