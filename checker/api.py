@@ -2,7 +2,7 @@
 
 import inspect
 import warnings
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any, get_args
 
@@ -20,6 +20,7 @@ from splitbrain.runs.saved_findings import hunt_with_findings
 from splitbrain.search.api import ENDLESS, WALKS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest, Until
+from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.traces.notebook import fragment
 from splitbrain.traces.text import trace_text
@@ -161,7 +162,7 @@ class CheckReport:
 def check_model(
     model: Protocol,
     *,
-    properties: tuple[str, ...] = (),
+    properties: Sequence[str | Property] = (),
     search: Search = "bfs",
     symmetry: bool = False,
     max_states: int | None = None,

@@ -14,7 +14,8 @@ from splitbrain.runs.simulation import Simulation
 from splitbrain.semantics.event_names import action_name
 from splitbrain.semantics.watchdog import Stopped, Watchdog
 from splitbrain.spec.epochs import Epoch
-from splitbrain.spec.values import Id
+from splitbrain.spec.values import Id, is_record
+from splitbrain.traces.plain import plain, short
 
 _KEYS = {
     "node": (str, "a string"),
@@ -140,7 +141,7 @@ class _Reader:
 
 
 def _names(cls: Any) -> list[str]:
-    return [*attrs.fields_dict(cls)] if attrs.has(cls) else [*getattr(cls, "_fields", ())]
+    return [*attrs.fields_dict(cls)] if is_record(cls) else [*getattr(cls, "_fields", ())]
 
 
 def _require(name: str, known: Any, problem: str) -> None:
@@ -161,6 +162,10 @@ def matches(value: Any, data: Any) -> bool:
     if isinstance(value, Epoch):
         # A number gives the round alone. A string is as in traces, such as "2.n1".
         return data == str(value) if isinstance(data, str) else matches(value._round, data)
+    if isinstance(value, Mapping) and isinstance(data, dict):
+        # JSON has only strings as keys.
+        entries = frozenset((short(plain(key)), part) for key, part in value.items())
+        return matches(entries, [[key, part] for key, part in data.items()])
     if isinstance(data, dict):
         names = _names(type(value))
         return bool(names or not data) and all(

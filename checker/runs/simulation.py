@@ -33,6 +33,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
 from splitbrain.spec.properties import Property, folds_of
 from splitbrain.spec.protocol import Envelope, Protocol
+from splitbrain.spec.shorthands import Named, name_of
 from splitbrain.spec.values import Id, same
 from splitbrain.traces import schedule as schedules
 from splitbrain.traces.matching import is_start
@@ -365,7 +366,7 @@ class Simulation:
                 trace = trace_of(self.plan, self.system, prop, claim.reason, self.run, claim.trap)
                 raise AssertionError(trace_text(trace))
 
-    def trace(self, property: str | None = None) -> Trace:
+    def trace(self, property: str | Property | None = None) -> Trace:
         """Record the run so far.
 
         Args:
@@ -378,7 +379,7 @@ class Simulation:
         Raises:
             UsageError: The end of the run neither violates nor reaches that property.
         """
-        name = next(iter(self.violations), "") if property is None else property
+        name = next(iter(self.violations), "") if property is None else name_of(property)
         decided = self._decided(self._position) if name else {}
         if name and name not in decided:
             raise UsageError(f"the end of the run neither violates nor reaches {name}")
@@ -393,7 +394,7 @@ class Simulation:
         self,
         kind: str | None = None,
         process: Process | None = None,
-        handler: str | None = None,
+        handler: Named | None = None,
         message: Any = None,
         *,
         sender: Process | None = None,
@@ -417,7 +418,7 @@ class Simulation:
             The steps that match all given arguments, including faults and steps that change
             nothing.
         """
-        wanted: dict[str, Hashable] = {"kind": kind, "handler": handler}
+        wanted: dict[str, Hashable] = {"kind": kind, "handler": name_of(handler)}
         for name, id in ("process", process), ("sender", sender), ("peer", peer):
             wanted[name] = None if id is None else self._id(id)
         wanted = {name: value for name, value in wanted.items() if value is not None}
@@ -485,7 +486,7 @@ class Simulation:
         """
         return self.step(kind="deliver", message=message, process=to, **selection)
 
-    def timeout(self, process: Process, handler: str | None = None, **selection: Any) -> Step:
+    def timeout(self, process: Process, handler: Named | None = None, **selection: Any) -> Step:
         """Fire a timer.
 
         Args:
@@ -498,7 +499,7 @@ class Simulation:
         """
         return self.step(kind="timeout", process=process, handler=handler, **selection)
 
-    def request(self, process: Process, handler: str | None = None, **selection: Any) -> Step:
+    def request(self, process: Process, handler: Named | None = None, **selection: Any) -> Step:
         """Make a client request.
 
         Args:
