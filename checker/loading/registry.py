@@ -12,7 +12,15 @@ from weakref import WeakSet
 
 import attrs
 
-from splitbrain.errors import ModelError, SplitbrainError, UsageError, did_you_mean, is_engine
+from splitbrain.errors import (
+    STOP_AT_FIRST,
+    Attempt,
+    ModelError,
+    SplitbrainError,
+    UsageError,
+    did_you_mean,
+    is_engine,
+)
 from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
@@ -22,6 +30,7 @@ from splitbrain.spec.options import options_of
 from splitbrain.spec.protocol import LATER_METHODS, Protocol, declared_handlers, handlers
 from splitbrain.spec.signatures import check_signatures
 from splitbrain.spec.subject import subject_class
+from splitbrain.spec.values import is_dataclass
 
 #: The prefix of the module names of users' files.
 _USER = "splitbrain_user_"
@@ -270,10 +279,33 @@ def _checked(cls: type[Protocol]) -> type[Protocol]:
     """
     if cls in _sound:
         return cls
+    check_class(cls)
+    _sound.add(cls)
+    return cls
+
+
+def check_class(cls: type[Protocol], attempt: Attempt = STOP_AT_FIRST) -> None:
+    """Raise ModelError for a mistake in the declarations of a model."""
+    with attempt:
+        _check_parameters(cls)
+    try:
+        handlers(cls, attempt)
+    except ModelError as error:
+        if has_location(str(error)):
+            raise
+        raise ModelError(f"{class_location(cls)}: {error}") from error
+    check_signatures(cls, attempt)
+    for base in cls.__mro__:
+        if not is_engine(base.__module__) and base is not object:
+            with attempt:
+                _check_names(base)
+
+
+def _check_parameters(cls: type[Protocol]) -> None:
     if "__attrs_attrs__" not in vars(cls) and subject_class(cls).needs_decorator:
         raise ModelError(
             f"{class_location(cls)}: {cls.__name__} is not decorated: write @attrs.frozen above"
-            " the class"
+            f" the class{', in place of @dataclass' if is_dataclass(cls) else ''}"
         )
     for name in ("properties", "environment"):
         if any(field.name == name for field in attrs.fields(cls)):
@@ -293,18 +325,6 @@ def _checked(cls: type[Protocol]) -> type[Protocol]:
                 f"{class_location(cls)}: the parameter {cls.__name__}.{field.name} has the mutable"
                 f" default {field.default!r}: use a tuple or a frozenset"
             )
-    try:
-        handlers(cls)
-    except ModelError as error:
-        if has_location(str(error)):
-            raise
-        raise ModelError(f"{class_location(cls)}: {error}") from error
-    check_signatures(cls)
-    for base in cls.__mro__:
-        if not is_engine(base.__module__) and base is not object:
-            _check_names(base)
-    _sound.add(cls)
-    return cls
 
 
 def _check_names(cls: type[Protocol]) -> None:
@@ -330,6 +350,11 @@ def _check_names(cls: type[Protocol]) -> None:
                 f"{class_location(cls)}: unused attribute {cls.__name__}.{name}"
                 f"{did_you_mean(name, near)}"
             )
+
+
+def unchecked_models(source: Path | ModuleType) -> list[type[Protocol]]:
+    """The models of a user's file or module, which may have mistakes."""
+    return _protocols_in(_module(source) if isinstance(source, Path) else source)
 
 
 def _protocols_in(module: ModuleType) -> list[type[Protocol]]:
