@@ -3,7 +3,10 @@
 import errno
 import os
 import re
+import sys
 from collections.abc import Callable
+from contextlib import redirect_stdout
+from functools import wraps
 from typing import Any, NamedTuple
 
 import click
@@ -108,6 +111,34 @@ def failure_of(error: BaseException) -> Failure:
         return Failure(ModelError.exit_code, f"{place}: the model raised {what}")
     hint = "run the command again with --debug, and report the output"
     return Failure(SplitbrainError.exit_code, what, hint)
+
+
+def listing_all_errors(command: Callable[..., int]) -> Callable[..., int]:
+    """Make a command that meets an error in the user's model report the other errors too."""
+
+    @wraps(command)
+    def run(**options: Any) -> int:
+        try:
+            code = command(**options)
+        except ModelError as error:
+            if error.exit_code != ModelError.exit_code:
+                raise
+            raise ModelError("\n".join(_all_errors(options["model"], error))) from error
+        # The report has shown the run to the first error.
+        if code == ModelError.exit_code and (errors := _all_errors(options["model"])):
+            Failure(code, "\n".join(errors)).tell()
+        return code
+
+    return run
+
+
+def _all_errors(model: str | None, first: ModelError | None = None) -> list[str]:
+    """The message of each error in a model."""
+    # Needed only after an error.
+    from splitbrain.loading.drafts import draft_errors
+
+    with redirect_stdout(sys.stderr):
+        return draft_errors(model or "", first)
 
 
 def attempt(write: Callable[[], None]) -> int:

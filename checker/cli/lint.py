@@ -8,8 +8,10 @@ import click
 
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.errors import ModelError
+from splitbrain.loading.drafts import draft_errors
 from splitbrain.loading.lint import lint as findings_in
-from splitbrain.loading.registry import find_all
+from splitbrain.loading.registry import Model, find_all
 
 #: The exit code if there are findings, as in ruff.
 FOUND = 1
@@ -21,12 +23,12 @@ FOUND = 1
 def lint(files: tuple[str, ...], as_json: bool) -> int:
     """Report likely mistakes in the models in FILE.
 
-    Finds bounds outside `limit`, handlers without a decorator, messages without a handler, and handlers
-    for roles that do not exist. The file is imported, but no handler runs.
+    Finds mutable fields, missing returns, bounds outside `limit`, undecorated handlers, unhandled
+    messages and unused roles. The file is imported, but no handler runs.
     """
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr):
-        models = [model for file in files for model in find_all(file)]
+        models = _load(files)
         found = tuple(dict.fromkeys(f for model in models for f in findings_in(model.protocol)))
     code = FOUND if found else 0
     if as_json:
@@ -36,3 +38,19 @@ def lint(files: tuple[str, ...], as_json: bool) -> int:
         click.echo(f"{each.file}:{each.line}: {each.text}")
     click.echo(counted(len(found), "finding") if found else "no findings")
     return code
+
+
+def _load(files: tuple[str, ...]) -> list[Model]:
+    """The models of all files. Raises one ModelError with the errors of all that cannot be loaded."""
+    models: list[Model] = []
+    errors = {}
+    for file in files:
+        try:
+            models += find_all(file)
+        except ModelError as error:
+            if error.exit_code != ModelError.exit_code:
+                raise
+            errors[error] = "\n".join(draft_errors(file, error))
+    if errors:
+        raise ModelError("\n".join(errors.values())) from next(iter(errors))
+    return models

@@ -2,33 +2,23 @@
 
 import ast
 import inspect
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import cache
 from itertools import chain
 from types import FunctionType
-from typing import Any, Literal
-
-import attrs
+from typing import Any
 
 from splitbrain.errors import is_engine
+from splitbrain.loading.findings import Finding, finding_at
+from splitbrain.loading.lint_functions import function_errors
+from splitbrain.loading.lint_values import value_errors
 from splitbrain.loading.source import names_used, reachable, tree_of, value_of
 from splitbrain.spec.components import components
 from splitbrain.spec.knobs import knobs_of
 from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
 from splitbrain.spec.roles import belongs, named
+from splitbrain.spec.subject import subject_class
 from splitbrain.spec.views import classes_in
-
-Rule = Literal["bound", "handler", "message", "role", "outcome", "component"]
-
-
-@attrs.frozen
-class Finding:
-    """A likely mistake and its location."""
-
-    file: str
-    line: int
-    rule: Rule
-    text: str
 
 
 def lint(protocol: type[Protocol]) -> tuple[Finding, ...]:
@@ -39,14 +29,23 @@ def lint(protocol: type[Protocol]) -> tuple[Finding, ...]:
         _forgotten(protocol, table),
         _untaken(protocol, table),
         _undecorated(protocol),
-        _unreceived(protocol, table),
+        unreceived(protocol, table),
+        errors_in(protocol, table),
         _without_role(protocol, table),
     )
     return tuple(sorted(dict.fromkeys(found), key=lambda each: (each.file, each.line, each.text)))
 
 
-def _finding(function: Callable[..., Any], node: Any, rule: Rule, text: str) -> Finding:
-    return Finding(inspect.getfile(function), node.lineno, rule, text)
+def errors_in(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+    """The mistakes in values and functions that end a check which reaches them."""
+    if not subject_class(protocol).has_plain_states:
+        return
+    messages = [handler.message for handler in table if handler.message]
+    methods = [getattr(protocol, handler.name) for handler in table]
+    for function, tree in reachable(protocol, *methods):
+        messages += [message for message, _ in _sent(protocol, function, tree)]
+    yield from value_errors(protocol, messages, methods)
+    yield from function_errors(protocol, table)
 
 
 # -- bounds ----------------------------------------------------------------------------------
@@ -65,15 +64,15 @@ def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Fi
             for condition in _refusals(tree):
                 for knob in _compared(protocol, reached, condition) & bounds:
                     text = f"{handler.name} does nothing beyond the bound {knob}"
-                    yield _finding(reached, condition, "bound", f"{text}: {_remedy(handler)}")
+                    yield finding_at(reached, condition, "bound", f"{text}: {_remedy(handler)}")
         if handler.when is None or (guard := tree_of(handler.when)) is None:
             continue
         for knob in _compared(protocol, handler.when, guard) & bounds:
             text = f"when stops {handler.name} at the bound {knob}"
-            yield _finding(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
+            yield finding_at(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
         for field in _counted(tree_of(function)) & _capped(guard):
             text = f"the guard (when) of {handler.name} bounds the counter {field}"
-            yield _finding(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
+            yield finding_at(handler.when, guard, "bound", f"{text}: {_remedy(handler)}")
 
 
 def _remedy(handler: Handler) -> str:
@@ -88,10 +87,12 @@ def _refusals(tree: ast.AST) -> tuple[ast.expr, ...]:
     found = []
     for node in ast.walk(tree):
         match node:
-            case ast.If(test=test, body=[ast.Return(value=ast.Tuple(elts=[]))]):
+            case ast.If(test=test, body=[ast.Return(value=ast.Tuple(elts=[]) | ast.List(elts=[]))]):
                 found.append(test)
             case ast.Return(value=ast.IfExp(test=test, body=body, orelse=other)):
-                if any(isinstance(end, ast.Tuple) and not end.elts for end in (body, other)):
+                if any(
+                    isinstance(end, ast.Tuple | ast.List) and not end.elts for end in (body, other)
+                ):
                     found.append(test)
     return tuple(found)
 
@@ -169,7 +170,7 @@ def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator
             if isinstance(name.ctx, ast.Store) and name.id in taken - given:
                 text = f"{handler.name} changes {name.id} but returns it in no outcome"
                 remedy = f"write Outcome(..., {name.id}={name.id})"
-                yield _finding(function, name, "outcome", f"{text}: {remedy}")
+                yield finding_at(function, name, "outcome", f"{text}: {remedy}")
 
 
 def _untaken(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
@@ -208,7 +209,7 @@ def _undecorated(protocol: type[Protocol]) -> Iterator[Finding]:
                 remedy = (
                     "write @upon(Message), @timeout(), @poll(...), @meet() or @request() above it"
                 )
-                yield _finding(function, tree, "handler", f"{text}: {remedy}")
+                yield finding_at(function, tree, "handler", f"{text}: {remedy}")
 
 
 def _makes_outcome(protocol: type[Protocol], function: Any) -> bool:
@@ -222,7 +223,7 @@ def _makes_outcome(protocol: type[Protocol], function: Any) -> bool:
 # -- messages --------------------------------------------------------------------------------
 
 
-def _unreceived(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def unreceived(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
     """Messages that are sent and that no method handles."""
     received = {handler.message for handler in table}
     for function, tree in reachable(protocol, *(getattr(protocol, h.name) for h in table)):
@@ -230,7 +231,7 @@ def _unreceived(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterato
             if message not in received:
                 text = f"{message.__name__} is sent, but has no handler"
                 remedy = f"add a method with @upon({message.__name__})"
-                yield _finding(function, node, "message", f"{text}: {remedy}")
+                yield finding_at(function, node, "message", f"{text}: {remedy}")
 
 
 def _sent(protocol: type[Protocol], function: Any, tree: ast.AST) -> Iterator[tuple[type, ast.AST]]:
@@ -248,7 +249,10 @@ def _sent(protocol: type[Protocol], function: Any, tree: ast.AST) -> Iterator[tu
                 *node.args[1:2],
                 *(word.value for word in node.keywords if word.arg == "message"),
             ]
-            for message in given:
+            listed = [
+                each for message in given if isinstance(message, ast.List) for each in message.elts
+            ]
+            for message in (*given, *listed):
                 if isinstance(message, ast.Name):
                     message = made.get(message.id, message)
                 if isinstance(message, ast.Call):
@@ -275,4 +279,4 @@ def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Itera
             if tree is not None:
                 text = f"{handler.name} handles a {named(handler.roles)}, but no node has that role"
                 remedy = f"initial returns a {named(begins)}"
-                yield _finding(function, tree, "role", f"{text}: {remedy}")
+                yield finding_at(function, tree, "role", f"{text}: {remedy}")

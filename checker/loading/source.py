@@ -6,9 +6,11 @@ import sys
 from collections.abc import Callable, Iterator
 from functools import cache
 from types import FunctionType
-from typing import Any
+from typing import Any, TypeVar
 
 from splitbrain.spec.protocol import Protocol
+
+T = TypeVar("T")
 
 
 def reachable(
@@ -46,6 +48,24 @@ def _names_in(node: ast.AST) -> tuple[tuple[ast.AST, bool], ...]:
     return tuple((p, id(p) in called) for p in parts if isinstance(p, ast.Name | ast.Attribute))
 
 
+def own_nodes(tree: ast.AST) -> Iterator[ast.AST]:
+    """The nodes of a function, without those of the functions and classes inside it."""
+    for child in ast.iter_child_nodes(tree):
+        if not isinstance(child, ast.FunctionDef | ast.Lambda | ast.ClassDef):
+            yield child
+            yield from own_nodes(child)
+
+
+def returned(tree: ast.AST) -> Iterator[Any]:
+    """The expressions that a function returns, with each branch of a conditional on its own."""
+    results = [node.value for node in own_nodes(tree) if isinstance(node, ast.Return)]
+    for result in results:
+        if isinstance(result, ast.IfExp):
+            results += [result.body, result.orelse]
+        elif result is not None:
+            yield result
+
+
 def value_of(protocol: type[Protocol], function: Any, node: ast.AST) -> Any:
     """The value of a name if it is known statically, or else None."""
     if isinstance(node, ast.Name):
@@ -62,7 +82,13 @@ def value_of(protocol: type[Protocol], function: Any, node: ast.AST) -> Any:
     return getattr(holder, node.attr, None) if holder is not None else None
 
 
-@cache
+def _for_each_module(read: Callable[[str], T]) -> Callable[[str], T]:
+    """Cache by module and not by its name, which a file that fails to load leaves to the next."""
+    cached = cache(lambda name, module: read(name))
+    return lambda name: cached(name, sys.modules.get(name))
+
+
+@_for_each_module
 def _module(name: str) -> ast.Module | None:
     """Parse the source of a loaded module; None if it is unavailable."""
     try:
@@ -71,7 +97,7 @@ def _module(name: str) -> ast.Module | None:
         return None
 
 
-@cache
+@_for_each_module
 def _lines(name: str) -> list[bytes]:
     return inspect.getsource(sys.modules[name]).encode().split(b"\n")
 
@@ -86,7 +112,7 @@ def text_of(name: str, node: ast.expr) -> str:
     return b"\n".join(lines).decode()
 
 
-@cache
+@_for_each_module
 def _functions(name: str) -> dict[tuple[str, int], ast.FunctionDef]:
     """The functions of a module, by name and by each possible first line."""
     found: dict[tuple[str, int], ast.FunctionDef] = {}
@@ -97,7 +123,7 @@ def _functions(name: str) -> dict[tuple[str, int], ast.FunctionDef]:
     return found
 
 
-@cache
+@_for_each_module
 def _lambdas(name: str) -> tuple[ast.Lambda, ...]:
     """The lambdas of a module, outer ones first."""
     tree = _module(name) or ast.Module([], [])
@@ -109,7 +135,7 @@ def names_used(cls: type) -> frozenset[str]:
     return _names_used(cls.__module__)
 
 
-@cache
+@_for_each_module
 def _names_used(name: str) -> frozenset[str]:
     parts = [*ast.walk(_module(name) or ast.Module([], []))]
     read = (part for part in parts if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Load))
