@@ -22,6 +22,7 @@ from splitbrain.checks.planner import further_reductions, is_allowed, options_of
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
 from splitbrain.cli.commands import WORDS, Command
+from splitbrain.cli.failure import listing_all_errors
 from splitbrain.cli.hunt_options import HuntOptions, hunt_options
 from splitbrain.cli.json_report import summary
 from splitbrain.cli.options import (
@@ -122,6 +123,7 @@ class _Storage(NamedTuple):
     is_flag=True,
     help="Like --json, but include the counterexamples.",
 )
+@listing_all_errors
 def check_command(
     start: str | None,
     out: tuple[str, ...],
