@@ -162,7 +162,10 @@ COUNTER = "import itertools\nCOUNT = itertools.count(7)\n\n\n@frozen\nclass Toke
         ([(PASS_ON, "return Outcome(s)"), MUTATION], "mutates"),
         ([(PASS_ON, "return 1 // 0")], "raised ZeroDivisionError"),
         ([(PASS_ON, "return s")], "return an Outcome, a tuple of Outcomes"),
-        ([(PASS_ON, "return Outcome(evolve(s, holds=[1]))")], "use tuple and frozenset"),
+        (
+            [(PASS_ON, "return Outcome(evolve(s, holds=[1]))")],
+            "Node.holds holds a list: use a tuple",
+        ),
         (
             [(PASS_ON, "return Outcome(s, [Send(Id('n', 9), Token())])")],
             "not a node of this cluster",

@@ -51,7 +51,7 @@ def test_a_guard_receives_the_target_only_if_it_declares_one(guard, targets):
         (Voter, {"clients": KeyValue}, "is a class"),
         (Voter, {"clients": KeyValue()}, "no operation"),
         (Voter, {"recover": Recovery()}, "name it recovery"),
-        (Voter, {"properties": list(Voter.properties)}, "must be tuples"),
+        (Voter, {"properties": set(Voter.properties)}, "must be tuples"),
         (Voter, {"ignore": None}, "write ignore"),
         (Voter, {"receive": None}, "write a method"),
         (Echo, {"command": "./driver"}, "write command"),

@@ -47,7 +47,7 @@ ADAPTER = "class Faulty(Adapter):"
 LOCK = "@shared()\ndef lock(self, id): return Node(id)\n"
 #: A class, its body, and part of the message. "# here" marks the line, unless it is that of the class.
 MISTAKES = [
-    (MODEL, "properties = [anything] # here", "as a list"),
+    (MODEL, "properties = {anything} # here", "as a set"),
     (MODEL, "properties = (anything, anything) # here", "twice"),
     (MODEL, "properties = (len,) # here", "as a property"),
     (MODEL, "properties = () # here", "declares no properties"),
@@ -89,7 +89,7 @@ MISTAKES = [
         "history as `views`",
     ),
     (ADAPTER, "clients = Register", "is a class"),
-    (ADAPTER, "properties = [anything]", "must be tuples"),
+    (ADAPTER, "properties = {anything}", "must be tuples"),
     (
         ADAPTER,
         "class R(Register):\n def read(self, s): 1 / 0 # here\nclients = R()",

@@ -10,6 +10,8 @@ A model lists its handlers in `rules`, so that not even the decorators are trust
 """
 
 from collections import Counter
+from collections.abc import Mapping
+from dataclasses import fields, is_dataclass, replace
 from enum import Enum
 from itertools import combinations, permutations, product
 from math import inf
@@ -19,8 +21,16 @@ from typing import Any, NamedTuple
 import attrs
 
 
+def evolve(record, **changes):
+    return (replace if is_dataclass(record) else attrs.evolve)(record, **changes)
+
+
 def typed(value):
     """A hashable image of a value that records the class of every part."""
+    if is_dataclass(value):
+        return type(value), tuple(typed(getattr(value, f.name)) for f in fields(value))
+    if isinstance(value, Mapping):
+        return type(value), frozenset(map(typed, value.items()))
     if attrs.has(type(value)):
         return type(value), tuple(typed(getattr(value, f.name)) for f in attrs.fields(type(value)))
     if isinstance(value, tuple) and not isinstance(value, Enum):
@@ -100,7 +110,7 @@ class Interpreter:
 
     def view(self, state, id):
         view = self.model.view(state.nodes[id])
-        return attrs.evolve(view, up=False) if id in state.down and hasattr(view, "up") else view
+        return evolve(view, up=False) if id in state.down and hasattr(view, "up") else view
 
     def views(self, state):
         return tuple(self.view(state, id) for id in state.nodes)
@@ -218,7 +228,7 @@ class Interpreter:
                 if state.budget["restarts"] or state.rolling == ("restart", id):
                     yield "disk-lost", id, "lost_disks", {"nodes": state.nodes | {id: fresh}}
                 continue
-            nodes = state.nodes | {id: attrs.evolve(fresh, disk=node.disk)}
+            nodes = state.nodes | {id: evolve(fresh, disk=node.disk)}
             stopped = {"nodes": nodes, "down": state.down | {id}, "paused": awake}
             if state.rolling == ("stop", id):
                 stopped["rolling"] = "restart", id

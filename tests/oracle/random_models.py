@@ -10,10 +10,10 @@ from inspect import Parameter, Signature
 from random import Random
 from typing import Any, NamedTuple
 
-from attrs import evolve, field, frozen
+from attrs import field, frozen
 
 import splitbrain as sb
-from tests.oracle.interpreter import Claim
+from tests.oracle.interpreter import Claim, evolve
 
 
 class Put(NamedTuple):
@@ -98,12 +98,17 @@ def signed(function, name, parameters):
 class RandomModel:
     """A model for the engines, with its scope, and its properties as the oracle takes them."""
 
+    rows = VALUES
+    node_class = Node
+    view_class = View
+
     def __init__(self, seed):
         self.seed, self.random = seed, Random(seed)
-        self.values = self.random.choice(VALUES)
+        self.values = self.random.choice(self.rows)
         self.ids = sb.ids("n", self.random.choice((2, 2, 2, 3)))
         self.start = tuple(
-            Node(id, self.values[0], self.values[0], int(id.number < 3)) for id in self.ids
+            self.node_class(id, self.values[0], self.values[0], int(id.number < 3))
+            for id in self.ids
         )
         self.scope = self._scope()
         #: Whether some `fields=` omits or misspells a field that is read.
@@ -212,7 +217,7 @@ class RandomModel:
         body = {rule.name: self._handler(rule, reply) for rule in rules}
         body |= {"rules": rules, "reply": reply, "initial": lambda _, id: self.start[id.number - 1]}
         if chance() < 0.4:
-            body["view"] = lambda _, s: View(s.id, s.memory, s.disk)
+            body["view"] = lambda _, s: self.view_class(s.id, s.memory, s.disk)
         if chance() < 0.1:
             body["within"] = sb.bound()(lambda _, messages: len({m.src for m in messages}) < 2)
         return type("Generated", (sb.Protocol,), body)(len(self.ids))
@@ -251,8 +256,14 @@ class RandomModel:
         signed(function, name, [*"ab"[:count], *takes])
         folds = [self.history] * ("seen" in takes)
         declared = self.declared(fields if declares else None, name)
-        decorator = getattr(sb, kind)(folds=folds, over=over, fields=declared)
-        return Claim(name, kind, function, takes, over), decorator(function)
+        prop = self.decorated(function, kind, folds=folds, over=over, fields=declared)
+        return Claim(name, kind, function, takes, over), prop
+
+    def decorated(self, function, kind, **options):
+        return getattr(sb, kind)(**options)(function)
+
+    def for_engines(self):
+        return self.model
 
 
 class OperatedModel(RandomModel):

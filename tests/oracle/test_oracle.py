@@ -15,6 +15,7 @@ from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.reductions import Reductions
 from tests.oracle import interpreter
 from tests.oracle.interpreter import Interpreter, TooLargeError
+from tests.oracle.ordinary_models import OrdinaryModel
 from tests.oracle.random_models import OperatedModel, RandomModel, with_healing
 
 MOST_STATES = 200
@@ -33,10 +34,12 @@ def solved(first_seed, kind=RandomModel):
 
 
 def results(case, engine):
-    model, environment = Model("random", type(case.model)), change_environment(None, case.scope)
+    protocol = case.for_engines()
+    model = Model("random", type(protocol))
+    environment = change_environment(None, case.scope)
     request = SearchRequest(engine=engine, until="decided")
     try:
-        report = check(Plan(model, case.model, environment, case.properties, request))
+        report = check(Plan(model, protocol, environment, case.properties, request))
         if report.exploration.failure:
             raise ModelError(report.exploration.failure.message)
     except ModelError as error:
@@ -55,7 +58,12 @@ def assert_agreement(first_seed, models, kind=RandomModel):
 
 
 def test_a_seeded_share():
-    assert_agreement(0, 40)
+    assert_agreement(0, 30)
+
+
+@pytest.mark.parametrize("models", [10, pytest.param(400, marks=pytest.mark.slow)])
+def test_ordinary_python(models):
+    assert_agreement(models * 1_000, models, OrdinaryModel)
 
 
 @pytest.mark.slow

@@ -8,6 +8,7 @@ from splitbrain.proofs import RefusedError, prove
 from splitbrain.proofs.trusted import classes, encoding, operators
 from splitbrain.proofs.trusted.encoding import encode
 from splitbrain.spec.protocol import Handler, Kind
+from splitbrain.spec.values import is_record
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, edited, invariant_of, load
 
 ASK = "        if s.voted not in (None, src):\n"
@@ -166,3 +167,23 @@ def test_the_encoding_knows_every_part_of_a_handler():
         "times", "fairness", "link", "select",
     }  # fmt: skip
     assert set(Kind.__args__) - {*encoding.EVENTS, *encoding.DISK_FAULTS} == {"expire", "drift"}
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("[Send(src, Vote())]", "[to([src], Vote())]"),
+        ("Send(src, Vote())", "Send(src, [Vote()])"),
+        ("return Outcome(evolve(s, voted=src)", "yield Outcome(evolve(s, voted=src)"),
+        ("@frozen\nclass Vote:", "@dataclass(frozen=True)\nclass Vote:"),
+        ("    asking:", "    seen: FrozenDict = FrozenDict()\n    asking:"),
+        ("voted=src)", "voted=FrozenDict(a=src)['a'])"),
+    ],
+)
+def test_ordinary_python_without_a_translation_is_refused(tmp_path, old, new):
+    imports = "from dataclasses import dataclass\nfrom splitbrain import FrozenDict\nfrom attrs"
+    module = load(tmp_path, edited(EXAMPLE, {old: new, "from attrs": imports}))
+    # The search before a proof does this too.
+    assert is_record(module.Vote)
+    with pytest.raises(RefusedError):
+        encode(module.MajorityVote(), module.one_leader, False)

@@ -5,7 +5,7 @@ from attrs import evolve, frozen
 
 import splitbrain as sb
 from splitbrain import Outcome
-from splitbrain.errors import ModelError, UnsoundError, UsageError
+from splitbrain.errors import ModelError, UnsoundError
 from tests.support.one_property import checked, stated
 
 N1, N2 = sb.ids("n", 2)
@@ -226,11 +226,6 @@ def test_symmetry_neither_hides_nor_invents_a_violation(decide, options):
 def test_a_condition_takes_ids(processes):
     with pytest.raises(ModelError, match="give ids from self"):
         sb.weak(processes=processes)
-
-
-def test_a_property_is_selected_by_its_name():
-    with pytest.raises(UsageError, match="properties takes names: write 'goal'"):
-        sb.check(graph(), properties=[ARRIVES])
 
 
 def test_random_walks_are_refused():

@@ -200,14 +200,6 @@ def test_a_bound_that_cannot_be_called_is_refused(model: Any, message: str) -> N
         System(model(), world())
 
 
-def test_a_bound_without_parentheses_is_refused() -> None:
-    with pytest.raises(ModelError, match=r"far has the decorator @bound without parentheses"):
-
-        @bound
-        def far(self: Any, views: Any) -> bool:
-            return True
-
-
 class Round(Counting):
     """Counts to two, and then begins again, so that no bound is ever passed."""
 

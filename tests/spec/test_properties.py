@@ -20,7 +20,6 @@ from splitbrain.spec.properties import (
     history,
     invariant,
     reachable,
-    recoverable,
     step,
 )
 from tests.support.toys import N1, N2, Counting, Sender, Store, Ticker, after, explored, world
@@ -93,21 +92,17 @@ def test_a_sentence_over_several_lines_is_one() -> None:
 
 
 def test_a_property_without_a_docstring() -> None:
-    with pytest.raises(
-        ModelError, match="property mute has no docstring: state it in one sentence"
-    ):
+    @invariant()
+    def one_leader(views: Views) -> bool:
+        return True
 
-        @invariant()
-        def mute(views: Views) -> bool:
-            return True
+    assert one_leader.sentence == "One leader."
 
 
-@pytest.mark.parametrize("kind", [invariant, step, at_rest, reachable, recoverable, history])
-def test_a_decorator_without_parentheses(kind: Any) -> None:
-    message = f"every has the decorator @{kind.__name__} without parentheses: write @"
-    with pytest.raises(ModelError, match=message):
+def test_a_history_needs_its_initial_value() -> None:
+    with pytest.raises(ModelError, match="every has the decorator @history without parentheses"):
 
-        @kind
+        @history
         def every(views: Views) -> bool:
             """Is decorated."""
             return True
@@ -413,7 +408,7 @@ def test_a_history_of_an_unsupported_type() -> None:
     def listed(memory: Any, before: Any, after: Any) -> Any:
         return [after]
 
-    with pytest.raises(ModelError, match="list is not hashable"):
+    with pytest.raises(ModelError, match="list cannot be part of a state: use a tuple"):
         list(System(Ticker(), Environment(), (listed,)).initial_states())
 
 

@@ -104,7 +104,7 @@ def test_a_handler_that_is_not_deterministic() -> None:
 
 @pytest.mark.parametrize(
     ("value", "words"),
-    [([1], "Local is not hashable (unhashable type: 'list')"), (0.5, "0.5 of type float")],
+    [([1], "Local.x holds a list: use a tuple"), (0.5, "Local.x holds a float")],
 )
 def test_a_state_of_an_unsupported_type(value: Any, words: str) -> None:
     @frozen
@@ -128,7 +128,7 @@ def test_a_message_of_an_unsupported_type() -> None:
 
     message = said(Model())
     assert "Model.send returned a value that cannot be part of a state" in message
-    assert "Envelope is not hashable (unhashable type: 'dict')" in message
+    assert "Note.number holds a dict: use splitbrain.FrozenDict" in message
 
 
 def test_a_handler_that_raises() -> None:
@@ -197,7 +197,7 @@ def test_guards_limits_views_and_answers_that_raise() -> None:
         assert f"{name} raised LookupError: lost" in message and message.startswith(__file__)
 
 
-@pytest.mark.parametrize("made", [None, True, [], (None,)])
+@pytest.mark.parametrize("made", [None, True, [None], (None,)])
 def test_an_outcome_of_the_wrong_type(made: Any) -> None:
     @frozen
     class Model(Broken):
@@ -208,7 +208,7 @@ def test_an_outcome_of_the_wrong_type(made: Any) -> None:
             return self.made  # type: ignore[no-any-return]
 
     message = said(Model(made=made))
-    wrong = made[0] if made == (None,) else made
+    wrong = made[0] if made in ([None], (None,)) else made
     assert f"Model.go returned {wrong!r}: return an Outcome" in message
 
 

@@ -21,7 +21,7 @@ SLIPS = [
     ("pass_on(self, s: Node)", "pass_on(self, s, msg)", "but is called with (s)"),
     ("s: Node, msg: Token, src: Id)", "s: Node)", "but is called with (s, msg, src)"),
     ("when=lambda s:", "when=lambda:", "the guard (when) of Ring.pass_on takes ()"),
-    ("limit=lambda self, s:", "limit=lambda s:", "the limit of Ring.pass_on takes (s), but is"),
+    ("limit=lambda self, s:", "limit=lambda:", "the limit of Ring.pass_on takes (), but is"),
     ("def view(self, s: Node)", "def view(self)", "Ring.view takes (), but"),
     ("def initial(self, id: Id)", "def initial(self)", "Ring.initial takes (), but"),
     (
@@ -34,8 +34,7 @@ SLIPS = [
         "    initial = None\n\n    def begin",
         "Ring.initial is None: write a method of (self, id)",
     ),
-    (TICK, "    @timeout", "Ring.pass_on has a decorator without parentheses"),
-    ("@upon(Token)", "@upon", "@upon takes the classes of messages, not <function Ring.token"),
+    (TICK, "    @timeout\n    @timeout", "Ring.pass_on has a decorator that hides its handler"),
     ("@upon(Token)", "@upon()", "@upon takes the classes of messages, and none is given"),
     ("@upon(Token)", "@upon(Token())", "@upon takes the classes of messages, not Token()"),
 ]
@@ -53,14 +52,12 @@ def test_a_misspelt_component_is_guessed() -> None:
         check_signatures(Locking)
 
 
-def test_the_reply_of_a_poll_must_be_a_method() -> None:
+def test_the_reply_of_a_poll_must_exist() -> None:
     class Asking(Protocol):
-        @poll(reply=lambda self, s: s.holds)
+        @poll(reply="holds")
         def ask(self, s: Any, replies: Any) -> Any: ...
 
-    with pytest.raises(
-        ModelError, match=r"Asking\.ask: reply=<lambda> is not a method of the model"
-    ):
+    with pytest.raises(ModelError, match=r"Asking\.ask: reply=holds is not a method of the model"):
         check_signatures(Asking)
 
 
@@ -147,7 +144,6 @@ class Ring("""
             " passed",
         ),
         ('@step()\ndef p(views):\n    """It is."""', "but is called with (before, after)"),
-        ('@invariant\ndef p(views):\n    """It is."""', "without parentheses: write @invariant()"),
         ("@history([])\ndef h(seen, before, after): ...", "[] of type list cannot be part of"),
         ("@history(0)\ndef h(seen, after): ...", "history h takes (seen, after), but is called"),
         (

@@ -243,18 +243,17 @@ class Mutable:
 @pytest.mark.parametrize(
     ("value", "said"),
     [
-        ([1], "list is not hashable (unhashable type: 'list')"),
-        (Pair(1, {}), "Pair is not hashable (unhashable type: 'dict')"),
-        (1.5, "1.5 of type float cannot be part of a state"),
-        (Pair(1, (2.5,)), "2.5 of type float cannot be part of a state"),
-        (Mutable(1), "of type Mutable cannot be part of a state"),
+        ([1], "list cannot be part of a state: use a tuple"),
+        (Pair(1, {}), "Pair.right holds a dict: use splitbrain.FrozenDict"),
+        (1.5, "1.5 of type float cannot be part of a state: use an int"),
+        (Pair(1, (2.5,)), "Pair.right holds a float: use an int"),
+        (Mutable(1), "of type Mutable cannot be part of a state: use None, bool"),
     ],
 )
 def test_an_invalid_value_is_refused_with_its_type(value: Any, said: str) -> None:
     with pytest.raises(ModelError) as error:
         Interned[Any]().number(value)
     assert said in str(error.value)
-    assert "frozen" in str(error.value)
 
 
 def test_a_refused_value_gets_no_number() -> None:
