@@ -45,10 +45,5 @@ class FrozenDict(immutabledict[K, V]):
         return self.__or__(other)
 
     def update(self, *args: Any, **named: Any) -> NoReturn:
-        """Raise `TypeError`, because code that was written for a `dict` would ignore a result.
-
-        Args:
-            *args: Ignored.
-            **named: Ignored.
-        """
+        # The library returns a copy, which code that was written for a dict would ignore.
         raise TypeError("a FrozenDict cannot change: make a new one with mapping | {key: value}")
