@@ -8,14 +8,16 @@ from typing import Any, get_args
 
 import attrs
 
-from splitbrain.checks.check import Report, check
+from splitbrain.checks.check import Report, Result, check
 from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
+from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
-from splitbrain.loading.registry import Model
-from splitbrain.runs.recording import record
+from splitbrain.loading.registry import Model, model_of
+from splitbrain.runs.comparison import record_compared
+from splitbrain.runs.controls import Controls, control_plan
 from splitbrain.runs.saved_findings import hunt_with_findings
 from splitbrain.search.api import ENDLESS, WALKS, Limits, Search
 from splitbrain.search.monitor import Verdict
@@ -36,6 +38,7 @@ class CheckReport:
 
     #: All details of the search.
     report: Report
+    _controls: Controls | None = None
 
     def __repr__(self) -> str:
         size = f"{self.distinct:,} distinct states"
@@ -57,7 +60,7 @@ class CheckReport:
         from splitbrain.checks.summary import conclusion, remarks
 
         report = self.report
-        traces = [record(report, run) for run in (*report.shown, report.endless) if run]
+        traces = [self._trace(run) for run in (*report.shown, report.endless) if run]
         return fragment(
             "report", self.verdict, conclusion(report), report.results, remarks(report), traces
         )
@@ -95,7 +98,10 @@ class CheckReport:
     @property
     def traces(self) -> dict[str, Trace]:
         """The counterexamples by property name, shortest first."""
-        return {r.property.name: record(self.report, r) for r in self.report.decisive}
+        return {r.property.name: self._trace(r) for r in self.report.decisive}
+
+    def _trace(self, result: Result) -> Trace:
+        return record_compared(self.report, result, self._controls)
 
     def assert_holds(self) -> None:
         """Assert that every property holds.
@@ -180,6 +186,7 @@ def check_model(
     resume: str | Path | None = None,
     reduce: bool | Iterable[str] = False,
     findings: str | Path | None = None,
+    compare: Protocol | None = None,
     **world: Any,
 ) -> CheckReport:
     """Search the runs of a model for violations of its properties, as `splitbrain check` does.
@@ -222,6 +229,8 @@ def check_model(
             You can also list some of `"symmetry"`, `"dead-messages"` and `"deferred-replies"`.
         findings: A directory in which a hunt saves its findings. The hunt first replays those that
             are already there, and does not report those in the subdirectory `accepted`.
+        compare: The model with a presumed fix. Each counterexample then marks the steps in which
+            that behaves differently. The fix itself is not checked.
         **world: Changes to the model's fault model. The keywords are the fields of `Budget` and
             `Environment`, as in `crashes=1` or `network="fifo"`.
 
@@ -264,10 +273,20 @@ def check_model(
     plan = requested_plan(found, model, request, world, properties, all_properties)
     folders = _directory("checkpoint", checkpoint), _directory("resume", resume)
     plan = with_storage(plan, _directory("spill", spill), cluster, *folders)
+    controls = None if compare is None else _control(plan, compare)
     with deferring_termination():
         if folder := _directory("findings", findings):
-            return CheckReport(hunt_with_findings(plan, folder=folder))
-        return CheckReport(check(plan))
+            return CheckReport(hunt_with_findings(plan, folder=folder), controls)
+        return CheckReport(check(plan), controls)
+
+
+def _control(plan: Plan, fixed: Protocol) -> Controls:
+    if not isinstance(fixed, Protocol):
+        raise UsageError(f"compare: {fixed!r} is not an instance of a model, such as Raft(terms=1)")
+    model = model_of(type(fixed))
+    # Report an unsuitable model before the search.
+    control_plan(plan, model, fixed)
+    return lambda shown, _: [control_plan(shown, model, fixed)]
 
 
 def _directory(name: str, value: str | Path | None) -> Path | None:

@@ -7,6 +7,7 @@ from pathlib import Path
 from attrs import evolve
 
 from splitbrain.catalogue.catalogue import read
+from splitbrain.catalogue.fixes import fix_of
 from splitbrain.cli.bugs import bug_facts
 from splitbrain.loading.registry import find
 from splitbrain.runs.rerun import rerun
@@ -50,7 +51,7 @@ def write_gallery(folder: Path) -> None:
         rows = read(find(model))
         bug = {bug.name: bug for bug in rows.bugs}[name]
         stored = schedule.read(bug_facts(rows, bug)["counterexample"])
-        trace, outcome = rerun(stored, find(stored.model))
+        trace, outcome = rerun(stored, find(stored.model), controls=fix_of(rows.model, bug))
         if not outcome.ok:
             sys.exit(f"{model}/{name} departs at step {outcome.departs}: {outcome.why}")
         (folder / model).mkdir(parents=True, exist_ok=True)

@@ -2,7 +2,7 @@
 
 from itertools import accumulate
 
-from splitbrain.traces import lettering, summary
+from splitbrain.traces import comparison_text, lettering, summary
 from splitbrain.traces.canvas import Canvas
 from splitbrain.traces.layout import MARGIN
 from splitbrain.traces.legend import draw_legend
@@ -11,6 +11,7 @@ from splitbrain.traces.picture import (
     FAINT,
     GREEN,
     INK,
+    MAGENTA,
     PALE,
     PALE_RED,
     RED,
@@ -43,6 +44,8 @@ def head(story: Story, page_width: float) -> tuple[Label, ...]:
         y = canvas.paragraph("head", story.title, (MARGIN, y + 5, width), _SIZE, CODE, bold=True)
     for line in story.settings:
         y = canvas.paragraph("head", line, (MARGIN, y, width), _SIZE, CODE)
+    for line in comparison_text.heading(story.explanation.comparison):
+        y = canvas.paragraph("head", line, (MARGIN, y + 2, width), 10, MAGENTA)
     return tuple(canvas.labels)
 
 
@@ -65,6 +68,8 @@ def draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> floa
         canvas.badge("foot", step, MARGIN + 9, y + 10)
         y = max(y + 17, canvas.paragraph("foot", text, (MARGIN + 28, y + 3, width - 28), 10))
     y = canvas.paragraph("foot", summary.untested_faults(story), (MARGIN, y + 2, width), 9, SLATE)
+    for line in comparison_text.findings(story.explanation.comparison, story.property):
+        y = canvas.paragraph("foot", line, (MARGIN, y + 3, width), 10, MAGENTA)
     if table := summary.final_table(story):
         title = table.title
         if any(cell.marked for row in table.rows for cell in row.cells):
@@ -76,6 +81,8 @@ def draw_foot(canvas: Canvas, story: Story, y: float, page_width: float) -> floa
         if any(row.is_entry for row in table.rows):
             remark = "Equal entries have the same background."
             y = canvas.paragraph("foot", remark, (MARGIN, y + 2, width), 8.5, SLATE)
+    for line in summary.history_lines(story):
+        y = canvas.paragraph("foot", line, (MARGIN, y + 5, width), _SIZE)
     return y
 
 

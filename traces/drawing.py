@@ -8,6 +8,7 @@ from attrs import define, evolve
 from splitbrain.traces.canvas import Canvas
 from splitbrain.traces.captions import draw_foot, head
 from splitbrain.traces.characters import printable
+from splitbrain.traces.folding import folded
 from splitbrain.traces.layout import (
     GUTTER,
     HEADER,
@@ -17,6 +18,7 @@ from splitbrain.traces.layout import (
     TAG_PADDING,
     TEXT_OFFSET,
     Layout,
+    TextLine,
     header_width,
     lay_out,
     tag_height,
@@ -30,9 +32,11 @@ from splitbrain.traces.picture import (
     GREEN,
     GREY,
     INK,
+    MAGENTA,
     PALE,
     PALE_AMBER,
     PALE_GREEN,
+    PALE_MAGENTA,
     PALE_RED,
     PURPLE,
     RED,
@@ -56,11 +60,12 @@ _LINK_CROSS = 18.0
 
 
 def draw(trace: Trace, fold: bool = True) -> Picture:
-    """The picture of a trace. fold: as for `story`."""
+    """The picture of a trace. fold: as for `story`, and fold long stretches."""
     if trace.timeline:
         return draw_timeline(story(trace), trace.timeline)
     trace = with_roles(trace)
-    diagram = Diagram(story(trace, fold))
+    told = story(trace, fold)
+    diagram = Diagram(folded(told) if fold and not trace.unfolded else told)
     spans = state_spans(trace, diagram.story.lanes)
     return evolve(diagram.picture(), hovers=tuple(map(diagram.hover, spans)))
 
@@ -93,6 +98,7 @@ class _Artist(Canvas):
 
     def finish(self) -> Picture:
         self._decisive_rows()
+        self._folded_rows()
         self._lifelines()
         self._operations()
         self._partitions()
@@ -144,6 +150,13 @@ class _Artist(Canvas):
             y = (row.top + row.bottom) / 2 - 1
             ends = ((MARGIN, y), (self.layout.width - MARGIN, y))
             self.lines.append(Line("decisive", ends, PALE_AMBER, row.bottom - row.top + 8))
+
+    def _folded_rows(self) -> None:
+        x = MARGIN + GUTTER / 2
+        rows = self.layout.rows
+        for number in sorted(self.story.folded_rows):
+            ends = ((x, rows[number].top - 4), (x, rows[number + 1].top - 4))
+            self.lines.append(Line("folded", ends, PALE, GUTTER - 6))
 
     def _operations(self) -> None:
         for operation, bar in zip(self.story.operations, self.layout.operations, strict=True):
@@ -412,6 +425,7 @@ class _Artist(Canvas):
             y = self.layout.rows[number].text
             if number not in self.visible:
                 continue
+            self._frame_fix(block, x, y)
             for line in block:
                 if line.pill:
                     middle = (x + line.width / 2, y + line.height / 2)
@@ -434,6 +448,15 @@ class _Artist(Canvas):
                     )
                 )
                 y += line.height
+
+    def _frame_fix(self, block: tuple[TextLine, ...], x: float, top: float) -> None:
+        """The outcome with the fix ends a block. A frame sets it apart from what has happened."""
+        if lines := [line for line in block if line.role == "fixed"]:
+            width = max(line.width for line in lines)
+            height = sum(line.height for line in lines)
+            middle = top + sum(line.height for line in block) - height / 2
+            frame = (x + width / 2, middle + 1, width + 6, height + 2)
+            self.shapes.append(Shape("fixed", "box", *frame, PALE_MAGENTA, MAGENTA, 0.8))
 
 
 def _bottom(head: tuple[Label, ...]) -> float:

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING, Any
 
 from splitbrain.traces.changes import value_text
 from splitbrain.traces.characters import printable
+from splitbrain.traces.comparison_text import both_outcomes, heading
 from splitbrain.traces.drawing import draw
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.partitions import label
@@ -33,7 +34,10 @@ def to_html(trace: Trace) -> str:
         for row in range(content.rows)
     ]
     page = templates().get_template("trace.html")
-    return page.render(story=content, picture=picture, steps=steps, outcome=outcome(content))
+    fix = heading(trace.explanation.comparison)
+    return page.render(
+        story=content, picture=picture, steps=steps, outcome=outcome(content), fix=fix
+    )
 
 
 @cache
@@ -69,6 +73,7 @@ def step_details(
         "lane": action.process if action and action.process else "",
         "note": action.note if action and action.process else "",
         "abstract": action.action if action else "",
+        "differences": [both_outcomes(d) for d in trace.explanation.differences if d.step == row],
         "partition": label(lanes, frozenset(state.blocked)) if state.blocked else "",
         "processes": processes,
         "roles": _by_role(processes) if len(lanes) >= ONE_TABLE_FROM else [],

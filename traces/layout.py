@@ -14,7 +14,7 @@ from attrs import frozen
 from splitbrain.traces import lettering
 from splitbrain.traces.characters import printable
 from splitbrain.traces.messages import Flight
-from splitbrain.traces.picture import BLUE, BROWN, CODE, INK, PURPLE, RED, SLATE, WHITE
+from splitbrain.traces.picture import BLUE, BROWN, CODE, INK, MAGENTA, PURPLE, RED, SLATE, WHITE
 from splitbrain.traces.story import Banner, Cell, Story
 
 MARGIN = 22.0
@@ -33,6 +33,7 @@ _LEAST_PAGE = 500.0
 _LEFT = 16.0
 _WALL = 18.0
 _GAP = 32.0
+_FOLDED_GAP = 20.0
 _QUIET_GAP = 12.0
 
 
@@ -136,6 +137,7 @@ def text_block(cell: Cell) -> tuple[TextLine, ...]:
     for sent in cell.sent:
         add("sent", sent.text, 9.5, RED if sent.lost else BLUE)
     add("folded", cell.folded, 9, SLATE, italic=True)
+    add("fixed", cell.fixed, 9.5, MAGENTA, bold=True)
     return tuple(lines)
 
 
@@ -317,7 +319,8 @@ def _rows(
             y += max(heights[row], 12.0)
         y = max(y, dot + 2)
         rows.append(Row(start, dot, text, y))
-        y += _GAP if row in busy else _QUIET_GAP
+        gap = _FOLDED_GAP if {row, row + 1} <= story.folded_rows else _GAP
+        y += gap if row in busy else _QUIET_GAP
     return tuple(rows), links
 
 

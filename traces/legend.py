@@ -11,8 +11,11 @@ from splitbrain.traces.picture import (
     AMBER,
     BLUE,
     INK,
+    MAGENTA,
+    PALE,
     PALE_AMBER,
     PALE_GREEN,
+    PALE_MAGENTA,
     PURPLE,
     RED,
     SLATE,
@@ -44,6 +47,8 @@ _MEANINGS = {
     "loop": "steps that repeat forever",
     "operation": "client operation, from call to return (dotted: outcome unknown)",
     "decisive": "decisive step",
+    "fixed": "what the fix does instead",
+    "folded": "folded steps (replay --all-fields draws their details)",
     "ring": "node that the violation names",
 }
 #: The samples, without their positions.
@@ -74,6 +79,8 @@ _SHAPES = {
         Shape("read", "ellipse", 2, 0, 6, 6, WHITE, INK),
         Shape("link", "box", 2, 0, 7, 7, RED, RED),
         Shape("decisive", "box", 6, 0, 11, 11, AMBER),
+        Shape("fixed", "box", 12, 0, 22, 11, PALE_MAGENTA, MAGENTA, 0.8),
+        Shape("folded", "box", 16, 0, 14, 14, PALE),
         Shape("ring", "ellipse", 17, 0, 12, 12, "", RED, 2),
     )
 }
@@ -101,6 +108,8 @@ def _marks(story: Story) -> Iterator[str | None]:
         "loop": story.repeated(),
         "operation": story.operations,
         "decisive": story.deciding(),
+        "fixed": story.explanation.differences,
+        "folded": story.folded_rows,
         "ring": story.culprits,
     }
     yield from (mark for mark, parts in present.items() if parts)

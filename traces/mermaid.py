@@ -6,6 +6,7 @@ from textwrap import wrap
 
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
+from splitbrain.traces.comparison_text import findings, heading
 from splitbrain.traces.plain import short
 from splitbrain.traces.story import Story, story
 from splitbrain.traces.timeline import Timeline
@@ -73,6 +74,8 @@ def _closing_notes(content: Story) -> Iterator[list[str]]:
         yield [*map(summary.operation_text, content.operations)]
     if steps := [f"{row}. {text}" for row, text in summary.decisive_steps(content)]:
         yield ["Decisive steps (shaded)", *steps, summary.untested_faults(content)]
+    if comparison := content.explanation.comparison:
+        yield [*heading(comparison), *findings(comparison, content.property)]
     if table := summary.final_table(content):
         mark = " (meets the goal)" if content.ends == "reached" else " (in conflict)"
         rows = (

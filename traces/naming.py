@@ -38,7 +38,9 @@ def with_roles(trace: Trace) -> Trace:
     steps = [attrs.evolve(step, action=step.action and titled(step.action)) for step in trace.steps]
     trace = attrs.evolve(trace, steps=tuple(steps))
     if trace.auxiliary:
-        trace = attrs.evolve(trace, steps=_without(trace.steps, trace.auxiliary), auxiliary=())
+        trace = attrs.evolve(
+            trace, steps=without_fields(trace.steps, trace.auxiliary), auxiliary=()
+        )
     return trace if trace.renamed else rename(trace, role_names(trace.lanes))
 
 
@@ -65,11 +67,12 @@ def _renamed(value: T, names: Mapping[str, str]) -> T:
     return _mapped(value, lambda part: _renamed(part, names))
 
 
-def _without(value: T, fields: tuple[str, ...]) -> T:
+def without_fields(value: T, fields: tuple[str, ...]) -> T:
+    """Plain data, or a part of a trace, without the fields of these names."""
     kept: Any = value
     if isinstance(value, Mapping):
         kept = {name: item for name, item in value.items() if name not in fields}
-    return _mapped(kept, lambda part: _without(part, fields))  # type: ignore[no-any-return]
+    return _mapped(kept, lambda part: without_fields(part, fields))  # type: ignore[no-any-return]
 
 
 def _mapped(value: T, function: Callable[[Any], Any]) -> T:

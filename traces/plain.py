@@ -124,6 +124,14 @@ def _fields(data: Mapping[str, Any]) -> str:
     return ", ".join(_field(key, value) for key, value in told.items())
 
 
+def omitted_fields(data: Any) -> list[str]:
+    """The fields of a record that `short` leaves out."""
+    if not is_record(data):
+        return []
+    empty = [key for key, value in data.items() if _empty(value)]
+    return empty if len(empty) < len(data) - 1 else []
+
+
 def _field(key: str, value: Any) -> str:
     text = short(value)
     if is_record(value) and value["type"].lower() == key.lower():

@@ -26,7 +26,7 @@ def render(trace: Trace, path: Path | str, *, all_fields: bool = False) -> None:
         trace: A run from `CheckReport.traces` or `Simulation.trace`.
         path: The file. Its extension selects the format, as for `--out`: for example `.svg`,
             `.html`, `.txt` or `.trace`.
-        all_fields: Draw every change of a local state, even in a crowded step.
+        all_fields: Draw every change of a local state, even in a crowded or folded step.
 
     Raises:
         TraceError: The extension is unknown, the file cannot be written, or the format needs
@@ -45,9 +45,8 @@ def render(trace: Trace, path: Path | str, *, all_fields: bool = False) -> None:
     """
     writable(path)
     if all_fields:
-        trace = evolve(
-            trace, steps=tuple(evolve(step, unseen=()) for step in trace.steps), auxiliary=()
-        )
+        steps = tuple(evolve(step, unseen=()) for step in trace.steps)
+        trace = evolve(trace, steps=steps, auxiliary=(), unfolded=True)
     target = Path(path)
     write_whole(target, _WRITERS[target.suffix.lower()](trace, target))
 

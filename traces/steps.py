@@ -127,3 +127,5 @@ def _details(cell: Cell) -> Iterator[_Line]:
         yield _Line(f"{name}{cell.leads}", "bold green")
     for sent in cell.sent:
         yield _Line(f"{name}{sent.text}", "red" if sent.lost else "blue")
+    if cell.fixed:
+        yield _Line(cell.fixed, "bold magenta")

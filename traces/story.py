@@ -13,6 +13,7 @@ from attrs import evolve, frozen
 
 from splitbrain.traces.changes import known, value_text
 from splitbrain.traces.characters import printable
+from splitbrain.traces.comparison_text import fixed_text
 from splitbrain.traces.messages import Fate, Flight, flights
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.partitions import Link, Pair, Partition, cut_links, order_lanes, partitions
@@ -64,6 +65,7 @@ class Cell:
     changes: all of them. shown: those that a diagram has room for.
     folded: a summary of the messages that are left out of `sent`.
     abstract: the action of a refined specification, in words.
+    fixed: the outcome with the fix, if it differs.
     """
 
     lane: str
@@ -79,6 +81,7 @@ class Cell:
     shown: tuple[str, ...] = ()
     folded: str = ""
     abstract: str = ""
+    fixed: str = ""
 
 
 @frozen
@@ -140,6 +143,7 @@ class Story:
     explanation: Explanation
     operations: tuple[ClientOperation, ...]
     recovery: RecoveryPhase | None
+    folded_rows: frozenset[int] = frozenset()
 
     def deciding(self) -> set[int]:
         """The decisive rows: those of the explanation, and the step into a trap or else the last."""
@@ -160,6 +164,7 @@ class Story:
         # A model may lose its state at the restart instead of the crash.
         restarts = {(s.lane, s.last + 1) for s in self.down if s.first in self.explanation.faults}
         changed |= {c.row for c in self.cells if c.changes and (c.lane, c.row) in restarts}
+        changed |= {each.step for each in self.explanation.differences if each.kind != "later"}
         return {*changed, *self.explanation.faults} - {0}
 
     def repeated(self) -> range:
@@ -377,13 +382,17 @@ def _cell(
             shown = _shown(changed, [name for owner, name in step.unseen if owner == lane])
     folded = [way for way in ways if fold and is_folded(trace, way)]
     lines = _sent([way for way in ways if way not in folded]) if ways else ()
-    if not (mark or begins or changed or lines or folded):
+    differences = trace.explanation.differences
+    fixed = next((fixed_text(d) for d in differences if (d.step, d.lane) == (row, lane)), "")
+    if not (mark or begins or changed or lines or folded or fixed):
         return None
     if action and arrived:
         if before and before.processes == after.processes and not (ways or action.note):
             shown = ("no visible effect",)
         action = evolve(action, envelope=arrived.envelope)
     received, shortened = _received(action) if action else ("", False)
+    if received and (empty := dict(trace.explanation.empty_fields).get(row)):
+        received += f" with {empty}"
     return Cell(
         lane=lane,
         row=row,
@@ -398,6 +407,7 @@ def _cell(
         shown=shown,
         folded=_folded(folded, ways, trace.recovery is not None) if folded else "",
         abstract=_abstract(action) if action else "",
+        fixed=fixed,
     )
 
 

@@ -1,13 +1,18 @@
 """The words before and after the steps of a diagram, for every format."""
 
 from collections.abc import Iterator
+from textwrap import shorten
 
-from attrs import frozen
+from attrs import evolve, frozen
 
+from splitbrain.traces.comparison_text import both_outcomes
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.scope import amount, listed
 from splitbrain.traces.story import Story
 from splitbrain.traces.trace import SURVIVE, ClientOperation, TableCell, TableRow
+
+#: The most characters that are shown of a history.
+LONGEST_HISTORY = 400
 
 
 @frozen
@@ -73,6 +78,7 @@ def operation_text(operation: ClientOperation) -> str:
 
 def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, str]]:
     """Each decisive step. effects: add the reasons why it is decisive."""
+    differences = {d.step: d for d in story.explanation.differences if d.kind != "later"}
     for row in sorted(story.deciding()):
         actor = next((cell for cell in story.cells if cell.row == row and cell.title), None)
         event = "; ".join(banner.text for banner in story.banners if banner.row == row)
@@ -89,13 +95,26 @@ def decisive_steps(story: Story, effects: bool = True) -> Iterator[tuple[int, st
             for step, lane, text in story.explanation.changes
             if step == row
         ]
-        if actor and not reasons:
+        if actor and not reasons and row not in differences:
             reasons += actor.shown
         if row in story.explanation.faults:
             reasons.append("the run needs this fault")
         if story.trap and row == story.trap.first:
             reasons.append("the goal is missed from here on")
-        yield row, " — ".join(filter(None, (event, "; ".join(reasons) * effects)))
+        parts = [event, "; ".join(reasons) if effects else ""]
+        if difference := differences.get(row):
+            actual = difference.actual.removeprefix(f"({actor.note}) " if actor else "")
+            others = [reason for reason in reasons if effects and reason not in actual]
+            parts[1] = "; ".join([*others, both_outcomes(evolve(difference, actual=actual))])
+        yield row, " — ".join(filter(None, parts))
+
+
+def history_lines(story: Story) -> list[str]:
+    """The value of each history that the property read."""
+    return [
+        f"history {name}: {shorten(value, LONGEST_HISTORY, placeholder=' …')}"
+        for name, value in story.explanation.histories
+    ]
 
 
 def untested_faults(story: Story) -> str:

@@ -57,4 +57,6 @@ def _column(trace: Trace, lane: str, row: int, cell: Cell | None) -> Text:
         if cell.leads:
             lines.append(Text(cell.leads, style="bold green"))
         lines += [Text(sent.text, style="red" if sent.lost else "blue") for sent in cell.sent]
+        if cell.fixed:
+            lines.append(Text(cell.fixed, style="bold magenta"))
     return Text("\n").join(lines)

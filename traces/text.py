@@ -11,12 +11,19 @@ from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
+from splitbrain.traces.comparison_text import findings, heading
 from splitbrain.traces.console import plain_text
 from splitbrain.traces.naming import with_roles
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.steps import steps_list
 from splitbrain.traces.story import Story, story
-from splitbrain.traces.summary import decisive_steps, final_table, operation_text, recovery_lines
+from splitbrain.traces.summary import (
+    decisive_steps,
+    final_table,
+    history_lines,
+    operation_text,
+    recovery_lines,
+)
 from splitbrain.traces.table import steps_table
 from splitbrain.traces.timeline_text import timeline_table
 from splitbrain.traces.trace import Trace
@@ -49,6 +56,8 @@ class Steps:
             if told.reason:
                 yield Text(f"\n{told.property} is {told.ends}: {told.reason}", style="red")
             return
+        comparison = told.explanation.comparison
+        yield from (Text(line, style="magenta") for line in heading(comparison))
         if self._abridged and told.deciding():
             yield _decisive_list(told)
             yield Text(f"  {ABRIDGED}", style="dim")
@@ -61,7 +70,9 @@ class Steps:
         yield from _recovery_log(self._trace)
         yield from _operations(told)
         yield from _end(told)
+        yield from map(Text, history_lines(told))
         yield from _recovery(told)
+        yield from (Text(line, style="magenta") for line in findings(comparison, told.property))
 
 
 def whole_trace(trace: Trace) -> RenderableType:

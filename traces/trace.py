@@ -215,6 +215,44 @@ class TableRow:
 
 
 @frozen
+class Difference:
+    """An event with two outcomes: `actual` in a counterexample, and `fixed` with a presumed fix.
+
+    kind: "followed" if the fix has taken the earlier events too; "adopted" if it took over in the
+        state before this step; "view" if only the views differ; "later" for an `event` that may
+        follow the last step.
+    """
+
+    step: int
+    lane: str
+    actual: str
+    fixed: str
+    kind: Literal["followed", "adopted", "view", "later"] = "followed"
+    event: str = ""
+
+
+@frozen
+class Comparison:
+    """The result of taking the events of a counterexample with a presumed fix.
+
+    changes: the class and parameters of the fix. variant: the description of the class that differs.
+    start: the values in which the initial states differ, without and with the fix.
+    violates: whether the fix violates the property too; None if that is unknown.
+    skipped: the number of events that it cannot take. other_faults: its fault model differs.
+    failure: why there is no result.
+    """
+
+    changes: str = ""
+    variant: str = ""
+    differences: tuple[Difference, ...] = ()
+    start: tuple[str, str] | None = None
+    violates: bool | None = None
+    skipped: int = 0
+    other_faults: bool = False
+    failure: str = ""
+
+
+@frozen
 class Explanation:
     """Why a run decides its property. It is derived from the model, and no file stores it.
 
@@ -223,6 +261,8 @@ class Explanation:
     faults: the steps without which the run does not fail. untested: those of which that is unknown.
     reads_messages: the property reads the messages in flight.
     at_rest: it applies to quiescent states, so the last step may only have ended the activity.
+    histories: (name, value) of each history that it read.
+    empty_fields: (step, text) of the empty fields of a message on which its receiver acts.
     """
 
     columns: tuple[str, ...] = ()
@@ -232,6 +272,14 @@ class Explanation:
     untested: tuple[int, ...] = ()
     reads_messages: bool = False
     at_rest: bool = False
+    histories: tuple[tuple[str, str], ...] = ()
+    empty_fields: tuple[tuple[int, str], ...] = ()
+    comparison: Comparison | None = None
+
+    @property
+    def differences(self) -> tuple[Difference, ...]:
+        """The marked differences from the fix."""
+        return self.comparison.differences if self.comparison else ()
 
 
 @frozen
@@ -301,6 +349,8 @@ class Trace:
     harness: Mapping[str, Any] = field(factory=dict)
     #: For real code, the log that text shows under the steps. No trace file stores it.
     log: tuple[StepLog, ...] = field(default=(), eq=False, repr=False)
+    #: Whether a diagram has the details of long stretches without a decisive step.
+    unfolded: bool = field(default=False, eq=False, repr=False)
 
     @builtins.property
     def claim(self) -> Claim:

@@ -7,13 +7,14 @@ from typing import Any
 import attrs
 
 from splitbrain.catalogue.catalogue import Bug, Catalogue, Scope, plan_of_bug, plan_of_scope, read
+from splitbrain.catalogue.fixes import fix_of
 from splitbrain.catalogue.pool import worker_pool
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import ModelError, SplitbrainError, UsageError
 from splitbrain.loading.registry import find
 from splitbrain.runs import recording
-from splitbrain.runs.recording import record
+from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.monitor import Verdict
@@ -21,12 +22,14 @@ from splitbrain.search.verified import digest
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.schedule import Schedule, dump
 from splitbrain.traces.schedule import read as read_trace
+from splitbrain.traces.trace import Trace
 
 
 @attrs.frozen
 class RowResult:
     """The result of one row. wrong: mismatches that need a manual fix. stale: mismatches that `bless`
-    fixes. found: the measured counts. trace: the text of the shortest counterexample, or ""."""
+    fixes. found: the measured counts. trace: the text of the shortest counterexample, or "".
+    counterexample: that run compared with the control, if it is to be drawn."""
 
     name: str
     model: str
@@ -36,6 +39,7 @@ class RowResult:
     stale: tuple[str, ...] = ()
     found: dict[str, Any] = attrs.field(factory=dict)
     trace: str = ""
+    counterexample: Trace | None = None
 
     @property
     def problems(self) -> tuple[str, ...]:
@@ -47,26 +51,26 @@ class RowResult:
         return not self.problems
 
 
-def run(model: str, name: str) -> RowResult:
+def run(model: str, name: str, draw: bool = False) -> RowResult:
     """Run one catalogue row. A SplitbrainError or TraceError is reported as a mismatch."""
     catalogue = read(find(model))
     row = next(row for row in catalogue.rows if row.name == name)
     begun = monotonic()
     try:
-        parts = _scope(catalogue, row) if isinstance(row, Scope) else _bug(catalogue, row)
+        parts = _scope(catalogue, row) if isinstance(row, Scope) else _bug(catalogue, row, draw)
     except (SplitbrainError, TraceError) as error:
         parts = {"wrong": (str(error),)}
     return RowResult(catalogue.full_name(row), model, row, monotonic() - begun, **parts)
 
 
-def run_all(rows: Iterable[tuple[str, str]], jobs: int) -> Iterator[RowResult]:
+def run_all(rows: Iterable[tuple[str, str]], jobs: int, draw: bool = False) -> Iterator[RowResult]:
     """Run (model, row) pairs, several at a time; results come in the order of the rows."""
     pairs = list(rows)
     if jobs == 1 or len(pairs) < 2:
-        yield from (run(*pair) for pair in pairs)
+        yield from (run(*pair, draw) for pair in pairs)
         return
     with worker_pool(min(jobs, len(pairs))) as pool:
-        for future in [pool.submit(run, *pair) for pair in pairs]:
+        for future in [pool.submit(run, *pair, draw) for pair in pairs]:
             yield future.result()
 
 
@@ -103,17 +107,17 @@ def _scope(catalogue: Catalogue, row: Scope) -> dict[str, Any]:
     return {"wrong": tuple(wrong), "stale": _differences(row, found), "found": found}
 
 
-def _bug(catalogue: Catalogue, row: Bug) -> dict[str, Any]:
+def _bug(catalogue: Catalogue, row: Bug, draw: bool) -> dict[str, Any]:
     broken = _searched(check(plan_of_bug(catalogue.model, row)))
     control = _searched(check(plan_of_bug(catalogue.model, row, control=True)))
     found: dict[str, Any] = {}
     wrong = []
-    trace = ""
+    trace = None
     (result,) = broken.results
     (held,) = control.results
     if result.verdict is Verdict.VIOLATED and result.run is not None:
         found["depth"] = len(result.run) - 1
-        trace = dump(record(broken, result))
+        trace = record_compared(broken, result, fix_of(catalogue.model, row) if draw else None)
     else:
         wrong.append(f"{row.property} is not violated: {result.verdict}")
     if held.verdict is Verdict.HOLDS:
@@ -123,7 +127,13 @@ def _bug(catalogue: Catalogue, row: Bug) -> dict[str, Any]:
         words = filter(None, ("the control does not hold", held.verdict, held.reason))
         wrong.append(": ".join(words))
     stale = _differences(row, found) or _stored(catalogue, row)
-    return {"wrong": tuple(wrong), "stale": stale, "found": found, "trace": trace}
+    return {
+        "wrong": tuple(wrong),
+        "stale": stale,
+        "found": found,
+        "trace": dump(trace) if trace else "",
+        "counterexample": trace if draw else None,
+    }
 
 
 def _differences(row: Scope | Bug, found: dict[str, Any]) -> tuple[str, ...]:

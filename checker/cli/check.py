@@ -22,8 +22,10 @@ from splitbrain.checks.planner import further_reductions, is_allowed, options_of
 from splitbrain.cli.answers import answer, hosts, sweep_cases
 from splitbrain.cli.checkpoint import resumption
 from splitbrain.cli.commands import WORDS, Command
+from splitbrain.cli.compare import compare_option, named_control
 from splitbrain.cli.hunt_options import HuntOptions, hunt_options
 from splitbrain.cli.json_report import summary
+from splitbrain.cli.named_bug import refuse_other_parameters
 from splitbrain.cli.options import (
     GROUPS,
     choose,
@@ -104,12 +106,14 @@ class _Storage(NamedTuple):
 )
 @click.option(
     "--out",
+    "-o",
     type=click.Path(),
     multiple=True,
     metavar="FILE",
     help="Write the trace: .svg, .html, .png, .pdf, .dot, .mmd, .txt, .trace, .json, .jsonl"
     " (repeatable).",
 )
+@compare_option
 @click.option(
     "--quiescent-faults",
     is_flag=True,
@@ -125,6 +129,7 @@ class _Storage(NamedTuple):
 def check_command(
     start: str | None,
     out: tuple[str, ...],
+    compare: tuple[str, ...],
     as_json: bool,
     with_traces: bool,
     quiescent_faults: bool,
@@ -139,15 +144,18 @@ def check_command(
     Examples:
       splitbrain check paxos
       splitbrain check bully --set votes=off --out two-leaders.html
+      splitbrain check raft/vote-without-log --out bug.svg
       splitbrain check elasticsearch --config elasticsearch.yml
 
-    MODEL is an installed model (see `splitbrain models`) or path/to/file.py:Class. With --config it
+    MODEL is an installed model (see `splitbrain models`), path/to/file.py:Class, or a bug (see
+    `splitbrain bugs`), whose parameters, faults and property the options override. With --config it
     prints the cluster's failure table, unless a fault or property option selects a single search.
     For a lock (a subclass of Contenders) it prints a table of faults in the same way.
     """
     begun: float | None = click.get_current_context().obj
     request, named = take_request(options)
     _refuse_unwritable(out)
+    refuse_other_parameters(options["model"], options["config"], start)
     loaded_at = time()
     storage = _Storage(*map(options.pop, _Storage._fields))
     hunting = HuntOptions(*map(options.pop, HuntOptions._fields))
@@ -161,6 +169,11 @@ def check_command(
     wants_file_table = wants_table and bool(options["config"])
     compilation = _start_drafts(request) if wants_file_table and not deep else None
     if wants_file_table and _has_table(options):
+        if compare:
+            raise UsageError(
+                "--compare applies to a single search: add --property, or omit it to compare with"
+                " the verified fix"
+            )
         if quiescent_faults:
             raise UsageError(
                 "--quiescent-faults applies to a single search: add --property, or use audit --out"
@@ -184,6 +197,8 @@ def check_command(
             if start
             else (choose(**options, request=request), check)
         )
+        if compare:
+            selected = selected._replace(controls=named_control(selected.plan, compare))
     plan = (
         attrs.evolve(selected.plan, request=request)
         if start or options["config"]
@@ -221,7 +236,7 @@ def check_command(
         if out:
             report.exploration.counts.phase = "writing"
             ticker.tick(report.exploration.counts)
-        pictures = write_pictures(report, out, with_traces, names)
+        pictures = write_pictures(report, out, with_traces, names, selected.controls)
     gated = gate(report) if hunting.ci else None
     code = pictures.exit_code((gated or sweep or report).exit_code)
     if as_json or with_traces:

@@ -10,10 +10,13 @@ from threading import Thread
 from typing import Any
 
 import click
+from attrs import evolve
 
+from splitbrain.catalogue import catalogue
 from splitbrain.checks.summary import scope_line
 from splitbrain.cli.commands import Command
 from splitbrain.cli.completion import complete_model
+from splitbrain.cli.named_bug import find_bug, is_bug_name
 from splitbrain.cli.options import GROUPS, choose, model_options, single_plan
 from splitbrain.cli.search_options import SHARE
 from splitbrain.cli.selection import Selection
@@ -26,7 +29,7 @@ from splitbrain.runs.rerun import rerun
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.api import Limits
 from splitbrain.spec.knobs import value_text
-from splitbrain.traces.schedule import Schedule, read
+from splitbrain.traces.schedule import Schedule, dump, load, read
 
 LOOPBACK = "127.0.0.1"
 
@@ -53,8 +56,8 @@ def explore(
 ) -> int:
     """Step through MODEL, or a stored trace, in the browser.
 
-    MODEL is an installed model, path/to/file.py:Class, or a .trace or .json file. The page is served
-    on the loopback interface until Ctrl-C, and needs the token in the printed address.
+    MODEL is an installed model, path/to/file.py:Class, a bug, or a .trace or .json file. The page is
+    served on the loopback interface until Ctrl-C, and needs the token in the printed address.
     """
     from werkzeug.serving import make_server
 
@@ -66,9 +69,9 @@ def explore(
         raise UsageError(f"--model applies to a trace, but {model} is not a .trace or .json file")
     else:
         selected = choose(model, **options)
-        first = (0,)
         simulation = Simulation.from_plan(single_plan(selected))
-        runs = Runs(simulation, _hosts(selected, simulation))
+        runs = Runs(simulation, _hosts(selected, simulation), selected.controls)
+        first = _open_bug(model, runs) if is_bug_name(model) else (0,)
     if selected.configuration:
         for warning in selected.configuration.warnings:
             click.echo(f"warning: {warning}", err=True)
@@ -104,7 +107,7 @@ def _open_trace(
     selected, simulation = stored_run(file, model, **options)
     if options["properties"] or options["all_properties"]:
         simulation = simulation.with_plan(selected.plan)
-    runs = Runs(simulation, {})
+    runs = Runs(simulation, {}, selected.controls)
     path = runs.path_of(simulation)
     stored = read(file)
     found = runs.plan.model
@@ -118,6 +121,25 @@ def _open_trace(
     if trace and same and outcome.claim:
         runs.claim(path, trace)
     return selected, runs, path
+
+
+def _open_bug(name: str, runs: Runs) -> Path:
+    """The path of a bug's stored counterexample, or the start if the options rule that run out."""
+    model, bug = find_bug(name)
+    plan = runs.plan
+    file = catalogue.read(model).stored_trace(bug)
+    stored = read(file) if file.exists() else None
+    if isinstance(stored, Schedule):
+        scope = load(dump(runs.starts[0].trace(property="")))
+        stored = evolve(stored, knobs=scope.knobs, world=scope.world)
+        trace, outcome = rerun(stored, plan.model)
+        simulations, why = runs.starts[0].follow(stored)
+        if trace and outcome.claim and not why:
+            path = runs.path_of(simulations[0])
+            runs.claim(path, trace)
+            return path
+    click.echo(f"{name} has no stored counterexample for these options: search for one", err=True)
+    return (0,)
 
 
 def _hosts(selected: Selection, simulation: Simulation) -> dict[str, str]:

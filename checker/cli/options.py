@@ -13,6 +13,7 @@ from splitbrain.checks.plan import (
 )
 from splitbrain.checks.planner import requested_plan
 from splitbrain.cli.completion import complete_model
+from splitbrain.cli.named_bug import find_bug, is_bug_name, refuse_other_parameters, rules_of
 from splitbrain.cli.search_options import SEARCH_GROUPS
 from splitbrain.cli.selection import Selection, split_assignments
 from splitbrain.configuration.scenarios import QUESTIONS
@@ -35,7 +36,7 @@ GROUPS = {
     **SEARCH_GROUPS,
     "Hunts in CI": ("ci", "findings", "accept"),
     "Long searches": ("checkpoint", "checkpoint_every", "resume", "spill", "cluster"),
-    "Output": ("out", "quiescent_faults", "as_json", "with_traces", "verbose"),
+    "Output": ("out", "compare", "quiescent_faults", "as_json", "with_traces", "verbose"),
 }
 
 
@@ -153,10 +154,19 @@ def choose(
     **changes: Any,
 ) -> Selection:
     """The plan that the options ask for. Raises UsageError, ConfigurationError."""
-    found, settings = find_with_settings(model, settings)
     if properties and all_properties:
         raise UsageError("--all-properties and --property cannot be combined: omit one")
     rules = given_rules(changes)
+    refuse_other_parameters(model, config)
+    bug = None
+    name = model
+    if is_bug_name(name):
+        correct, bug = find_bug(name)
+        model = correct.variant(bug.variant).name if bug.variant else correct.name
+        rules = rules_of(bug, rules)
+        if not (properties or all_properties):
+            properties = [bug.property]
+    found, settings = find_with_settings(model, settings)
 
     def plan(found: Model, values: Mapping[str, Any]) -> Plan:
         protocol = found.build(values)
@@ -170,9 +180,15 @@ def choose(
         return select_search(found, config, nodes, settings, plan)
     given = given_knobs(found, settings, nodes)
     values = {knob: value for knob, (value, _) in given.items()}
-    return Selection(
-        plan(found, values), None, {knob: option for knob, (_, option) in given.items()}
-    )
+    origins = {knob: option for knob, (_, option) in given.items()}
+    if bug is None:
+        return Selection(plan(found, values), None, origins)
+    # Most commands read no catalogue.
+    from splitbrain.catalogue.fixes import fix_of
+
+    preset = {found.knob(knob).name: value for knob, value in bug.set.items()}
+    origins = dict.fromkeys(preset, name) | origins
+    return Selection(plan(found, preset | values), None, origins, controls=fix_of(correct, bug))
 
 
 def single_plan(selected: Selection) -> Plan:

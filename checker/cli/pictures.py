@@ -3,7 +3,7 @@
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import attrs
 import click
@@ -13,6 +13,9 @@ from splitbrain.cli.failure import Failure, failure_of
 from splitbrain.search.livelock import COMING_TO_REST
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.errors import TraceError
+
+if TYPE_CHECKING:
+    from splitbrain.runs.controls import Controls
 
 #: The formats that show a run without a further program, unlike DOT and Mermaid.
 _DIAGRAM_SUFFIXES = (".svg", ".html", ".png", ".pdf")
@@ -46,7 +49,11 @@ def has_diagram(paths: Iterable[str]) -> bool:
 
 
 def write_pictures(
-    report: Report, out: Sequence[str], inline: bool, names: Mapping[str, str]
+    report: Report,
+    out: Sequence[str],
+    inline: bool,
+    names: Mapping[str, str],
+    controls: "Controls | None" = None,
 ) -> Pictures:
     """Write the first trace to the files in `out`, and add the property's name for the others.
 
@@ -56,7 +63,7 @@ def write_pictures(
     if not out and not inline:
         return pictures
     # Imported lazily, because most checks write no trace.
-    from splitbrain.runs.recording import record
+    from splitbrain.runs.comparison import record_compared
     from splitbrain.traces.itf import dump
     from splitbrain.traces.naming import rename
     from splitbrain.traces.render import render
@@ -65,7 +72,7 @@ def write_pictures(
     try:
         for result in runs:
             name = result.property.name
-            trace = record(report, result)
+            trace = record_compared(report, result, controls)
             if inline:
                 pictures.documents[name] = json.loads(dump(trace))
             for file in out:

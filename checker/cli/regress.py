@@ -9,6 +9,7 @@ from rich.console import Console
 from rich.markup import escape
 
 from splitbrain.catalogue.catalogue import Bug, Row, Scope, find_row, is_called, rewrite
+from splitbrain.catalogue.diagrams import INDEX, write_diagrams
 from splitbrain.catalogue.junit import Case, junit_xml
 from splitbrain.catalogue.regression import RowResult, run_all
 from splitbrain.cli.bugs import catalogues, model_option
@@ -71,6 +72,13 @@ def _row_options(function: click.decorators.FC) -> click.decorators.FC:
 @click.command()
 @_row_options
 @click.option("--junit", type=click.Path(), metavar="FILE", help="Write the outcome as JUnit XML.")
+@click.option(
+    "--out",
+    "-o",
+    type=click.Path(file_okay=False, path_type=Path),
+    metavar="FOLDER",
+    help="Draw each bug's counterexample here, and write index.html.",
+)
 @json_option
 def regress(
     names: tuple[str, ...],
@@ -78,6 +86,7 @@ def regress(
     slow: bool,
     jobs: int,
     junit: str | None,
+    out: Path | None,
     as_json: bool,
 ) -> int:
     """Run catalogue rows, each with its control.
@@ -88,13 +97,15 @@ def regress(
     if junit:
         writable_place(junit)
     rows = _selected(names, model, slow)
+    if out:
+        _make_folder(out)
     # With --json, the rows are progress.
     console = open_console(stderr=as_json)
     width = max(len(catalogue.full_name(row)) for catalogue, row in rows)
     results: list[RowResult] = []
     unwritten = 0
     try:
-        for result in run_all([(c.model.name, row.name) for c, row in rows], jobs):
+        for result in run_all([(c.model.name, row.name) for c, row in rows], jobs, draw=bool(out)):
             results.append(result)
             _print(console, result, width)
             if reader_left():
@@ -102,6 +113,8 @@ def regress(
     finally:
         if junit:
             unwritten = attempt(lambda: write_whole(junit, _junit(results)))
+        if out:
+            unwritten = attempt(lambda: _draw(console, out, results)) or unwritten
     failed = sum(not result.ok for result in results)
     code = UNEXPECTED if failed else unwritten
     if as_json:
@@ -111,6 +124,19 @@ def regress(
     failures = f"[bold red]{failed} not as expected[/], " if failed else ""
     console.print(f"\n{failures}{len(results) - failed} as expected, {total:.1f} s of work")
     return code
+
+
+def _make_folder(folder: Path) -> None:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        raise UsageError(f"{folder}: cannot create the folder: {error.strerror}") from error
+    writable_place(str(folder / INDEX))
+
+
+def _draw(console: Console, folder: Path, results: Sequence[RowResult]) -> None:
+    write_diagrams(folder, results)
+    console.print(f"written: {escape(str(folder / INDEX))}", soft_wrap=True)
 
 
 def _facts(result: RowResult) -> dict[str, Any]:

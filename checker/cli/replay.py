@@ -6,18 +6,23 @@ import click
 from attrs import evolve
 from rich.markup import escape
 
+from splitbrain.catalogue.fixes import catalogued_fixes
+from splitbrain.checks.plan import Plan
+from splitbrain.cli.compare import compare_option, named_control
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place
 from splitbrain.cli.output import counted, json_option, print_json
 from splitbrain.errors import UsageError
-from splitbrain.loading.registry import find, find_named_by_trace
-from splitbrain.runs.recording import replayed, upgraded
+from splitbrain.loading.registry import Model, find, find_named_by_trace
+from splitbrain.runs.recording import plan_of, replayed, upgraded
 from splitbrain.runs.rerun import explained, rerun
+from splitbrain.runs.stored import plan_of as plan_of_schedule
 from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.schedule import Schedule, read
 from splitbrain.traces.text import whole_trace
+from splitbrain.traces.trace import Trace
 
 #: The exit code if a trace is not a run of the current model, or does not support its claim.
 DEPARTS = 30
@@ -31,15 +36,24 @@ DEPARTS = 30
     help="Replay it on this model instead of the one that it names.",
 )
 @click.option(
-    "--out", type=click.Path(), multiple=True, metavar="FILE", help="Draw the trace (repeatable)."
+    "--out",
+    "-o",
+    type=click.Path(),
+    multiple=True,
+    metavar="FILE",
+    help="Draw the trace (repeatable).",
 )
-@click.option("--all-fields", is_flag=True, help="Draw every change, also in crowded steps.")
+@compare_option
+@click.option(
+    "--all-fields", is_flag=True, help="Draw every change, also in crowded or folded steps."
+)
 @click.option("--quiet", is_flag=True, help="Do not print the steps.")
 @json_option
 def replay(
     trace: str,
     model: str | None,
     out: tuple[str, ...],
+    compare: tuple[str, ...],
     all_fields: bool,
     quiet: bool,
     as_json: bool,
@@ -55,15 +69,16 @@ def replay(
     stored = read(trace)
     found = find(model) if model else find_named_by_trace(trace, stored.model)
     with_log = not (quiet or as_json)
+    controls = named_control(_plan(stored, found), compare) if compare else catalogued_fixes
     if isinstance(stored, Schedule):
-        run, outcome = rerun(stored, found, with_log)
+        run, outcome = rerun(stored, found, with_log, controls)
     else:
         run = stored
         outcome = replayed(stored, found)
         if outcome.claim:
             run, found = upgraded(run, found)
             run = evolve(run, reason=outcome.claim.reason, culprits=outcome.claim.culprits)
-            run = explained(run, found, with_log)
+            run = explained(run, found, with_log, controls)
     written = []
     if run is None or not (outcome.ok or run is stored):
         for name in out:
@@ -108,3 +123,9 @@ def replay(
         rest = f"at step {outcome.departs}: {outcome.why}"
         console.print(f"[bold red]departs[/]  {escape(rest)}", soft_wrap=True)
     return code
+
+
+def _plan(stored: Schedule | Trace, model: Model) -> Plan:
+    if isinstance(stored, Schedule):
+        return plan_of_schedule(stored, model)
+    return plan_of(*upgraded(stored, model))

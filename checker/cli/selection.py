@@ -1,6 +1,6 @@
 """The search that the options of a command select."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.checks.plan import Plan
@@ -9,6 +9,14 @@ from splitbrain.errors import UsageError
 if TYPE_CHECKING:
     from splitbrain.configuration.conclusions import Configuration
     from splitbrain.failures.sweeping import Case, Finding
+    from splitbrain.runs.controls import Controls
+
+
+def _catalogued_fixes(plan: Plan, violated: str) -> Iterable[Plan]:
+    # Only a counterexample needs the catalogue.
+    from splitbrain.catalogue.fixes import catalogued_fixes
+
+    return catalogued_fixes(plan, violated)
 
 
 class Selection(NamedTuple):
@@ -17,6 +25,7 @@ class Selection(NamedTuple):
     cases: the clusters that a configuration allows, including the plan's.
     reason: explains the verdict on one case in terms of the configuration.
     start: the file and the length of the run from whose end the search starts.
+    controls: the fixes with which a counterexample is compared.
     """
 
     plan: Plan
@@ -25,6 +34,7 @@ class Selection(NamedTuple):
     cases: tuple["Case", ...] = ()
     reason: Callable[["Finding"], str] = lambda finding: ""
     start: tuple[str, int] | None = None
+    controls: "Controls | None" = _catalogued_fixes
 
 
 def split_assignments(texts: Sequence[str], option: str = "--set") -> list[tuple[str, str]]:

@@ -30,6 +30,7 @@ from splitbrain.traces.naming import rename, rename_text, role_names
 
 if TYPE_CHECKING:
     from splitbrain.failures.sweeping import Sweep
+    from splitbrain.runs.controls import Controls
 
 COLOURS = {
     Verdict.HOLDS: "green",
@@ -63,7 +64,7 @@ def print_report(
         print_answer(console, selected, sweep)
     _print_settings(console, selected)
     _print_verdicts(console, report, names)
-    _print_runs(console, report, written, names, verbose)
+    _print_runs(console, report, written, names, verbose, selected.controls)
     _print_livelock(console, report, names)
     console.print()
     for path in (path for paths in written.values() for path in paths):
@@ -161,6 +162,7 @@ def _print_runs(
     written: dict[str, list[str]],
     names: Mapping[str, str],
     verbose: bool,
+    controls: "Controls | None",
 ) -> None:
     """Print the first trace, and how to get the others."""
     runs = report.shown
@@ -174,14 +176,14 @@ def _print_runs(
     ]
     for result in whole:
         # Imported lazily, because many checks have no trace.
-        from splitbrain.runs.recording import record
+        from splitbrain.runs.comparison import record_compared
         from splitbrain.traces.text import Steps
 
         console.print(
             f"\n{_kind_of_run(report, result)}: {_steps(result)}{_shortened(report, result)}"
         )
         reason, details = _parts(result)
-        trace = rename(record(report, evolve(result, reason=reason)), names)
+        trace = rename(record_compared(report, evolve(result, reason=reason), controls), names)
         is_drawn = has_diagram(written.get(result.property.name, ()))
         console.print(Steps(trace, abridged=is_drawn and not verbose))
         if details:

@@ -9,6 +9,8 @@ from itertools import islice
 from attrs import evolve
 
 from splitbrain.errors import CallError, StepError
+from splitbrain.runs.comparison import compared
+from splitbrain.runs.controls import Controls
 from splitbrain.runs.simulation import Simulation
 from splitbrain.traces.drawing import Diagram
 from splitbrain.traces.naming import rename, role_names, with_roles
@@ -39,7 +41,10 @@ def path_text(path: Path) -> str:
 class Runs:
     """The runs of one model. Not thread-safe. names: display names of processes, by default roles."""
 
-    def __init__(self, simulation: Simulation, names: Mapping[str, str]) -> None:
+    def __init__(
+        self, simulation: Simulation, names: Mapping[str, str], controls: Controls | None = None
+    ) -> None:
+        self._controls = controls
         self.plan = simulation.plan
         self.starts = simulation.initial_states()
         self.names = names or role_names([*map(str, simulation.processes)])
@@ -113,5 +118,7 @@ class Runs:
         if trace.length >= len(path):
             # The last step of a model error leads to no state, so it cannot be selected.
             trace = evolve(trace, steps=trace.steps[: len(path)])
+        simulation = self.at(path)
+        trace = compared(trace, self.plan, simulation.system, simulation.run, self._controls)
         trace = self.readable(trace)
         return trace, Diagram(story(trace))

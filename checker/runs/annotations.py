@@ -61,7 +61,7 @@ def _with_operations(trace: Trace, system: System, prop: Linearizability, run: R
     answers = tuple(
         (op.returned, op.node, "this answer is in conflict") for op in operations if op.returned
     )
-    explanation = attrs.evolve(trace.explanation, rows=(), changes=answers)
+    explanation = attrs.evolve(trace.explanation, rows=(), histories=(), changes=answers)
     return attrs.evolve(trace, operations=tuple(operations), explanation=explanation)
 
 

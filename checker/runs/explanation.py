@@ -1,7 +1,7 @@
 """Derives the final table and the decisive steps of a run, for its diagram."""
 
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from time import monotonic
 from typing import Any
 
@@ -10,6 +10,7 @@ from attrs import evolve, frozen
 from splitbrain.host.signals import Timer
 from splitbrain.runs.claims import culprits
 from splitbrain.runs.conflict import STATUS_FIELDS, Cell, Change, Conflict
+from splitbrain.runs.empty_fields import empty_fields
 from splitbrain.runs.needed_faults import fault_steps, try_faults
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.livelock import COMING_TO_REST
@@ -47,8 +48,10 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
     )
     deadline = monotonic() + SECONDS
     # The user's code runs on inputs that no search has tried, and must not cost the counterexample.
-    with suppress(Stopped, Exception), Timer("cpu", _stop) as timer:
-        timer.start(SECONDS, SECONDS)
+    with suppress(Stopped, Exception), time_limit():
+        with suppress(Exception):
+            found = evolve(found, histories=tuple(_histories(system, prop, run)))
+            found = evolve(found, empty_fields=tuple(empty_fields(system, run)))
         with suppress(Exception):
             found = _with_conflict(found, Conflict(system, prop, run), system)
         for fault, is_needed in try_faults(system, prop, run, trap):
@@ -62,8 +65,24 @@ def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) 
     return found
 
 
+@contextmanager
+def time_limit() -> Iterator[None]:
+    """Raise `Stopped` in a block that takes more than `SECONDS` of CPU time."""
+    with Timer("cpu", _stop) as timer:
+        timer.start(SECONDS, SECONDS)
+        yield
+
+
 def _stop(_: object) -> None:
     raise Stopped(StopReason("time", SECONDS))
+
+
+def _histories(system: System, prop: Property, run: Run) -> Iterator[tuple[str, str]]:
+    # A step property sees the histories before its step.
+    seen = run[:-1] if prop.kind == "step" and run[1:] else run
+    for fold in prop.folds:
+        value = seen[-1][1].history[system.folds.index(fold)]
+        yield f"{fold.name} after step {len(seen) - 1}", value_text(_plain(value))
 
 
 def _with_conflict(found: Explanation, conflict: Conflict, system: System) -> Explanation:

@@ -42,12 +42,12 @@ def try_faults(
     """Yield faults, latest first, with whether the violation needs them; None if that is unknown."""
     budget = MOST_STEPS if system.subject.is_pure else MOST_REAL_STEPS
     faults = fault_steps(run)[::-1][: budget // len(run)]
-    if not faults or _holds(system, prop, run, trap):
+    if not faults or holds_in(system, prop, run, trap):
         # A test that misses the violation in the run itself would blame every fault.
         return
     for fault in faults:
         try:
-            yield fault, _holds(system, prop, _without(system, run, fault), trap)
+            yield fault, holds_in(system, prop, _without(system, run, fault), trap)
         except CallError:
             yield fault, None
 
@@ -76,7 +76,8 @@ def _repeat(system: System, state: ClusterState, original: Move) -> Move | None:
     )
 
 
-def _holds(system: System, prop: Property, run: Run, trap: Trap | None) -> bool | None:
+def holds_in(system: System, prop: Property, run: Run, trap: Trap | None) -> bool | None:
+    """Whether a run, in which steps may stutter, avoids the violation; None if that is unknown."""
     monitor = Monitor(system, [prop], system.folds)
     states = [state for _, state in run]
     if trap and trap.fair:
@@ -85,6 +86,8 @@ def _holds(system: System, prop: Property, run: Run, trap: Trap | None) -> bool 
         goal = Goal(system, monitor, prop)
         paths = breadth_first(states[-1:], goal.moves, limit=MOST_FOLLOWING)
         return any(goal.is_met(path.state) for path, _ in paths) or None
+    monitor.on_start(states[0])
+    monitor.on_state(states[0])
     for (_, before), (action, after) in pairwise(run):
         if action:
             monitor.on_step(before, after, action)

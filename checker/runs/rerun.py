@@ -9,6 +9,8 @@ from splitbrain.checks.plan import Plan, stored_knobs
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model
 from splitbrain.runs.claims import failure_claim, next_failure, supported_claim
+from splitbrain.runs.comparison import compared
+from splitbrain.runs.controls import Controls
 from splitbrain.runs.library_log import log_of
 from splitbrain.runs.recording import Recorder, claimed, for_replay, progress, trace_of
 from splitbrain.runs.simulation import Simulation
@@ -42,7 +44,9 @@ class _Attempt(NamedTuple):
     run: Run
 
 
-def rerun(schedule: Schedule, model: Model, with_log: bool = False) -> Rerun:
+def rerun(
+    schedule: Schedule, model: Model, with_log: bool = False, controls: Controls | None = None
+) -> Rerun:
     """Follow a schedule on a model, and check its claim. with_log: collect `Trace.log` too."""
     try:
         plan = for_replay(plan_of(schedule, model), schedule.property, schedule.trap)
@@ -50,6 +54,8 @@ def rerun(schedule: Schedule, model: Model, with_log: bool = False) -> Rerun:
     except UsageError as error:
         return Rerun(None, Replay(0, f"the model has changed: {error}"))
     trace, outcome, system, run = _best_attempt(systems, schedule, plan)
+    if trace:
+        trace = compared(trace, plan, system, run, controls)
     if with_log and trace:
         trace = attrs.evolve(trace, log=log_of(system, run, trace.recovery is not None))
     return Rerun(trace, outcome)
@@ -71,9 +77,11 @@ def _best_attempt(systems: Sequence[System], schedule: Schedule, plan: Plan) -> 
     return max(attempts, key=lambda attempt: progress(attempt.outcome))
 
 
-def explained(trace: Trace, model: Model, with_log: bool = False) -> Trace:
+def explained(
+    trace: Trace, model: Model, with_log: bool = False, controls: Controls | None = None
+) -> Trace:
     """A trace from an ITF file, with the parts of its diagram that only the model can supply."""
-    again, outcome = rerun(load(dump(trace)), model, with_log)
+    again, outcome = rerun(load(dump(trace)), model, with_log, controls)
     if again is None or not outcome.ok:
         return trace
     return attrs.evolve(

@@ -54,8 +54,6 @@ function showRow(step, lane, title) {
   slider.setAttribute("aria-valuetext", title);
   element("position").textContent = `${step} of ${all.length - 1}`;
   const left = diagram.scrollLeft;
-  // Below the last row stands the violated property.
-  if (step === all.length - 1) diagram.scrollTop = diagram.scrollHeight;
   all[step].scrollIntoView({ block: "nearest" });
   const header = [...element("lanes").children].find((name) => name.textContent === lane);
   const x = header && (header.style.getPropertyValue("--x") / 100) * diagram.scrollWidth;

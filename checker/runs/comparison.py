@@ -1,0 +1,241 @@
+"""Follows a counterexample on a control, and finds the steps in which the two behave differently.
+
+One difference causes many later ones. To tell them apart, the control also takes over in each state
+of the counterexample. The last step at which that still averts the violation is the decisive one.
+The result explains a verdict and never affects one.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from itertools import islice
+
+from attrs import evolve
+
+from splitbrain.checks.check import Report, Result
+from splitbrain.checks.plan import Plan, select_properties
+from splitbrain.errors import CallError
+from splitbrain.runs.controls import Controls, changes_text, variant_text
+from splitbrain.runs.explanation import time_limit
+from splitbrain.runs.following import Follower
+from splitbrain.runs.needed_faults import MOST_FOLLOWING, holds_in
+from splitbrain.runs.recording import record
+from splitbrain.search.graphs import breadth_first
+from splitbrain.search.livelock import COMING_TO_REST
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.recovery import Goal
+from splitbrain.search.runs import Run
+from splitbrain.semantics.state import ClusterState
+from splitbrain.semantics.system import System
+from splitbrain.semantics.watchdog import Stopped
+from splitbrain.spec.properties import folds_of
+from splitbrain.traces.contrast import Transition, contrast, state_contrast
+from splitbrain.traces.naming import without_fields
+from splitbrain.traces.plain import MODEL_ERROR, plain
+from splitbrain.traces.story import action_text
+from splitbrain.traces.trace import Comparison, Difference, State, Trace
+
+#: The number of controls that are tried for one run.
+MOST_CONTROLS = 4
+#: The number of differences for which the rest of the run is repeated.
+MOST_REPETITIONS = 12
+
+
+def record_compared(report: Report, result: Result, controls: Controls | None) -> Trace:
+    """The trace of the run that decides a property, with its comparison."""
+    assert result.run is not None
+    system = result.system or report.system
+    # A hunt in real code chooses the harness, and other parameters for each walk.
+    plan = evolve(report.plan, protocol=system.protocol)
+    return compared(record(report, result), plan, system, result.run, controls)
+
+
+def compared(
+    trace: Trace, plan: Plan, system: System, run: Run, controls: Controls | None
+) -> Trace:
+    """The trace of a run, compared with the first control that avoids its violation.
+
+    If none does, it is compared with the first. A failure only becomes a remark.
+    """
+    if controls is None or trace.ending != "violated":
+        return trace
+    found = []
+    try:
+        with time_limit():
+            for control in islice(controls(plan, trace.property), MOST_CONTROLS):
+                found.append(_comparison(trace, plan, system, run, control))
+                if found[-1].violates is False:
+                    break
+    except Stopped:
+        found.append(Comparison(failure="it took too long"))
+    except Exception as error:
+        # The control runs on inputs that no search has tried, and must not cost the counterexample.
+        found.append(Comparison(failure=str(error).partition("\n")[0] or type(error).__name__))
+    best = max(found, key=lambda each: each.violates is False, default=None)
+    return evolve(trace, explanation=evolve(trace.explanation, comparison=best))
+
+
+def _comparison(trace: Trace, plan: Plan, system: System, run: Run, control: Plan) -> Comparison:
+    named = Comparison(changes_text(plan, control), variant_text(plan, control))
+    if trace.property in (MODEL_ERROR, COMING_TO_REST.name):
+        return evolve(named, failure="the run violates no property of the model")
+    if not system.subject.merges_states:
+        control = control.for_single_runs()
+    runs = _Runs(trace, system, run, control)
+    holds = runs.holds(runs.followed)
+    return evolve(
+        named,
+        differences=tuple(runs.differences()),
+        start=runs.start,
+        violates=None if holds is None else not holds,
+        skipped=sum(action is None for action, _ in runs.followed[1:]),
+        other_faults=control.environment != plan.environment,
+    )
+
+
+class _Runs:
+    """A counterexample, and the run that its events give on a control."""
+
+    def __init__(self, trace: Trace, origin: System, run: Run, control: Plan) -> None:
+        self._trace = trace
+        self._origin = origin
+        self._run = run
+        [self._prop] = select_properties(control.protocol, [trace.property])
+        folds = folds_of([self._prop])
+        self._system = System(
+            control.protocol, control.environment, folds, resting=False, observed=origin.observed
+        )
+        self._follower = Follower(origin, run, self._system)
+        self.followed = self._follower.follow(((None, self._follower.start),))
+        first = self._follower.recorded(self._follower.start)
+        self.start = state_contrast(without_fields(trace.steps[0].state, trace.auxiliary), first)
+
+    def holds(self, run: Run) -> bool | None:
+        """Whether a run of the control avoids the violation; None if that is unknown."""
+        if self._prop.kind == "recovery":
+            return None
+        return holds_in(self._system, self._prop, run, self._trace.trap)
+
+    def differences(self) -> list[Difference]:
+        """The differences to mark, from the most specific test that finds one."""
+        return (
+            self._in_rules()
+            or self._in_effects()
+            or [*islice(self._in_continuation(), 1)]
+            or [*islice(self._in_views(), 1)]
+        )
+
+    def _difference(self, follower: Follower, run: Run, number: int) -> Difference | None:
+        """Compare a step of the follower's run with that step of its repetition."""
+        ours = follower.original(number)
+        theirs = follower.transition(run[number - 1][1], run[number])
+        assert ours.action
+        if not ours.action.process or not (texts := contrast(ours, theirs)):
+            return None
+        if hidden := self._trace.auxiliary:
+            shown = (Transition(*without_fields([*step], hidden)) for step in (ours, theirs))
+            texts = contrast(*shown) or texts
+        return Difference(number, ours.action.process, *texts)
+
+    def _in_rules(self) -> list[Difference]:
+        """The last difference that averts the violation, after one of another event that it needs."""
+        own = [*self._from_same_states()]
+        latest = own[::-1][:MOST_REPETITIONS]
+        last = next((difference for difference, prefix in latest if self._averts(prefix)), None)
+        if last is None:
+            return []
+        past = self._follower.causal_past({last.step})
+        for difference, prefix in own[:MOST_REPETITIONS]:
+            is_other = self._run[difference.step][0].name != self._run[last.step][0].name
+            if is_other and difference.step in past and self._is_needed(prefix):
+                return [difference, last]
+        return [last]
+
+    def _from_same_states(self) -> Iterator[tuple[Difference, Run]]:
+        """Each step that the control takes differently from the same state, and the run to there."""
+        follower = self._follower
+        if not follower.shares_states:
+            return
+        adopted = follower.adopted(self._run)
+        for number in range(1, len(adopted)):
+            # The control may reject a state or a message that it would never produce.
+            with suppress(CallError):
+                prefix = (*adopted[:number], follower.next_move(adopted[:number]))
+                found = self._difference(follower, prefix, number)
+                if found is None:
+                    continue
+                if found == self._difference(follower, self.followed, number):
+                    yield found, prefix
+                elif not self.start:
+                    yield evolve(found, kind="adopted"), prefix
+
+    def _averts(self, prefix: Run) -> bool:
+        with suppress(CallError):
+            return self.holds(self._follower.follow(prefix)) is True
+        return False
+
+    def _is_needed(self, prefix: Run) -> bool:
+        """Whether the violation is gone if only the last step of a prefix follows the control."""
+        origin = self._origin
+        faulty = System(
+            origin.protocol,
+            origin.environment,
+            self._system.folds,
+            resting=False,
+            observed=origin.observed,
+        )
+        with suppress(CallError):
+            run = Follower(origin, self._run, faulty).follow(prefix)
+            return holds_in(faulty, self._prop, run, self._trace.trap) is True
+        return False
+
+    def _in_effects(self) -> list[Difference]:
+        """The first and the last difference while the control can follow the events."""
+        follower = self._follower
+        ends = {step for step, _, _ in self._trace.explanation.changes} | {self._trace.length}
+        past = follower.causal_past(ends)
+        found: list[Difference] = []
+        for number in range(1, len(self._run)):
+            if not (difference := self._difference(follower, self.followed, number)):
+                continue
+            is_skipped = self.followed[number][0] is None
+            # A message that was not sent is no new difference.
+            if not (is_skipped and any(d.step == follower.sent_in.get(number) for d in found)):
+                found.append(difference)
+            if is_skipped and number in past:
+                break
+        found = [difference for difference in found if difference.step in past] or found
+        return [*found[:1], *found[1:][-1:]]
+
+    def _in_continuation(self) -> Iterator[Difference]:
+        """The differences on the control's way from the end of the run to the goal."""
+        if not (self._trace.trap or self._prop.kind == "at_rest"):
+            return
+        system = self._system
+        goal = Goal(system, Monitor(system, [self._prop], system.folds), self._prop)
+        paths = breadth_first([self.followed[-1][1]], goal.moves, limit=MOST_FOLLOWING)
+        way = next((path.run() for path, _ in paths if goal.is_met(path.state)), None)
+        if way is None:
+            return
+        follower = Follower(system, way, self._origin)
+        repeated = follower.follow(((None, self._run[-1][1]),))
+        for number, step in enumerate(follower.steps):
+            if step.action and (found := self._difference(follower, repeated, number)):
+                action = without_fields(step.action, self._trace.auxiliary)
+                event = action_text(action, self._trace.lanes)
+                last = self._trace.length
+                yield Difference(last, found.lane, found.fixed, found.actual, "later", event)
+
+    def _in_views(self) -> Iterator[Difference]:
+        """The steps after which equal states look different to the properties."""
+        if self.start:
+            return
+        for number, step in enumerate(self._follower.steps):
+            ours = _views(self._origin, self._run[number][1])
+            texts = state_contrast(ours, _views(self._system, self.followed[number][1]))
+            if texts and step.action and step.action.process:
+                yield Difference(number, step.action.process, *texts, "view")
+
+
+def _views(system: System, state: ClusterState) -> State:
+    views = zip(system.model_cache.ids, system.views(state), strict=False)
+    return State({str(id): plain(view) for id, view in views})

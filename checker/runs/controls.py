@@ -1,0 +1,74 @@
+"""The control with which a counterexample is compared: its model with a presumed fix."""
+
+import inspect
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import Any
+
+import attrs
+
+from splitbrain.checks.plan import Plan, environment_with
+from splitbrain.errors import UsageError
+from splitbrain.loading.registry import Model
+from splitbrain.spec.knobs import value_text
+from splitbrain.spec.protocol import Protocol
+
+#: The controls for a plan and the name of its violated property, the most likely first.
+Controls = Callable[[Plan, str], Iterable[Plan]]
+
+
+def changed_plan(plan: Plan, model: Model, changes: Mapping[str, Any]) -> Plan:
+    """The plan for another class or other parameters. Raises UsageError.
+
+    A parameter that the plan leaves at its default takes the default of that class.
+    """
+    values = plan.values()
+    known = {knob.name for knob in model.knobs()}
+    kept = {
+        knob.name: values[knob.name]
+        for knob in plan.model.knobs()
+        if knob.name in known and values[knob.name] != knob.default
+    }
+    return control_plan(plan, model, model.build(kept | model.values(changes)))
+
+
+def control_plan(plan: Plan, model: Model, protocol: Protocol) -> Plan:
+    """The plan for another instance, with the same changes to its fault model. Raises UsageError."""
+    if not plan.subject.nodes_are_processes:
+        raise UsageError("the runs of a lock cannot be compared: check the fixed lock by itself")
+    usual = attrs.evolve(plan, environment=environment_with(plan.protocol, {})).scope()
+    rules = {name: value for name, value in plan.scope().items() if value != usual.get(name)}
+    if not rules.get("cuts"):
+        rules.pop("cuts", None)
+    control = Plan(model, protocol, environment_with(protocol, rules), ())
+    return control.with_harness(plan.subject.harness)
+
+
+def changes_text(plan: Plan, control: Plan) -> str:
+    """The class, parameters and rules of the fault model in which a control differs."""
+    return "; ".join(_changes(plan, control)) or "the same class and parameters"
+
+
+def _changes(plan: Plan, control: Plan) -> Iterator[str]:
+    if control.model.protocol is not plan.model.protocol:
+        yield f"{control.model.protocol.__name__} instead of {plan.model.protocol.__name__}"
+    settings = {knob.name: knob.setting for knob in control.model.knobs()}
+    ours = plan.scope() | plan.values()
+    for name, value in (control.scope() | control.values()).items():
+        if name in ours and ours[name] != value:
+            yield f"{settings.get(name) or name} = {_text(value)} instead of {_text(ours[name])}"
+
+
+def _text(value: Any) -> str:
+    return value_text(value) or '""'
+
+
+def variant_text(plan: Plan, control: Plan) -> str:
+    """The first paragraph of the docstring of whichever class is a variant of the other."""
+    ours = plan.model.protocol
+    theirs = control.model.protocol
+    if ours is theirs:
+        return ""
+    variant = theirs if issubclass(theirs, ours) else ours
+    # A class without a docstring would inherit one.
+    paragraph = inspect.cleandoc(vars(variant).get("__doc__") or "").partition("\n\n")[0]
+    return f"{variant.__name__}: {' '.join(paragraph.split())}" if paragraph else ""
