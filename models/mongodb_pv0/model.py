@@ -164,7 +164,7 @@ class MongodbPv0(ReplicaSet[Member]):
         s = evolve(s, fresh=False)
         quorums = [*self.quorums([id for id, peer in peers.items() if peer.lease in (None, s.id)])]
         if self.blocked(s, peers) or s.lease not in (None, s.id) or not quorums:
-            return Outcome(s, label="loses")
+            return Outcome(s, label="loses", note=self.loss_reason(s, peers))
         # A lease that may expire at any time prevents nothing, so it is not recorded.
         lease, now = None if self.leases_expire else s.id, clock.elections + 1
         return tuple(
@@ -176,6 +176,15 @@ class MongodbPv0(ReplicaSet[Member]):
             )
             for quorum in (quorums if lease else [()])
         )
+
+    def loss_reason(self, s: Member, peers: Mapping[Id, Member]) -> str:
+        if not self.layout.is_majority(numbers((s.id, *peers))):
+            return "no majority is reachable"
+        if self.blocked(s, peers):
+            return "vetoed"
+        if s.lease not in (None, s.id):
+            return "its own vote is still leased to another candidate"
+        return "too many votes are still leased to another candidate"
 
     @bound()  # type: ignore[untyped-decorator]
     def few_elections(self, views: guarantees.Views) -> bool:
