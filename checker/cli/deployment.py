@@ -72,6 +72,8 @@ def select_search(
         origins,
         (*first.cases, *cases),
         lambda finding: secrets.mask(first.reason(finding)),
+        # The fix of a catalogue row is not verified for this cluster.
+        controls=None,
     )
 
 
@@ -122,7 +124,8 @@ def check_deployment(
         if output.files or output.json:
             report = _representative(table, shown, request)
             hosts = host_names(table.check, [*map(str, report.system.ids)])
-            pictures = write_pictures(report, output.files, output.inline_traces, hosts)
+            controls = shown.controls if shown else None
+            pictures = write_pictures(report, output.files, output.inline_traces, hosts, controls)
             data = _json(judgement, table, report, pictures) | {"hosts": hosts}
     code = pictures.exit_code(judgement.exit_code)
     if output.json:
@@ -138,6 +141,8 @@ def check_deployment(
             command = secrets.redact(_rerun_command(options, table.check, error))
             is_drawn = shown is error and has_diagram(written)
             whole = output.verbose or (bool(output.files) and not is_drawn)
+            if error.trace and (whole or not is_drawn):
+                error = evolve(error, trace=error.compared(error.trace))
             printer.counterexample(error, command, whole, is_drawn)
         if written:
             printer.line(f"written: {', '.join(map(str, written))}", indent=0, wrap=False)

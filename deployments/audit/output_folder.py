@@ -75,7 +75,7 @@ class OutputFolder:
             if id(finding.trace) not in self._staged:
                 self._staged[id(finding.trace)] = reproducible(finding.trace)
             staged = self._staged[id(finding.trace)]
-            named = rename(staged or finding.trace, finding.lane_names)
+            named = rename(finding.compared(staged or finding.trace), finding.lane_names)
             traces = {".svg": named, ".html": named, ".trace": staged or finding.trace}
             first = position == 0 and finding.diagnostic.severity == "error"
             rule = finding.diagnostic.rule.rpartition("/")[2]

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations, islice
 from typing import Any
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.system import Fix
@@ -29,6 +29,20 @@ class VerifiedFix:
     remaining: tuple[Cell, ...] = ()
     #: The steps that apply the edits to a running cluster.
     procedures: tuple[Procedure, ...] = ()
+    #: The results that verify it, one for each property of each search.
+    parts: tuple[Cell, ...] = field(default=(), eq=False, repr=False)
+
+    def counterpart(self, cell: Cell) -> Cell | None:
+        """The search that has taken the place of a violated one."""
+        assert cell.job is not None
+        scope = {*cell.job.environment, *cell.job.parameters}
+        ranked = [
+            (len(scope ^ {*part.job.environment, *part.job.parameters}), part)
+            for part in self.parts
+            if part.job
+            and (part.scenario, part.property_name) == (cell.scenario, cell.property_name)
+        ]
+        return min(ranked, key=lambda pair: pair[0])[1] if ranked else None
 
     @property
     def changes(self) -> dict[str, Any]:
@@ -50,9 +64,10 @@ def find_fix(evaluator: Evaluator, before: Evaluation) -> VerifiedFix | None:
     choices = [choice for choice in check.spec.unspecified if not choice.every]
     pinned = {choice.knob: before.values[choice.knob] for choice in choices}
     for edits in islice(_combinations(candidates), MAX_ATTEMPTS):
-        after = _verify(evaluator, before, _changes(edits), pinned)
-        if after is None:
+        evaluations = _verify(evaluator, before, _changes(edits), pinned)
+        if evaluations is None:
             continue
+        after = [cell for evaluation in evaluations for cell in evaluation.cells]
         ranks = {(c.scenario, c.question): STATUSES.index(c.status) for c in before.cells}
         cost = (
             c
@@ -69,7 +84,8 @@ def find_fix(evaluator: Evaluator, before: Evaluation) -> VerifiedFix | None:
         remaining = (c for c in after if c.severity and not ranks[c.scenario, c.question])
         runbook = check.target.system.runbook()
         procedures = runbook.for_changes(check.spec.model, _changes(edits), check.deployment())
-        return VerifiedFix(edits, tuple(cost), condition, tuple(remaining), procedures)
+        parts = tuple(part for evaluation in evaluations for part in evaluation.parts)
+        return VerifiedFix(edits, tuple(cost), condition, tuple(remaining), procedures, parts)
     return None
 
 
@@ -86,12 +102,12 @@ def _combinations(candidates: Sequence[Fix]) -> Iterator[tuple[Fix, ...]]:
 
 def _verify(
     evaluator: Evaluator, before: Evaluation, changes: Mapping[str, Any], pinned: Mapping[str, Any]
-) -> list[Cell] | None:
-    """Return the cells with the changes applied, or None unless the check passes."""
+) -> list[Evaluation] | None:
+    """Return the evaluations with the changes applied, or None unless the check passes."""
     checks = changed_checks(evaluator.check, {**pinned, **changes})
     health = evaluator.check.spec.health
     failed = [cell.scenario for cell in before.cells if cell.severity == "error"]
-    cells: list[Cell] = []
+    evaluations = []
     for check in checks:
         # A stricter write concern, for example, must not stop the writes that still succeed.
         if check.spec.single or {*check.spec.health.outages} - {*health.outages}:
@@ -103,9 +119,10 @@ def _verify(
             for scenario in dict.fromkeys(failed):
                 if verdict_of(quick.evaluate(values, [scenario]).cells) is Verdict.VIOLATED:
                     return None
-            cells += changed.evaluate(values).cells
+            evaluations.append(changed.evaluate(values))
         rows = [row for row in evaluator.policy.scenarios if row != "startup"]
         for now in degraded_checks(check) if health.changes and not health.doubts else ():
             for values in now.cases():
-                cells += evolve(evaluator, check=now).evaluate(values, rows).cells
-    return cells if verdict_of(cells) is Verdict.HOLDS else None
+                evaluations.append(evolve(evaluator, check=now).evaluate(values, rows))
+    cells = [cell for evaluation in evaluations for cell in evaluation.cells]
+    return evaluations if verdict_of(cells) is Verdict.HOLDS else None

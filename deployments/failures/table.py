@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import evolve, field, frozen
 
 from splitbrain.checks.check import EXIT, STUCK
+from splitbrain.checks.plan import Plan
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Denial, Diagnostic
 from splitbrain.configuration.procedures import Procedure
@@ -24,7 +25,10 @@ from splitbrain.failures.fixes import VerifiedFix, find_fix
 from splitbrain.failures.gates import parallel_rollout
 from splitbrain.failures.preparation import Check
 from splitbrain.failures.unspecified import Verdicts
+from splitbrain.loading.registry import find
+from splitbrain.runs.controls import changed_plan
 from splitbrain.search.monitor import Verdict
+from splitbrain.search.request import SearchRequest
 from splitbrain.traces.trace import Trace
 
 
@@ -38,6 +42,26 @@ class Finding:
     hosts: Mapping[str, str] = field(factory=dict)
     #: The steps that apply its fix to a running cluster.
     procedures: tuple[Procedure, ...] = ()
+    #: The first cell with the verified fix applied.
+    fixed: Cell | None = None
+
+    def controls(self, plan: Plan, _: str) -> Iterator[Plan]:
+        """Yield the plan of a counterexample with the verified fix, if there is one."""
+        if not (self.fixed and self.fixed.job and self.cells[0].job):
+            return
+        before = self.cells[0].job.plan(SearchRequest()).values()
+        after = self.fixed.job.plan(SearchRequest())
+        changes = {name: new for name, new in after.values().items() if new != before.get(name)}
+        yield changed_plan(plan, after.model, changes)
+
+    def compared(self, trace: Trace) -> Trace:
+        """Return a counterexample of this finding, compared with the verified fix."""
+        if not (self.fixed and self.cells[0].job):
+            return trace
+        # Most reports show no run.
+        from splitbrain.runs.rerun import explained
+
+        return explained(trace, find(self.cells[0].job.model), controls=self.controls)
 
     @property
     def instructions(self) -> list[str]:
@@ -163,6 +187,8 @@ def _searched(evaluator: Evaluator) -> FailureTable:
         rules = " and ".join(dict.fromkeys(denial.rule for denial in denials))
         fix = evolve(fix, condition=f"after resolving {rules}, {fix.condition}")
     findings = list(_findings(check, violated[:1] or cases))
+    if fix:
+        findings = [_with_fix(finding, fix) for finding in findings]
     explained = {finding.diagnostic.rule for finding in findings}
     findings += [
         w for w in warnings if w.diagnostic.rule not in explained or w.diagnostic in denials
@@ -180,6 +206,12 @@ def _searched(evaluator: Evaluator) -> FailureTable:
         tuple(dict.fromkeys((*assumed, *_stored_values(check)))),
         cases,
     )
+
+
+def _with_fix(finding: Finding, fix: VerifiedFix) -> Finding:
+    if finding.diagnostic.severity != "error":
+        return finding
+    return evolve(finding, fixed=fix.counterpart(finding.cells[0]))
 
 
 def _within(finding: Diagnostic, scenarios: Sequence[str]) -> Diagnostic:
