@@ -11,7 +11,7 @@ LONGEST = 260
 _LEAD_INS = {
     "followed": "with the fix",
     "adopted": "with the fix, from this state",
-    "view": "with the fix, properties see",
+    "view": "with the fix, in the view",
 }
 
 
@@ -55,7 +55,7 @@ def findings(comparison: Comparison | None, violated: str) -> Iterator[str]:
         yield "No step of a node has another effect with the fix."
     events = "these events"
     if comparison.skipped:
-        events += f", less the {comparison.skipped} that it cannot take"
+        events = f"the events that it can take (all but {comparison.skipped})"
     if comparison.violates is None:
         yield f"Not determined whether the fix violates {violated} after {events}."
     elif comparison.violates:

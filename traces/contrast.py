@@ -157,4 +157,4 @@ def _reason(action: Action | None) -> str:
 def _first(parts: list[str]) -> list[str]:
     if len(parts) <= MOST_FIELDS + 1:
         return parts
-    return [*parts[:MOST_FIELDS], f"{len(parts) - MOST_FIELDS} more fields"]
+    return [*parts[:MOST_FIELDS], f"{len(parts) - MOST_FIELDS} more differences"]

@@ -82,6 +82,9 @@ def _comparison(trace: Trace, plan: Plan, system: System, run: Run, control: Pla
         control = control.for_single_runs()
     runs = _Runs(trace, system, run, control)
     holds = runs.holds(runs.followed)
+    if holds is False and runs.has_other_nodes:
+        # The partitions of the run leave out a further node, which the fault model may not allow.
+        holds = None
     return evolve(
         named,
         differences=tuple(runs.differences()),
@@ -104,10 +107,13 @@ class _Runs:
         self._system = System(
             control.protocol, control.environment, folds, resting=False, observed=origin.observed
         )
+        self.has_other_nodes = origin.ids != self._system.ids
         self._follower = Follower(origin, run, self._system)
         self.followed = self._follower.follow(((None, self._follower.start),))
         first = self._follower.recorded(self._follower.start)
-        self.start = state_contrast(without_fields(trace.steps[0].state, trace.auxiliary), first)
+        self.start = state_contrast(
+            *without_fields([self._follower.steps[0].state, first], trace.auxiliary)
+        )
 
     def holds(self, run: Run) -> bool | None:
         """Whether a run of the control avoids the violation; None if that is unknown."""
@@ -134,7 +140,11 @@ class _Runs:
         if hidden := self._trace.auxiliary:
             shown = (Transition(*without_fields([*step], hidden)) for step in (ours, theirs))
             texts = contrast(*shown) or texts
-        return Difference(number, ours.action.process, *texts)
+        actual, fixed = texts
+        outcomes = {(action.sends, s.locals) for action, s in follower.outcomes(run[:number])}
+        if len(outcomes) > 1:
+            fixed += f" (the closest of {len(outcomes)} outcomes)"
+        return Difference(number, ours.action.process, actual, fixed)
 
     def _in_rules(self) -> list[Difference]:
         """The last difference that averts the violation, after one of another event that it needs."""
@@ -146,7 +156,9 @@ class _Runs:
         past = self._follower.causal_past({last.step})
         for difference, prefix in own[:MOST_REPETITIONS]:
             is_other = self._run[difference.step][0].name != self._run[last.step][0].name
-            if is_other and difference.step in past and self._is_needed(prefix):
+            # A control may omit a message that it would ignore. The receipt then shows the rule.
+            is_lasting = prefix[-1][1].locals != self._run[difference.step][1].locals
+            if is_other and is_lasting and difference.step in past and self._is_needed(prefix):
                 return [difference, last]
         return [last]
 
@@ -220,7 +232,7 @@ class _Runs:
         repeated = follower.follow(((None, self._run[-1][1]),))
         for number, step in enumerate(follower.steps):
             if step.action and (found := self._difference(follower, repeated, number)):
-                action = without_fields(step.action, self._trace.auxiliary)
+                action = without_fields(evolve(step.action, label=""), self._trace.auxiliary)
                 event = action_text(action, self._trace.lanes)
                 last = self._trace.length
                 yield Difference(last, found.lane, found.fixed, found.actual, "later", event)
@@ -229,9 +241,11 @@ class _Runs:
         """The steps after which equal states look different to the properties."""
         if self.start:
             return
-        for number, step in enumerate(self._follower.steps):
-            ours = _views(self._origin, self._run[number][1])
-            texts = state_contrast(ours, _views(self._system, self.followed[number][1]))
+        ours = [_views(self._origin, state) for _, state in self._run]
+        theirs = [_views(self._system, state) for _, state in self.followed]
+        for number, step in enumerate(self._follower.steps[1:], 1):
+            steps = (Transition(v[number - 1], step.action, v[number]) for v in (ours, theirs))
+            texts = contrast(*steps)
             if texts and step.action and step.action.process:
                 yield Difference(number, step.action.process, *texts, "view")
 

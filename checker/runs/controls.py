@@ -32,14 +32,17 @@ def changed_plan(plan: Plan, model: Model, changes: Mapping[str, Any]) -> Plan:
 
 
 def control_plan(plan: Plan, model: Model, protocol: Protocol) -> Plan:
-    """The plan for another instance, with the same changes to its fault model. Raises UsageError."""
+    """The plan for another instance, with the same faults. Raises UsageError."""
     if not plan.subject.nodes_are_processes:
         raise UsageError("the runs of a lock cannot be compared: check the fixed lock by itself")
-    usual = attrs.evolve(plan, environment=environment_with(plan.protocol, {})).scope()
-    rules = {name: value for name, value in plan.scope().items() if value != usual.get(name)}
-    if not rules.get("cuts"):
-        rules.pop("cuts", None)
-    control = Plan(model, protocol, environment_with(protocol, rules), ())
+    usual = environment_with(plan.protocol, {})
+    # The same events need the same faults. Another rule may be part of the fix, unless it was set.
+    kept = {
+        name: value
+        for name, value in attrs.asdict(plan.environment, recurse=False).items()
+        if name in ("budget", "cuts") or value != getattr(usual, name)
+    }
+    control = Plan(model, protocol, attrs.evolve(environment_with(protocol, {}), **kept), ())
     return control.with_harness(plan.subject.harness)
 
 

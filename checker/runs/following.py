@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.runs.recording import Recorder
 from splitbrain.search.runs import Run
-from splitbrain.semantics.state import Action, ClusterState, Move
+from splitbrain.semantics.state import ClusterState, Move
 from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Envelope
 from splitbrain.traces import trace as plain
@@ -92,25 +92,35 @@ class Follower:
 
         def unlikeness(move: Move) -> tuple[int, ...]:
             apart = distance(original.after, self.recorded(move[1]))
-            return move[0].label != action.label, apart, move[0] != action
+            other = move[0]
+            return (
+                apart > 0,
+                other.label != action.label,
+                other.note != action.note,
+                apart,
+                other != action,
+            )
 
-        moves = [move for move in self._moves(prefix, action) if move[0].peer == action.peer]
+        moves = self.outcomes(prefix)
         if len(moves) == 1:
             return moves[0]
         return min(moves, key=unlikeness, default=(None, state))
 
-    def _moves(self, prefix: Run, action: Action) -> list[Move]:
+    def outcomes(self, prefix: Run) -> list[Move]:
+        """All outcomes of the next event of the run after this prefix."""
+        action, _ = self.run[len(prefix)]
         system = self.system
         state = prefix[-1][1]
         if action.kind == "cut":
             cuts = system.cuts(state.world, [state.world.blocked | frozenset(action.pairs)])
             return [system.cut(state, pairs) for pairs in cuts]
-        subject = self.message(prefix) if action.envelope else action.process
+        subject = self._message(prefix) if action.envelope else action.process
         if action.envelope and subject is None:
             return []
-        return system.moves_of(state, action.kind, action.name, subject)
+        moves = system.moves_of(state, action.kind, action.name, subject)
+        return [move for move in moves if move[0].peer == action.peer]
 
-    def message(self, prefix: Run) -> Envelope | None:
+    def _message(self, prefix: Run) -> Envelope | None:
         """The message of the next event, or else the one that was sent in its place."""
         waiting = [*self.system.network.deliverable(prefix[-1][1].flight)]
         action = self.steps[len(prefix)].action
