@@ -17,6 +17,7 @@ from splitbrain.checks.summary import scope_line
 from splitbrain.cli.bugs import bug_facts
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.json_report import plain_value
+from splitbrain.cli.named_bug import is_bug_name
 from splitbrain.cli.output import json_option, print_json
 from splitbrain.loading.events import describe_events
 from splitbrain.loading.registry import Model, find, installed
@@ -89,6 +90,14 @@ def _about(model: Model) -> str:
 @json_option
 def show(model: str, as_json: bool) -> int:
     """Describe MODEL: parameters, properties and bugs."""
+    if is_bug_name(model):
+        # Only a bug needs that command's imports.
+        from splitbrain.cli.bugs import show_bug
+
+        context = click.get_current_context()
+        # `bugs show` inherits --model and --json from its group.
+        context.obj = (None, False)
+        return int(context.invoke(show_bug, name=model, as_json=as_json))
     found = find(model)
     if as_json:
         print_json(0, {"command": "show", **_described(found)})
