@@ -1,0 +1,143 @@
+"""The comparison of a counterexample with a fix: which steps it marks, and what it claims."""
+
+import pytest
+from attrs import evolve
+
+from splitbrain import check
+from splitbrain.catalogue.catalogue import plan_of_bug, read
+from splitbrain.catalogue.fixes import catalogued_fixes
+from splitbrain.cli.named_bug import find_bug
+from splitbrain.cli.options import choose
+from splitbrain.errors import UsageError
+from splitbrain.loading.entry_points import entry_points
+from splitbrain.loading.registry import find
+from splitbrain.runs.rerun import rerun
+from splitbrain.traces import itf, schedule
+from splitbrain.traces.drawing import draw
+from splitbrain.traces.html import to_html
+from splitbrain.traces.text import trace_text
+from tests.runs.voting import Failing, VotesOnce, Voting
+
+
+def compared_with(fixed):
+    return check(Voting(), compare=fixed).traces["one_winner"]
+
+
+def words(trace):
+    return " ".join(trace_text(trace).split())
+
+
+def stored(name):
+    model, bug = find_bug(name)
+    run = schedule.read(read(model).stored_trace(bug))
+    return rerun(run, find(run.model), controls=catalogued_fixes).trace
+
+
+def test_harmless_differences_before_and_after_the_decisive_one_are_not_marked():
+    trace = compared_with(Voting(once=True, audits=True))
+    [difference] = trace.explanation.differences
+    assert trace.steps[difference.step].action.name == "Ask"
+    assert difference.actual.startswith("sends Vote to n")
+    assert difference.fixed.startswith("(refuses) does not send Vote to n")
+    assert "once = true instead of false" in words(trace)
+    assert "The fix avoids this violation" in words(trace)
+
+
+@pytest.mark.parametrize(
+    ("fixed", "remark"),
+    [
+        (Voting(), "No step of a node has another effect"),
+        (Voting(audits=True), "The fix also violates one_winner after these events"),
+        (Voting(starts_audited=True), "The initial states differ: n1 audited: false"),
+        (Voting(nodes=3), "Not determined whether the fix violates"),
+        (Failing(), "The comparison with the fix has no result"),
+    ],
+)
+def test_a_fix_that_does_not_help_is_reported_as_such(fixed, remark):
+    text = words(compared_with(fixed))
+    assert remark in text
+    assert "one_winner is violated" in text
+    assert "avoids" not in text
+
+
+def test_no_file_stores_a_comparison():
+    for dump in (schedule.dump, itf.dump):
+        assert dump(compared_with(VotesOnce())) == dump(compared_with(None))
+
+
+def test_the_description_of_a_class_stays_text():
+    trace = compared_with(VotesOnce())
+    assert "VotesOnce: A node votes <b>once</b> [bold]." in words(trace)
+    page = to_html(trace)
+    assert "&lt;b&gt;once" in page
+    assert "<b>once" not in page
+
+
+def test_a_class_is_no_fix():
+    with pytest.raises(UsageError, match="not an instance"):
+        compared_with(VotesOnce)
+
+
+def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
+    trace = compared_with(None)
+    for text in (words(trace), " ".join(label.text for label in draw(trace).labels)):
+        assert "history winners after step 6: {n1, n2}" in text
+        assert "with objections ()" in text
+        assert "padding" not in text
+
+
+@pytest.mark.parametrize(
+    ("name", "step", "kind", "fixed"),
+    [
+        ("raft/counting-commits-earlier-term", 7, "adopted", "commit stays 0"),
+        ("zab/follower-never-truncated", 15, "followed", "TRUNC"),
+        ("kafka/unclean-election", 3, "followed", "isr {n1}"),
+        ("mongodb/arbiter-flapping", 2, "followed", "not possible"),
+        ("mongodb-reconfig/two-voters-at-once", 2, "followed", "the closest of"),
+        ("bully/healed-cut-keeps-two-leaders", 7, "later", "LEADER → FOLLOWER"),
+        ("kafka/acks-1", 3, "view", "committed stays {}"),
+    ],
+)
+def test_the_wrong_rule_of_a_bug_is_marked(name, step, kind, fixed):
+    trace = stored(name)
+    [difference] = trace.explanation.differences
+    assert (difference.step, difference.kind) == (step, kind)
+    assert fixed in " ".join(label.text for label in draw(trace).labels if label.role == "fixed")
+
+
+def test_another_fault_model_is_named():
+    assert "The fix has another fault model" in words(stored("raft-election/endless-split-votes"))
+
+
+def test_a_lost_election_has_a_reason():
+    last = stored("mongodb-pv0/new-primary-crashes").steps[-1]
+    assert "its own vote is still leased" in last.action.note
+
+
+def test_a_long_stretch_keeps_only_its_events():
+    trace = stored("zab/follower-never-truncated")
+    short = [label.role for label in draw(trace).labels]
+    whole = [label.role for label in draw(evolve(trace, unfolded=True)).labels]
+    assert short.count("title") == whole.count("title")
+    assert short.count("change") < whole.count("change")
+
+
+def test_a_model_without_a_catalogued_defect_has_no_fix():
+    plan = choose("bully", (), None, (), (), all_properties=False).plan
+    assert [*catalogued_fixes(plan, "election_safety")] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", sorted(entry_points()))
+def test_each_bug_has_its_plan_and_control_by_name_and_by_trace(model):
+    catalogue = read(find(model))
+    for bug in catalogue.bugs:
+        name = catalogue.full_name(bug)
+        plan = plan_of_bug(catalogue.model, bug)
+        named = choose(name, (), None, (), (), all_properties=False).plan
+        assert evolve(named, request=plan.request) == plan
+        control = plan_of_bug(catalogue.model, bug, control=True)
+        found = next(catalogued_fixes(plan, bug.property))
+        assert (found.protocol, found.environment) == (control.protocol, control.environment)
+        comparison = stored(name).explanation.comparison
+        assert not (comparison.failure or comparison.violates), name
