@@ -152,11 +152,11 @@ class _Artist(Canvas):
             self.lines.append(Line("decisive", ends, PALE_AMBER, row.bottom - row.top + 8))
 
     def _folded_rows(self) -> None:
-        x = MARGIN + GUTTER / 2
+        x = MARGIN - 4
         rows = self.layout.rows
         for number in sorted(self.story.folded_rows):
             ends = ((x, rows[number].top - 4), (x, rows[number + 1].top - 4))
-            self.lines.append(Line("folded", ends, PALE, GUTTER - 6))
+            self.lines.append(Line("folded", ends, GREY, 4))
 
     def _operations(self) -> None:
         for operation, bar in zip(self.story.operations, self.layout.operations, strict=True):

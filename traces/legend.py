@@ -10,9 +10,9 @@ from splitbrain.traces.layout import MARGIN
 from splitbrain.traces.picture import (
     AMBER,
     BLUE,
+    GREY,
     INK,
     MAGENTA,
-    PALE,
     PALE_AMBER,
     PALE_GREEN,
     PALE_MAGENTA,
@@ -80,7 +80,7 @@ _SHAPES = {
         Shape("link", "box", 2, 0, 7, 7, RED, RED),
         Shape("decisive", "box", 6, 0, 11, 11, AMBER),
         Shape("fixed", "box", 12, 0, 22, 11, PALE_MAGENTA, MAGENTA, 0.8),
-        Shape("folded", "box", 16, 0, 14, 14, PALE),
+        Shape("folded", "box", 18, 0, 4, 14, GREY),
         Shape("ring", "ellipse", 17, 0, 12, 12, "", RED, 2),
     )
 }

@@ -7,7 +7,10 @@ import pytest
 from attrs import evolve, frozen
 
 import splitbrain as sb
+from splitbrain.catalogue.fixes import catalogued_fixes
+from splitbrain.loading.registry import find
 from splitbrain.runs import conflict, explanation, needed_faults
+from splitbrain.runs.rerun import explained
 from splitbrain.traces.html import to_html
 from splitbrain.traces.render import render
 from splitbrain.traces.story import story
@@ -105,6 +108,7 @@ def test_zen_has_no_term_and_its_last_step_is_not_the_cause():
 
 def test_an_itf_file_is_explained_when_it_is_replayed(command, tmp_path):
     trace = stored("elasticsearch", "minimum-not-set")
+    trace = explained(trace, find(trace.model), controls=catalogued_fixes)
     for name in ("run.json", "first.svg"):
         render(trace, tmp_path / name)
     assert '"term"' in (tmp_path / "run.json").read_text()
