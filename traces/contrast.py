@@ -144,9 +144,13 @@ def _kept(step: Transition, other: Transition, field: _Field) -> list[str]:
 def _sends(step: Transition, other: Transition) -> list[str]:
     own = _only_sent(step, other)
     verb = "sends" if own else "does not send"
-    receivers: dict[str, list[str]] = {}
+    assert step.action
+    sent_types = {envelope.message["type"] for envelope in step.action.sends}
+    receivers: dict[str, dict[str, None]] = {}
     for envelope in own or _only_sent(other, step):
-        receivers.setdefault(envelope.text, []).append(envelope.dst)
+        name = envelope.message["type"]
+        text = envelope.text if name in sent_types else name
+        receivers.setdefault(text, {})[envelope.dst] = None
     return [f"{verb} {text} to {', '.join(lanes)}" for text, lanes in receivers.items()]
 
 

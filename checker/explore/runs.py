@@ -93,6 +93,11 @@ class Runs:
 
     def trace(self, path: Path) -> Trace:
         """The trace of a path, as it is saved."""
+        simulation = self.at(path)
+        trace = self._recorded(path)
+        return compared(trace, self.plan, simulation.system, simulation.run, self._controls)
+
+    def _recorded(self, path: Path) -> Trace:
         if path in self.claims:
             return self.claims[path]
         simulation = self.at(path)
@@ -118,7 +123,5 @@ class Runs:
         if trace.length >= len(path):
             # The last step of a model error leads to no state, so it cannot be selected.
             trace = evolve(trace, steps=trace.steps[: len(path)])
-        simulation = self.at(path)
-        trace = compared(trace, self.plan, simulation.system, simulation.run, self._controls)
         trace = self.readable(trace)
         return trace, Diagram(story(trace))

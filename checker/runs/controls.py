@@ -66,7 +66,7 @@ def _text(value: Any) -> str:
 
 
 def variant_text(plan: Plan, control: Plan) -> str:
-    """The first paragraph of the docstring of whichever class is a variant of the other."""
+    """The overridden methods and the description of whichever class is a variant of the other."""
     ours = plan.model.protocol
     theirs = control.model.protocol
     if ours is theirs:
@@ -74,4 +74,13 @@ def variant_text(plan: Plan, control: Plan) -> str:
     variant = theirs if issubclass(theirs, ours) else ours
     # A class without a docstring would inherit one.
     paragraph = inspect.cleandoc(vars(variant).get("__doc__") or "").partition("\n\n")[0]
-    return f"{variant.__name__}: {' '.join(paragraph.split())}" if paragraph else ""
+    base = ours if variant is theirs else theirs
+    methods = [
+        name
+        for name, member in vars(variant).items()
+        if inspect.isfunction(member) and hasattr(base, name) and not name.startswith("__")
+    ]
+    sentences = [f"{variant.__name__} redefines {', '.join(methods)}."] if methods else []
+    if paragraph and not methods:
+        sentences.append(f"{variant.__name__}:")
+    return " ".join([*sentences, *paragraph.split()])

@@ -67,7 +67,7 @@ def test_no_file_stores_a_comparison():
 
 def test_the_description_of_a_class_stays_text():
     trace = compared_with(VotesOnce())
-    assert "VotesOnce: A node votes <b>once</b> [bold]." in words(trace)
+    assert "VotesOnce redefines refuses. A node votes <b>once</b> [bold]." in words(trace)
     page = to_html(trace)
     assert "&lt;b&gt;once" in page
     assert "<b>once" not in page
