@@ -138,7 +138,7 @@ class _Runs:
         if not ours.action.process or not (texts := contrast(ours, theirs)):
             return None
         if hidden := self._trace.auxiliary:
-            shown = (Transition(*without_fields([*step], hidden)) for step in (ours, theirs))
+            shown = (Transition._make(without_fields([*step], hidden)) for step in (ours, theirs))
             texts = contrast(*shown) or texts
         actual, fixed = texts
         outcomes = {(action.sends, s.locals) for action, s in follower.outcomes(run[:number])}
