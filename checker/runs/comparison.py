@@ -28,7 +28,7 @@ from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped
 from splitbrain.spec.properties import folds_of
-from splitbrain.traces.contrast import Transition, contrast, state_contrast
+from splitbrain.traces.contrast import IMPOSSIBLE, Transition, contrast, state_contrast
 from splitbrain.traces.naming import without_fields
 from splitbrain.traces.plain import MODEL_ERROR, plain
 from splitbrain.traces.story import action_text
@@ -150,6 +150,10 @@ class _Runs:
         """The last difference that averts the violation, after one of another event that it needs."""
         own = [*self._from_same_states()]
         latest = own[::-1][:MOST_REPETITIONS]
+        if own and self._averts(self._follower.adopted(self._run)):
+            # The control recovers even from the last state, so it averts the violation at any step.
+            # Prefer a step of its own run, and there one that it refuses.
+            latest.sort(key=lambda pair: (pair[0].kind != "followed", pair[0].fixed != IMPOSSIBLE))
         last = next((difference for difference, prefix in latest if self._averts(prefix)), None)
         if last is None:
             return []

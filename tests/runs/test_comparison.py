@@ -92,6 +92,7 @@ def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
         ("raft/counting-commits-earlier-term", 7, "adopted", "commit stays 0"),
         ("zab/follower-never-truncated", 15, "followed", "TRUNC"),
         ("kafka/unclean-election", 3, "followed", "isr {n1}"),
+        ("elasticsearch/minimum-not-set", 7, "followed", "not possible"),
         ("mongodb/arbiter-flapping", 2, "followed", "not possible"),
         ("mongodb-reconfig/two-voters-at-once", 2, "followed", "the closest of"),
         ("bully/healed-cut-keeps-two-leaders", 7, "later", "LEADER → FOLLOWER"),

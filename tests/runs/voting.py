@@ -64,7 +64,7 @@ class Voting(Protocol[Node]):
 
     @upon(Vote)
     def win(self, s, msg):
-        return Outcome(evolve(s, leads=True, audited=s.audited and not self.audits))
+        return Outcome(evolve(s, leads=True, audited=s.audited or self.audits))
 
 
 @frozen
