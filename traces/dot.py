@@ -9,6 +9,7 @@ import graphviz
 
 from splitbrain.traces import summary
 from splitbrain.traces.characters import printable
+from splitbrain.traces.comparison_text import heading
 from splitbrain.traces.events import Edge, Event, event_graph
 from splitbrain.traces.lines import broken
 from splitbrain.traces.naming import with_roles
@@ -105,7 +106,13 @@ def _caption(content: Story, edges: Iterable[Edge], trace: Trace) -> list[str]:
         marks += ["green frame: holds the lock", "shaded: fault"]
     else:
         marks += ["green frame: leads", "shaded: decisive step"]
-    return [*lines, content.title, *content.settings, "; ".join(marks)]
+    return [
+        *lines,
+        content.title,
+        *content.settings,
+        *heading(trace.explanation.comparison),
+        "; ".join(marks),
+    ]
 
 
 def _label(paragraphs: Iterable[str], width: int) -> str:

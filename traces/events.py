@@ -101,7 +101,9 @@ def _banners(story: Story, row: int) -> list[str]:
 
 def _details(cell: Cell) -> Iterator[str]:
     sent = (each.text for each in cell.sent)
-    return filter(None, (cell.received, cell.abstract, cell.note, *cell.shown, cell.leads, *sent))
+    return filter(
+        None, (cell.received, cell.abstract, cell.note, *cell.shown, cell.leads, *sent, cell.fixed)
+    )
 
 
 def _timeline_events(timeline: Timeline) -> list[Event]:
