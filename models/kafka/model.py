@@ -69,6 +69,19 @@ Epochs = tuple[LeaderAndIsr, ...]
 NOBODY: frozenset[Id] = frozenset()
 
 
+def election_note(before: LeaderAndIsr, after: LeaderAndIsr, cause: str) -> str:
+    """The cause of a new epoch and, if the leader changes, the reason for the controller's choice."""
+    if after.leader == before.leader:
+        return cause
+    if after.leader is None:
+        return f"{cause}; no replica in the ISR can lead"
+    if after.leader in before.isr:
+        return f"{cause}; elects {after.leader} from the ISR"
+    if after.leader in before.elr:
+        return f"{cause}; elects {after.leader}, an eligible leader replica"
+    return f"{cause}; elects {after.leader} from outside the ISR (unclean)"
+
+
 @frozen
 class Kafka(Rules[State]):
     #: Maximum number of new leader epochs.
@@ -113,11 +126,12 @@ class Kafka(Rules[State]):
     @timeout(when=lambda s: s.state.leader is not None, limit=lambda self, s: s.epoch < self.epochs)
     def broker_failure(self, s: Controller) -> Outcomes:
         """A broker's session expires: it is down, partitioned or paused."""
-        return tuple(
-            Outcome(self.begin(s, state), note=f"the session of {gone} ends")
-            for gone in sorted(s.state.isr)
-            for state in self.without(s, gone)
-        )
+        outcomes = []
+        for gone in sorted(s.state.isr):
+            for state in self.without(s, gone):
+                note = election_note(s.state, state, f"the session of {gone} ends")
+                outcomes.append(Outcome(self.begin(s, state), note=note))
+        return tuple(outcomes)
 
     def without(self, s: Controller, gone: Id) -> Iterator[LeaderAndIsr]:
         """The partition once a broker is gone: another one leads, or else nobody."""
@@ -153,7 +167,10 @@ class Kafka(Rules[State]):
         unclean election."""
         leaders = s.state.isr or s.state.elr or s.last_leader
         clean = (self.elect(s.state, leader) for leader in sorted(leaders))
-        return tuple(Outcome(self.begin(s, state)) for state in (*clean, *self.unclean(s.state)))
+        return tuple(
+            Outcome(self.begin(s, state), note=election_note(s.state, state, "no leader"))
+            for state in (*clean, *self.unclean(s.state))
+        )
 
     @timeout(
         when=lambda s: s.state.leader is not None and len(s.state.isr) > 1,
@@ -162,7 +179,10 @@ class Kafka(Rules[State]):
     def leader_rebalance(self, s: Controller) -> Outcomes:
         """Leadership moves to another member of the ISR, as in a preferred leader election."""
         others = sorted(s.state.isr - {s.state.leader})
-        return tuple(Outcome(self.begin(s, evolve(s.state, leader=id))) for id in others)
+        return tuple(
+            Outcome(self.begin(s, evolve(s.state, leader=id)), note=f"elects {id} from the ISR")
+            for id in others
+        )
 
     def begin(self, s: Controller, state: LeaderAndIsr) -> Controller:
         """Write a new epoch to ZooKeeper. The brokers learn of it when they do."""
@@ -255,7 +275,11 @@ class Kafka(Rules[State]):
         else:
             left = self.without(controller, s.id)
             after = [evolve(new, elr=new.elr - {s.id}) for new in left]
-        return tuple(Outcome(back, controller=self.begin(controller, new)) for new in after)
+        outcomes = []
+        for new in after:
+            note = election_note(state, new, f"{s.id} has restarted")
+            outcomes.append(Outcome(back, controller=self.begin(controller, new), note=note))
+        return tuple(outcomes)
 
     @upon(Restart)
     def restart(self, s: Broker) -> Outcomes:

@@ -115,3 +115,33 @@ def test_eligible_replicas_matter_only_where_machines_fail(unclean: bool) -> Non
     assert found[0].verdict is found[1].verdict
     first, second = ({name: len(run.steps) for name, run in one.traces.items()} for one in found)
     assert first == second
+
+
+def notes(outcomes: Any) -> list[str]:
+    return [outcome.note for outcome in outcomes]
+
+
+def test_a_clean_election_gives_its_reason() -> None:
+    assert notes(KAFKA.broker_failure(controller(N1, N2))) == [
+        "the session of n1 ends; elects n2 from the ISR",
+        "the session of n2 ends",
+    ]
+    assert notes(KAFKA.leader_rebalance(controller(N1, N2))) == ["elects n2 from the ISR"]
+    assert notes(KAFKA.register(Broker(N1), controller(N1, N2))) == [
+        "n1 has restarted; elects n2 from the ISR"
+    ]
+    assert notes(ELIGIBLE.broker_startup(controller(leader=None, elr=(N2,)))) == [
+        "no leader; elects n2, an eligible leader replica"
+    ]
+
+
+def test_an_unclean_election_is_named() -> None:
+    unclean = Kafka(nodes=2, unclean_leader_election_enable=True)
+    assert notes(unclean.broker_failure(controller(N1))) == [
+        "the session of n1 ends; no replica in the ISR can lead",
+        "the session of n1 ends; elects n2 from outside the ISR (unclean)",
+    ]
+    assert notes(unclean.broker_startup(controller(N1, leader=None))) == [
+        "no leader; elects n1 from the ISR",
+        "no leader; elects n2 from outside the ISR (unclean)",
+    ]
