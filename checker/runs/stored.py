@@ -75,7 +75,10 @@ def named_steps(position: Position, line: str) -> list[Step]:
         for action, step in same_event
         if action.label and f"[{action.label}]" in line
     ]
-    candidates = same_label or same_event
+    longer_note = [
+        (action, step) for action, step in same_event if step.label.startswith(f"{line}; ")
+    ]
+    candidates = same_label or longer_note or same_event
     return [
         step for action, step in candidates if is_outcome(line, action, recorder.state(step.state))
     ]

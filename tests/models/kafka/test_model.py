@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from attrs import evolve
 
-from splitbrain import check
+from splitbrain import Simulation, check
 from splitbrain.models.kafka.model import CONTROLLER, Kafka
 from splitbrain.models.kafka.partition import Broker, Controller, LeaderAndIsr
 from splitbrain.spec.values import Id
@@ -145,3 +145,9 @@ def test_an_unclean_election_is_named() -> None:
         "no leader; elects n1 from the ISR",
         "no leader; elects n2 from outside the ISR (unclean)",
     ]
+
+
+def test_a_line_from_before_elections_had_reasons_names_one_step() -> None:
+    run = Simulation(Kafka(nodes=2))
+    step = run.step("controller broker_failure: the session of n1 ends")
+    assert step.label.endswith("elects n2 from the ISR")
