@@ -50,6 +50,8 @@ class MemoisedCall:
                 key: tuple[int, ...] = (id(only),)
             case (first, second):
                 key = id(first), id(second)
+            case (first, second, third):
+                key = id(first), id(second), id(third)
             case _:
                 key = tuple(map(id, args))
         found = self.results.get(key)
