@@ -95,7 +95,7 @@ class Symmetry:
         tables: list[dict[Any, Any]] = []
         for call in system.model_cache.calls:
             if not call.is_start:
-                self._verify_call(call, most)
+                self._verify_call(call, most, obeys_limits=not monitor.recoverable)
                 tables.append(call.results)
         evaluated: dict[Property, Any] = {**monitor.values, **system.bounds_said}
         for prop, results in evaluated.items():
@@ -147,7 +147,7 @@ class Symmetry:
                             " unsound: make the update commutative, or run with --no-symmetry"
                         )
 
-    def _verify_call(self, call: MemoisedCall, most: int | None) -> None:
+    def _verify_call(self, call: MemoisedCall, most: int | None, *, obeys_limits: bool) -> None:
         images: list[tuple[InternedPermutation, Callable[[int], Any]]] = [
             (by, by.image.get) for by in self.renamings
         ]
@@ -158,9 +158,24 @@ class Symmetry:
             for by, image in images:
                 there = call.results.get(tuple(map(image, key)))
                 given = call.call_renamed(*map(by, found[:-1])) if there is None else there[-1]
-                if not ((plain and given is word) or by.commutes(word, given)):
-                    shown = ", ".join(map(str, found[:-1]))
-                    self._refuse(f"{call.what}, with {shown},", by.names)
+                if (plain and given is word) or by.commutes(word, given):
+                    continue
+                if (
+                    obeys_limits
+                    and self._only_prevents_quiescence(call, found[0], word)
+                    and self._only_prevents_quiescence(call, by(found[0]), given)
+                ):
+                    continue
+                shown = ", ".join(map(str, found[:-1]))
+                self._refuse(f"{call.what}, with {shown},", by.names)
+
+    def _only_prevents_quiescence(self, call: MemoisedCall, local: Any, result: Any) -> bool:
+        """Whether a timeout would change its process, but its limit keeps the search from taking it."""
+        handler = call.handler
+        if handler is None or handler.kind != "timeout" or not isinstance(result, tuple):
+            return False
+        changes = any(effect.local is not local for effect in result)
+        return changes and not self.system.model_cache.within_limit(handler, local)
 
     def _renamed_arguments(
         self, prop: Property, args: tuple[Any, ...], by: "InternedPermutation"
