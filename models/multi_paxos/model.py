@@ -181,6 +181,11 @@ class MultiPaxos(Protocol[R]):
         """All except `a_working_leader_is_not_deposed`: any higher ballot preempts a leader."""
         return tuple(p for p in self.properties if p is not a_working_leader_is_not_deposed)
 
+    def symmetric(self) -> tuple[tuple[Id, ...], ...]:
+        """The replicas that own no ballot within the bound only accept and learn."""
+        acceptors = tuple(id for id in self.processes() if id.number > self.ballots)
+        return (acceptors,) if len(acceptors) > 1 else ()
+
     def boot(self, id: Id) -> R:
         s: R = self.replica_type(id)
         return s

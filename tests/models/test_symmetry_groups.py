@@ -1,4 +1,4 @@
-"""The symmetry groups of Consul, Kafka and Sentinel are right for any parameters."""
+"""The symmetry groups of Consul, Kafka, Multi-Paxos and Sentinel are right for any parameters."""
 
 import pytest
 
@@ -9,6 +9,7 @@ from splitbrain.models.consul_sessions.model import ConsulSessions
 from splitbrain.models.kafka.model import Kafka
 from splitbrain.models.kafka_controller.model import KafkaController
 from splitbrain.models.kafka_failover.model import KafkaFailover
+from splitbrain.models.multi_paxos.model import MultiPaxos
 from splitbrain.models.redis_sentinel.model import RedisSentinel
 
 NO_FAULTS = {"crashes": 0, "restarts": 0}
@@ -31,6 +32,8 @@ CASES = [
     (KafkaFailover(epochs=1), {}, "23"),
     (KafkaFailover(version="2.0", epochs=1), {"partitions": 0, "crashes": "n=1"}, "23"),
     (KafkaController(), {}, "123"),
+    (MultiPaxos(ballots=1), {}, "23"),
+    (MultiPaxos(nodes=4), {"requests": 1}, "34"),
     (RedisSentinel(), {}, "123"),
     (RedisSentinel(nodes=4, replicas=1), {}, "12 34"),
     (RedisSentinel(candidates=1), {}, "23"),
