@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from itertools import combinations
 
+from attrs import evolve
+
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.spec.properties import at_rest, history, invariant, reachable, recoverable, step
 from splitbrain.spec.values import Id
@@ -89,12 +91,16 @@ def terms_never_fall(old: LeaderView, new: LeaderView) -> bool | str:
     return True
 
 
+def _term_of_vote(view: LeaderView) -> int | None:
+    return view.term if view.voted_in is None else view.voted_in
+
+
 @history(frozenset(), fields=["term", "voted", "voted_in"])
 def votes_given(
     seen: frozenset[Vote], before: LeaderView | None, after: LeaderView
 ) -> frozenset[Vote]:
     """Every vote ever granted, as (voter, term, candidate)."""
-    term = after.term if after.voted_in is None else after.voted_in
+    term = _term_of_vote(after)
     if after.voted is None or term is None:
         return seen
     return seen | {(after.id, term, after.voted)}
@@ -114,6 +120,28 @@ def one_vote_per_term(views: Views, given: frozenset[Vote]) -> bool | str:
         if (voter, term) == (other, same):
             return f"{voter} votes for {a} and for {b} in term {term}"
     return True
+
+
+@reachable(over="process", fields=["term", "voted", "voted_in"])
+def _has_voted(view: LeaderView) -> bool:
+    """Some process votes."""
+    return view.voted is not None and _term_of_vote(view) is not None
+
+
+@step(about=_has_voted, over="process", fields=["term", "voted", "voted_in"])
+def _votes_are_kept(old: LeaderView, new: LeaderView) -> bool:
+    """A process never returns to an earlier term, and keeps its vote until a later one."""
+    before = _term_of_vote(old)
+    after = _term_of_vote(new)
+    if before is None:
+        return True
+    if after == before:
+        return old.voted is None or new.voted == old.voted
+    return after is not None and after > before
+
+
+# The votes of past terms can multiply the states of five nodes by more than ten.
+one_vote_per_term = evolve(one_vote_per_term, implied_by=_votes_are_kept)
 
 
 @history(frozenset(), fields=["leads", "term"])

@@ -24,6 +24,7 @@ from splitbrain.checks.report import (
     allowed_faults,
     merged,
 )
+from splitbrain.checks.shortcuts import Shortcuts
 from splitbrain.checks.tally import Tally
 from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
@@ -41,6 +42,7 @@ from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.spec.epochs import spread_of
+from splitbrain.spec.properties import Property
 
 __all__ = ["EXIT", "STUCK", "Report", "Result", "Seconds", "check"]
 
@@ -96,10 +98,12 @@ class _Searches:
         self._automatic = frozenset[str]()
         #: The declarations of fields that a search has relied on in vain.
         self._incomplete_fields: dict[Declaration, str] = {}
+        self._failed_shortcuts: set[Property] = set()
 
     def run(self) -> Report:
         while self._waiting and not (self._reports and _ends_check(self._reports[-1])):
-            search = self._waiting[0]
+            shortcuts = Shortcuts(self._waiting, self._failed_shortcuts)
+            search = shortcuts.search
             try:
                 report = self._run_search(search)
             except IncompleteFieldsError as error:
@@ -114,9 +118,15 @@ class _Searches:
                 continue
             if report.exploration.stopped == StopReason("large"):
                 self._begin_reducing(search, report)
+            elif refuted := shortcuts.refuted(report):
+                self._failed_shortcuts |= refuted
             else:
+                report, left_open = shortcuts.conclude(report)
+                self._failed_shortcuts |= left_open
                 self._reports.append(report)
-                del self._waiting[0]
+                planned, *later = self._waiting
+                again = tuple(prop for prop in planned.properties if prop in left_open)
+                self._schedule([planned._replace(properties=again), *later])
         report = merged(self._plan, self._reports, self._dropped, self._undecidable)
         report = attrs.evolve(report, tally=self._tally)
         return report.after_plain_search(self._outgrown) if self._outgrown else report
@@ -179,9 +189,12 @@ class _Searches:
 
     def _replan(self) -> None:
         """Plan the searches for the properties that have no result yet."""
+        self._schedule(plan_searches(self._plan, unusable=self._dropped).searches)
+
+    def _schedule(self, searches: list[PlannedSearch]) -> None:
         done = {result.property for report in self._reports for result in report.results}
         self._waiting = []
-        for search in plan_searches(self._plan, unusable=self._dropped).searches:
+        for search in searches:
             if rest := tuple(prop for prop in search.properties if prop not in done):
                 self._waiting.append(search._replace(properties=rest))
 

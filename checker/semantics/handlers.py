@@ -235,6 +235,11 @@ class ModelCache:
             if name in self.cached_limits or not all(call[-1] for call in limit.results.values())
         )
 
+    def views_have_own_ids(self) -> bool:
+        """Whether each view so far has the id of its process."""
+        calls = (call for views in self._views for call in views.results.values())
+        return all(view is UNSEEN or getattr(view, "id", None) == local.id for local, view in calls)
+
     def views_seen(self) -> list[Any]:
         """The views that were computed so far."""
         return [call[-1] for views in self._views for call in views.results.values()]

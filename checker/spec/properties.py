@@ -115,6 +115,8 @@ class Property:
     on_change: replaces `function` for a step whose `triggers` exceed its fields. It assumes that the
     views have changed, because comparing them would read every field.
     is_shipped: whether splitbrain has declared it, so that the tests verify its `triggers`.
+    implied_by: a stronger property without a history, which a reduced search tries first. It must be
+    vacuous whenever this one is. The implication is trusted, so no decorator offers it.
     """
 
     name: str
@@ -132,6 +134,7 @@ class Property:
     fields: Fields = None
     on_change: Callable[..., bool | str] | None = None
     is_shipped: bool = False
+    implied_by: "Property | None" = None
 
     @property
     def triggers(self) -> Fields:

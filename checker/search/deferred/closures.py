@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache, reduce
 from itertools import chain
-from operator import or_
+from operator import or_, xor
 from typing import NamedTuple, TypeVar
 
 from splitbrain.errors import NotApplicableError
@@ -47,7 +47,11 @@ class Reach(NamedTuple):
 class Closures:
     """Memoised by cell and history, which many states share."""
 
-    def __init__(self, cells: Cells, steps: LocalSteps) -> None:
+    def __init__(self, cells: Cells, steps: LocalSteps, *, is_exact: bool) -> None:
+        """is_exact: keep every set of sent messages. A superset allows all the steps of a subset, but
+        need not be quiescent where the subset is."""
+        #: Not zero if the first set of sent messages cannot stand for the second.
+        self._lacks: Callable[[int, int], int] = xor if is_exact else _missing
         self._cells = cells
         self._steps = steps
         #: Pairs of a sender's index and a message.
@@ -60,7 +64,11 @@ class Closures:
         self._outboxes = Numbering[tuple[int, ...]]()
         self._steps_on = cache(self._list_steps)
         self._quiet_steps_on = cache(self._list_quiet_steps)
-        self._reach = cache(self._make_reach)
+        self.reach = cache(self._make_reach)
+
+    def own_steps(self, local: int, inbox: int, history: int) -> list[Step]:
+        """The deliveries from an inbox, and the timeouts."""
+        return self._steps_on(local, self._steps.effective(local, inbox), history)
 
     def _list_steps(self, local: int, messages: int, history: int) -> list[Step]:
         """The deliveries of these effective messages, which many inboxes share, and the timeouts."""
@@ -85,10 +93,10 @@ class Closures:
                 more = sent | sends
                 known = found.get(after, ())
                 for each in known:
-                    if more | each == each:
+                    if each == more or not self._lacks(each, more):
                         break
                 else:
-                    found[after] = [*[each for each in known if more | each != more], more]
+                    found[after] = [*[each for each in known if self._lacks(more, each)], more]
                     waiting.append((after, more))
             _limit(waiting)
         return found
@@ -124,7 +132,7 @@ class Closures:
 
         def covers(early: tuple[int, int], late: tuple[int, int]) -> bool:
             later = self.closure(self._cells.cell[early[0], inbox], history)
-            return any(not late[1] & ~(early[1] | sent) for sent in later.get(late[0], ()))
+            return any(not self._lacks(early[1] | sent, late[1]) for sent in later.get(late[0], ()))
 
         return [
             Leg(process, self._cells.cell[local, inbox], sent)
@@ -147,8 +155,7 @@ class Closures:
         reach = Reach({local: [(s, 0) for s in sent] for local, sent in closure.items()}, [], {})
         waiting = [(local, sent, 0) for local, outputs in closure.items() for sent in outputs]
         for local, sent, needed in waiting:
-            own = self._steps_on(local, steps.effective(local, inbox), history)
-            moves = [(step, needed) for step in own]
+            moves = [(step, needed) for step in self.own_steps(local, inbox, history)]
             for message in bits(steps.effective(local, messages)):
                 for offer, of_sender, sets in sources[message]:
                     more = needed | offer
@@ -159,7 +166,7 @@ class Closures:
                     reach.broken.setdefault(prop, more)
                 if step.volume == SILENT:
                     known = reach.nodes.setdefault(step.local, [])
-                    if all(sent & ~s or n & ~more for s, n in known):
+                    if all(self._lacks(s, sent) or n & ~more for s, n in known):
                         known.append((sent, more))
                         waiting.append((step.local, sent, more))
                 elif more or step.volume == LOUD:
@@ -173,7 +180,7 @@ class Closures:
         """The transitions of a process, the properties that it decides with the offers needed, and the
         number of local states that its deferred steps reach."""
         start, inbox = self._cells.cells[cell]
-        reach = self._reach(cell, history, offers) if up else Reach({start: [(0, 0)]}, [], {})
+        reach = self.reach(cell, history, offers) if up else Reach({start: [(0, 0)]}, [], {})
         exits = list(reach.exits)
         decided = dict(reach.broken)
         for local, pairs in reach.nodes.items():
@@ -188,7 +195,9 @@ class Closures:
             for s, sent, needed in exits
         )
         here = End(start, 0, 0, world, history)
-        new = [end for end in ends if not (end[3:] == here[3:] and _is_among(reach, here, end))]
+        new = [
+            end for end in ends if not (end[3:] == here[3:] and self._is_among(reach, here, end))
+        ]
         new.sort(key=lambda end: (end.needed.bit_count(), end.local, -end.sent.bit_count()))
         reaches: dict[End, Reach] = {}
 
@@ -197,7 +206,7 @@ class Closures:
                 return False
             if early not in reaches:
                 reaches[early] = self._reach_after(early, inbox, offers)
-            return _is_among(reaches[early], early, late)
+            return self._is_among(reaches[early], early, late)
 
         return _earliest(new, covers), decided, len(reach.nodes)
 
@@ -207,15 +216,18 @@ class Closures:
             return Reach({end.local: [(0, 0)]}, [], {})
         for offer in bits(end.needed):
             inbox |= 1 << self.offered[offer][1]
-        return self._reach(cells.cell[end.local, inbox], end.history, offers)
+        return self.reach(cells.cell[end.local, inbox], end.history, offers)
+
+    def _is_among(self, reach: Reach, start: End, end: End) -> bool:
+        """Whether deferred steps lead from one to the other, needing no more and sending no less."""
+        return any(
+            not self._lacks(start.sent | sent, end.sent) and not needed & ~end.needed
+            for sent, needed in reach.nodes.get(end.local, ())
+        )
 
 
-def _is_among(reach: Reach, start: End, end: End) -> bool:
-    """Whether deferred steps lead from one to the other, needing no more and sending no less."""
-    return any(
-        not end.sent & ~(start.sent | sent) and not needed & ~end.needed
-        for sent, needed in reach.nodes.get(end.local, ())
-    )
+def _missing(sent: int, wanted: int) -> int:
+    return wanted & ~sent
 
 
 def _maximal(sets: Iterable[int]) -> list[int]:

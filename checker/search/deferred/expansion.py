@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.search.deferred.cells import Cells, Leg, Numbering, State, bits
 from splitbrain.search.deferred.closures import Closures, End, Offers
+from splitbrain.search.deferred.quiescence import Quiescence
 from splitbrain.search.deferred.steps import Answers, LocalSteps, LoudChanges
 from splitbrain.search.monitor import Monitor
 from splitbrain.spec.properties import Property
@@ -26,7 +27,11 @@ class Expansion:
     def __init__(self, cells: Cells, monitor: Monitor, loud: LoudChanges) -> None:
         self._cells = cells
         self.steps = LocalSteps(cells, monitor, loud)
-        self._closures = Closures(cells, self.steps)
+        resting = [prop for prop in monitor.properties if prop.kind == "at_rest"]
+        self._closures = Closures(cells, self.steps, is_exact=bool(resting))
+        self.quiescence: Quiescence | None = None
+        if resting:
+            self.quiescence = Quiescence(cells, self._closures, monitor.sharing(resting))
         self.findings: dict[Property, Finding] = {}
         #: The changes of the histories that transitions have made.
         self.history_changes: set[tuple[int, int]] = set()
@@ -55,6 +60,8 @@ class Expansion:
             for receiver, outbox in closures.outputs(cell, history):
                 if ups[receiver] and (sets := closures.offers(sender, outbox, numbers[receiver])):
                     offers[receiver].append(sets)
+        if self.quiescence:
+            self.quiescence.examine(state, ups, [*map(tuple, offers)])
         represented = 1
         for actor, cell in enumerate(numbers):
             answers = tuple([reply for reply in replies if reply[0] != actor])

@@ -1,0 +1,174 @@
+"""A shortcut saves states, and changes no verdict."""
+
+from itertools import count, islice
+
+import pytest
+from attrs import evolve, frozen
+
+import splitbrain as sb
+from splitbrain.checks.check import check
+from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.planner import may_defer
+from splitbrain.loading.registry import Model
+from splitbrain.properties.election import one_vote_per_term
+from splitbrain.properties.views.leaders import LeaderView
+from splitbrain.search.api import Limits
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.request import SearchRequest
+from tests.oracle.quorum_models import QuorumModel, shown
+
+N1, N2 = sb.ids("n", 2)
+
+
+@pytest.fixture(autouse=True)
+def always_deferring(monkeypatch):
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL", 10**9)
+    monkeypatch.setattr("splitbrain.checks.shortcuts.MIN_DEFERRED_STATES", 0)
+
+
+@frozen
+class Node:
+    id: sb.Id
+    count: int = 0
+
+
+@frozen
+class Ping:
+    pass
+
+
+def voters(*votes, view_id=None):
+    """Each node goes through these pairs of a term and a candidate."""
+
+    @frozen
+    class Voters(sb.Protocol[Node]):
+        properties = (one_vote_per_term,)
+
+        def initial(self, id):
+            return Node(id)
+
+        @sb.timeout()
+        def advance(self, s):
+            later = range(s.count + 1, len(votes))
+            return tuple(sb.Outcome(evolve(s, count=each)) for each in later)
+
+        @sb.upon(Ping)
+        def ping(self, s, msg, src):
+            return sb.Outcome(s)
+
+        def view(self, s):
+            term, voted = votes[s.count]
+            return LeaderView(id=view_id or s.id, term=term, voted=s.id if view_id else voted)
+
+    return Voters(nodes=2)
+
+
+def test_kept_votes_need_no_history():
+    model = voters((0, None), (1, N1), (2, N2))
+    reduced = sb.check(model, reduce=True)
+    assert reduced.verdicts == {"one_vote_per_term": "holds"}
+    assert (reduced.distinct, sb.check(model).distinct) == (9, 16)
+
+
+@pytest.mark.parametrize(
+    ("model", "verdict"),
+    [
+        (voters((1, N1), (1, N2)), "violated"),
+        (voters((1, N1), (2, None), (1, N2)), "violated"),
+        (voters((1, N1), view_id=N1), "violated"),
+        (voters((1, N1), (1, None)), "holds"),
+        (voters((1, None), (2, None)), "vacuous"),
+    ],
+)
+def test_the_history_decides_if_the_stronger_property_does_not(model, verdict):
+    assert sb.check(model, reduce=True).verdicts == {"one_vote_per_term": verdict}
+
+
+@pytest.mark.parametrize(("term", "voted"), [(1, None), (1, N2), (0, N1), (None, N1)])
+def test_a_step_that_could_lead_to_a_second_vote(term, voted):
+    old = LeaderView(id=N1, term=1, voted=N1)
+    new = LeaderView(id=N1, term=term, voted=voted)
+    assert one_vote_per_term.implied_by.function((old,), (new,)) is not True
+
+
+@sb.invariant(over="process")
+def counts_to_one(view):
+    """No count exceeds one."""
+    return view.count <= 1
+
+
+@sb.at_rest()
+def all_have_counted(views):
+    """Every node has counted."""
+    return all(view.count for view in views)
+
+
+@frozen
+class Teller(sb.Protocol[Node]):
+    may_omit: bool = False
+
+    environment = sb.Environment(network="set")
+    properties = (counts_to_one, all_have_counted)
+
+    def initial(self, id):
+        return Node(id)
+
+    @sb.timeout(when=lambda s: s.id == N1 and not s.count)
+    def tell(self, s):
+        sends = sb.Outcome(evolve(s, count=1), [sb.Send(N2, Ping())])
+        return (sends, sb.Outcome(sends.state)) if self.may_omit else sends
+
+    @sb.upon(Ping)
+    def ping(self, s, msg, src):
+        return sb.Outcome(evolve(s, count=1))
+
+
+def test_one_deferring_search_decides_a_quiescent_property():
+    report = sb.check(Teller(nodes=2), reduce=True)
+    assert (report.verdict, report.distinct) == ("holds", 1)
+
+
+def test_a_state_that_is_quiescent_because_less_was_sent():
+    report = sb.check(Teller(nodes=2, may_omit=True), reduce=True)
+    assert report.verdicts["all_have_counted"] == "violated"
+
+
+@sb.at_rest()
+def anything(views):
+    """Every quiescent state is right."""
+    return True
+
+
+def quiescent_views(case, reduce):
+    """The quiescent views that a search tests; None if it is too large or cannot defer."""
+    seen = set()
+    on_state = Monitor.on_state
+
+    def record(monitor, state):
+        if monitor.system.at_rest(state):
+            fields = ["round", "value", "heard", "leads", "up"]
+            seen.add(tuple(shown(view, fields) for view in monitor.system.views(state)))
+        return on_state(monitor, state)
+
+    properties = (*case.properties[:2], anything)
+    limits = Limits(states=case.most_states * (20 if reduce else 1))
+    request = SearchRequest(engine="reference", until="explored", reduce=reduce, limits=limits)
+    environment = change_environment(None, case.scope)
+    plan = Plan(Model("random", type(case.model)), case.model, environment, properties, request)
+    if not may_defer(plan, properties[0]):
+        return None
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Monitor, "on_state", record)
+        report = check(plan)
+    assert len(report.searches) == 1 or not seen
+    return seen if report.exploration.complete else None
+
+
+@pytest.mark.parametrize("models", [1, pytest.param(60, marks=pytest.mark.slow)])
+def test_random_protocols_have_the_same_quiescent_states(models):
+    plain = ((case, quiescent_views(case, frozenset())) for case in map(QuorumModel, count()))
+    for case, expected in islice((pair for pair in plain if pair[1]), models):
+        assert quiescent_views(case, frozenset({"deferred-replies"})) == expected, case.seed
+        # An unconfirmed pass may see further states.
+        both = frozenset({"deferred-replies", "dead-messages"})
+        assert quiescent_views(case, both) >= expected, case.seed
