@@ -60,11 +60,11 @@ CONDITIONS = {
     "no joint polls": Condition(CHOICE, 'h.kind == "poll"', "False", witnesses.joint_poll),
     "no components": Condition(CHOICE, " or components(model)", "", 162),
     "no bounds": Condition(CHOICE, " or bounds_of(plan.protocol)", "", witnesses.bound),
-    "safety only": Condition(CHOICE, '"step", "reachable")', '"step", "reachable", "at_rest")', 2),
-    "views only": Condition(CHOICE, "prop.words or (", "(", 111),
-    "sending to oneself is loud": Condition(
-        STEPS, " and effect.local.id not in receivers", "", 172
+    "safety only": Condition(
+        CHOICE, '"step", "reachable")', '"step", "reachable", "at_rest")', 190
     ),
+    "views only": Condition(CHOICE, "prop.words or (", "(", 111),
+    "sending to oneself is loud": Condition(STEPS, " and effect.local.id not in receivers", "", 34),
     "changing a history is loud": Condition(STEPS, " and following == history", "", 194),
     "changing a reply is loud": Condition(
         STEPS, "[self.replies[local], *read]", "read", witnesses.changed_reply
