@@ -49,6 +49,27 @@ FURTHER = dict.fromkeys(
     ),
     20,
 )
+SYSTEMS = (
+    "bully --nodes 5",
+    "paxos --nodes 5",
+    "multi-paxos --nodes 5",
+    "raft --nodes 5",
+    "two-phase-commit --nodes 5",
+    "zab --nodes 5",
+    "etcd --nodes 5",
+    "consul --nodes 5",
+    "mongodb --nodes 5",
+    "mongodb-pv0-election --nodes 5",
+    "redis-sentinel --nodes 5",
+    "redis-cluster --nodes 5",
+    "kafka --nodes 5",
+    "kraft --nodes 5",
+    "rocketmq-dledger --nodes 5",
+    "elasticsearch --nodes 5 --set minimum_master_nodes=3 --set established=1",
+    "elasticsearch-zen2 --nodes 5 --partitions 0",
+    "elasticsearch-zen2 --nodes 5 --set established=1",
+    "eureka-cluster --nodes 3",
+)
 
 
 def _check(*arguments: str) -> Ran:
@@ -122,23 +143,11 @@ def spin() -> Lines:
 
 
 def automatic() -> Lines:
-    """The command as typed beside --reduce, in scopes whose plain search takes far longer."""
-    yield "model", "as typed, s", "with `--reduce`, s", "ratio", "peak MB as typed"
-    for model in "paxos", "etcd", "mongodb", "two-phase-commit", "bully", "raft":
-        typed = []
-        reduced = []
-        for _ in range(ROUNDS):
-            typed.append(_text_check(model, "--nodes=5"))
-            reduced.append(_text_check(model, "--nodes=5", "--reduce"))
-        typed_seconds = [ran.seconds for ran in typed]
-        reduced_seconds = [ran.seconds for ran in reduced]
-        yield (
-            f"`{model}`",
-            f"{median(typed_seconds):.1f}",
-            f"{median(reduced_seconds):.1f}",
-            str(ratio(typed_seconds, reduced_seconds)),
-            f"{max(ran.peak for ran in typed) / MB:.0f}",
-        )
+    """Each system with five nodes as typed, or in a smaller scope if that does not finish."""
+    yield "`splitbrain check ...`", "seconds", "CPU s", "peak MB"
+    for arguments in SYSTEMS:
+        ran = _text_check(*arguments.split())
+        yield f"`{arguments}`", f"{ran.seconds:.0f}", f"{ran.cpu:.0f}", f"{ran.peak / MB:,.0f}"
 
 
 def _text_check(*arguments: str) -> Ran:

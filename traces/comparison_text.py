@@ -55,7 +55,7 @@ def findings(comparison: Comparison | None, violated: str) -> Iterator[str]:
         yield "No step of a node has another effect with the fix."
     events = "these events"
     if comparison.skipped:
-        events = f"the events that it can take (all but {comparison.skipped})"
+        events = f"the events that it can take ({comparison.skipped} left out)"
     if comparison.violates is None:
         yield f"Not determined whether the fix violates {violated} after {events}."
     elif comparison.violates:

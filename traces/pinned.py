@@ -65,7 +65,9 @@ def _line(page: graphviz.Digraph, line: Line, picture: Picture) -> None:
 
 
 def _shape(page: graphviz.Digraph, name: str, shape: Shape, picture: Picture) -> None:
-    styles = (["rounded"] if shape.kind == "box" else []) + (["filled"] if shape.fill else [])
+    # Graphviz rounds a tall box so much that its corners would cross the text.
+    is_rounded = shape.kind == "box" and shape.role != "fixed"
+    styles = (["rounded"] if is_rounded else []) + (["filled"] if shape.fill else [])
     page.node(
         name,
         pos=_place((shape.x, shape.y), picture) + "!",

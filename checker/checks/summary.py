@@ -139,6 +139,8 @@ def caveats(report: Report) -> Iterator[str]:
     is_idle = system.model_cache.of("request") and not system.environment.budget.requests
     if is_idle and report.verdict is not Verdict.VIOLATED:
         yield "No client acted, because --requests is 0."
+    if report.verdict is Verdict.HOLDS and report.exploration.complete and not report.handlers[0]:
+        yield "No handler of the model ever took a step, so this says nothing about them."
     if report.limits:
         events = listed(report.limits)
         yield f"The model limits how often {events} may happen; longer runs were not checked."

@@ -22,6 +22,15 @@ Each node asks all others for their vote, and leads with the votes of a majority
 
     splitbrain check {name}.py
     splitbrain check {name}.py --crashes 1 --restarts 1
+
+Your own algorithm may also need these, from splitbrain:
+
+    self.processes()                     all ids, in order; an id never equals an int
+    FrozenDict                           a mapping in a state: s.store | {{key: value}}
+    @timeout(limit=lambda s: s.term < 2) a bound on whatever grows
+    @request                             a client's request, on (self, s), with --requests 1
+    @upon(Suspect)                       a peer has failed, on (self, s, peer), with --detector perfect
+    @invariant                           a property of (views), or of (views, world) to see world.down
 """
 
 from attrs import evolve, frozen

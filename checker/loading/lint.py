@@ -208,6 +208,7 @@ def _undecorated(protocol: type[Protocol]) -> Iterator[Finding]:
                 text = f"{name} looks like a handler, but is never called"
                 remedy = (
                     "write @upon(Message), @timeout(), @poll(...), @meet() or @request() above it"
+                    " (for the crash of a peer, @upon(Suspect))"
                 )
                 yield finding_at(function, tree, "handler", f"{text}: {remedy}")
 

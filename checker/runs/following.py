@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from functools import cached_property
+from os.path import commonprefix
 from typing import Any
 
 from splitbrain.runs.recording import Recorder
@@ -97,6 +98,8 @@ class Follower:
                 apart > 0,
                 other.label != action.label,
                 other.note != action.note,
+                # A note begins with the choice that was made, and goes on to its result.
+                -len(commonprefix([other.note.split(), action.note.split()])),
                 apart,
                 other != action,
             )

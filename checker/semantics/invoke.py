@@ -28,10 +28,11 @@ SAMPLED = 16
 FAULTS = (Exception, SystemExit, KeyboardInterrupt)
 #: The result of a disabled event. The empty tuple is a singleton.
 NOTHING: tuple[Any, ...] = ()
-#: The fixes for Python's own errors about immutable values, by a part of the error.
+#: The fixes for Python's own errors in a first draft, by a part of the error.
 _FIXES = {
     'concatenate tuple (not "list")': "write (*first, *second)",
     'concatenate list (not "tuple")': "write (*first, *second)",
+    "Id.__new__()": "self.processes() lists the ids, which are not integers",
     "FrozenInstanceError": "return a copy, made with attrs.evolve or dataclasses.replace",
     "'FrozenDict' object does not support item": "use mapping | {key: value}, or discard(key)",
 }
@@ -119,9 +120,15 @@ def raised(
     return CallError(
         f"{last.filename}:{last.lineno}",
         f"{name or function.__qualname__} raised {type(error).__name__}: {str(error) or last.line}"
-        + next((f": {fix}" for text, fix in _FIXES.items() if text in repr(error)), ""),
+        + _fix_for(error),
         shown,
     )
+
+
+def _fix_for(error: BaseException) -> str:
+    if isinstance(error, AttributeError) and isinstance(error.obj, Protocol):
+        return ": a model has its parameters, self.nodes, self.processes() and self.others(s)"
+    return next((f": {fix}" for text, fix in _FIXES.items() if text in repr(error)), "")
 
 
 def is_true(condition: Callable[..., Any], *args: Any) -> bool:

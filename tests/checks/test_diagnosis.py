@@ -73,8 +73,9 @@ def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
     ("model", "part", "remedy"),
     [
         (Beating, "Ping messages in flight", "timer beat, or use --network set"),
+        (voting.Unlimited, "Ping messages in flight", "The limit of beat stays true"),
         (Echoing, "the content of Ping messages", "the handler of Ping."),
-        (ticking(0, lambda x: x - 1), "extra", "limit= to the timer tick."),
+        (ticking(0, lambda x: x - 1), "extra", "limit=lambda s: s.count < 2 to the timer tick."),
         (ticking((0, 0), lambda x: (0, x[1] + 1)), "extra", "timer tick."),
         (ticking("a", lambda x: x + x), "extra", "timer tick."),
         (ticking(0, lambda x: 1 - x, voting.counts_changes), "the history changes", "timer tick."),
@@ -216,6 +217,11 @@ def test_holds_names_what_never_acted(command, options):
 
 def test_a_handler_that_acts_only_after_a_fault_is_named():
     assert inactivity(check(plan_of(Deaf, crashes=1, restarts=1))) == ([], ["tally (Vote)"], [])
+
+
+def test_the_verdict_says_that_no_handler_took_a_step(command):
+    assert command("check", path_of(voting.Asleep), "--crashes=1") == 0
+    assert "No handler of the model ever took a step" in command.out.splitlines()[-1]
 
 
 def test_an_incomplete_search_names_nothing():

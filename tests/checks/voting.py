@@ -95,6 +95,20 @@ class Beating(Election):
 
 
 @frozen
+class Unlimited(Beating):
+    @timeout(when=lambda s: s.leads, limit=lambda s: 2)
+    def beat(self, s):
+        return super().beat(s)
+
+
+@frozen
+class Asleep(Election):
+    @timeout(when=lambda s: s.id == 1)
+    def stand(self, s):
+        return super().stand(s)
+
+
+@frozen
 class Echoing(Beating):
     @timeout(when=lambda s: s.leads and not s.extra)
     def beat(self, s):

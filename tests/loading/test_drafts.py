@@ -144,3 +144,17 @@ def test_a_converted_field_may_get_a_mutable_value(command, tmp_path):
     (tmp_path / "draft.py").write_text(f"from attrs import field\n{draft}")
     assert command("lint", tmp_path / "draft.py") == 1
     assert "votes" not in command.out
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "advice"),
+    [
+        ("@timeout", "@timeout(limit=2)", "as in limit=lambda s:"),
+        ("Node(id, 1)", "Node(Id(1))", "self.processes() lists the ids"),
+        ("Node(id, 1)", "Node(self.ids[0])", "self.processes() and self.others(s)"),
+    ],
+)
+def test_a_wrong_guess_gets_the_right_form(command, tmp_path, old, new, advice):
+    (tmp_path / "draft.py").write_text(LOADABLE.replace(old, new))
+    assert command("check", tmp_path / "draft.py") == 75
+    assert advice in command.err

@@ -96,6 +96,7 @@ def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
         ("mongodb/arbiter-flapping", 2, "followed", "not possible"),
         ("mongodb-reconfig/two-voters-at-once", 2, "followed", "the closest of"),
         ("bully/healed-cut-keeps-two-leaders", 7, "later", "LEADER → FOLLOWER"),
+        ("eureka/conflict-without-data", 4, "followed", "(heartbeat at"),
         ("kafka/acks-1", 3, "view", "committed stays {}"),
     ],
 )

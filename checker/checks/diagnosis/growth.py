@@ -22,6 +22,7 @@ _EXPLOSIVE_MAXIMA = 16
 _EXPLOSIVE_SIZE = 50_000
 #: The time limit after a search. The result is only a hint, so it is omitted after that.
 _SECONDS = 1.0
+_EXAMPLE = "limit=lambda s: s.count < 2"
 _TIMERS = ("timeout", "poll", "meet")
 
 
@@ -78,7 +79,7 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
             causes[part].append(action)
             raised.add(part)
             if has_jumped and size > _EXPLOSIVE_SIZE and len(causes[part]) > _EXPLOSIVE_MAXIMA:
-                return _describe({part: causes[part]}, timers, state, step)
+                return _describe(system, {part: causes[part]}, timers, state, step)
         if step == _MILESTONES[0]:
             raised = set()
         elif step in _MILESTONES:
@@ -87,19 +88,25 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
             if not candidates:
                 break
             if step == _MILESTONES[-1]:
-                return _describe({part: causes[part] for part in candidates}, timers, state, step)
+                return _describe(
+                    system, {part: causes[part] for part in candidates}, timers, state, step
+                )
     return []
 
 
 def _describe(
-    causes: Mapping[Part, list[Action]], timers: list[str], state: ClusterState, steps: int
+    system: System,
+    causes: Mapping[Part, list[Action]],
+    timers: list[str],
+    state: ClusterState,
+    steps: int,
 ) -> list[Growth]:
     """One result for each remedy. timers: those that still fired at the end of the walk."""
     # Messages and histories usually only repeat a field that grows.
     parts = [part for part in causes if part.kind in ("field", "messages")] or [*causes]
     by_remedy = defaultdict(list)
     for part in sorted(parts):
-        by_remedy[_remedy(causes[part], timers)].append(part)
+        by_remedy[_remedy(system, causes[part], timers)].append(part)
     are_copies = all(_has_many_copies(part, state) for part in causes)
     found = []
     for remedy, grown in by_remedy.items():
@@ -113,16 +120,21 @@ def _describe(
     return found
 
 
-def _remedy(causes: list[Action], timers: list[str]) -> str:
+def _remedy(system: System, causes: list[Action], timers: list[str]) -> str:
     recent = Counter((action.kind, action.name) for action in causes[len(causes) // 2 :])
     if own_timers := sorted(name for kind, name in recent if kind in _TIMERS):
-        return f"Add limit= to the {'timers' if own_timers[1:] else 'timer'} {listed(own_timers)}"
+        limited = {handler.name for handler in system.model_cache.table if handler.limit}
+        if unlimited := [name for name in own_timers if name not in limited]:
+            noun = "timers" if unlimited[1:] else "timer"
+            return f"Add a condition such as {_EXAMPLE} to the {noun} {listed(unlimited)}"
+        names = listed(own_timers)
+        return f"The limit of {names} stays true: make it false at a bound, as in {_EXAMPLE}"
     ((kind, name), _), *_ = recent.most_common()
     if kind != "deliver":
         return f"Bound it in the handler of {name}, or give that event a smaller budget"
     if timers:
         names = listed(sorted({*timers}), "or")
-        return f"Bound it in the handler of {name}, or add limit= to the timer {names}"
+        return f"Bound it in the handler of {name}, or add {_EXAMPLE} to the timer {names}"
     return f"Bound it in the handler of {name}"
 
 

@@ -61,7 +61,7 @@ class Variety:
 
 
 _REMEDIES = {
-    "field": "Lower its bound or limit=, or reset the field once no rule reads it.",
-    "messages": "Lower the bound or limit= of the timer that causes these messages.",
+    "field": "Bound it more tightly, or reset the field once no rule reads it.",
+    "messages": "Let a limit stop the timer that causes these messages sooner.",
     "history": "Keep in the history only what the property needs.",
 }

@@ -158,7 +158,7 @@ def with_all_nodes(entries: Iterable[Search | NotSearched], size: int) -> Iterat
         faults = dict(search.faults)
         if "partitions" in faults:
             faults["heal"] = "never" if "requests" in faults else "at-rest"
-        # Node ids break symmetry, and removing dead messages costs more than it saves.
+        # Zen orders its nodes by id, and removing dead messages costs more than it saves.
         yield evolve(search, faults=faults, reduce=False)
 
 
