@@ -2,7 +2,8 @@
 
 from collections.abc import Iterator
 from functools import cached_property
-from os.path import commonprefix
+from itertools import takewhile
+from operator import eq
 from typing import Any
 
 from splitbrain.runs.recording import Recorder
@@ -99,7 +100,7 @@ class Follower:
                 other.label != action.label,
                 other.note != action.note,
                 # A note begins with the choice that was made, and goes on to its result.
-                -len(commonprefix([other.note.split(), action.note.split()])),
+                -_shared_words(other.note, action.note),
                 apart,
                 other != action,
             )
@@ -153,3 +154,8 @@ class Follower:
                 past |= {number, self.sent_in.get(number, number)}
                 lanes |= {action.process, *action.reads}
         return past
+
+
+def _shared_words(one: str, other: str) -> int:
+    """The number of words with which both texts begin."""
+    return sum(takewhile(bool, map(eq, one.split(), other.split())))
