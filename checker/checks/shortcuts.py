@@ -4,6 +4,7 @@ A shortcut never shows a violation. If it fails, the property gets the search th
 docs/development/reductions.md has the arguments.
 """
 
+import sys
 from collections.abc import Sequence, Set
 
 import attrs
@@ -30,6 +31,7 @@ class Shortcuts:
             prop: attrs.evolve(prop.implied_by, name=prop.name)
             for prop in planned.properties
             if prop.implied_by and prop not in failed and _saves_history(planned, prop)
+            if _is_declared_with(prop, prop.implied_by)
         }
         quiescent = [
             prop
@@ -65,12 +67,12 @@ class Shortcuts:
             elif _is_final(report, asked, result.verdict):
                 results.append(attrs.evolve(result, property=asked))
                 if asked.kind == "at_rest" and result.verdict is Verdict.HOLDS:
-                    skipped = Unsought(StopReason("states", MIN_DEFERRED_STATES))
+                    skipped = Unsought(StopReason("deferred"))
                     exploration = attrs.evolve(exploration, livelock=skipped)
             else:
                 left_open.add(asked)
         names = tuple(result.property.name for result in results)
-        searches = (attrs.evolve(report.searches[0], properties=names),)
+        searches = (attrs.evolve(report.searches[0], properties=names),) if names else ()
         report = attrs.evolve(report, exploration=exploration, results=(*results,))
         return attrs.evolve(report, searches=searches), left_open
 
@@ -84,6 +86,11 @@ def _is_final(report: Report, prop: Property, verdict: Verdict) -> bool:
         # A history tells processes apart by the ids in their views, but a step by their places.
         return report.system.model_cache.views_have_own_ids()
     return verdict is Verdict.UNDETERMINED
+
+
+def _is_declared_with(prop: Property, stronger: Property) -> bool:
+    """A copy that was made with `evolve` may mean something else, and still has `implied_by`."""
+    return getattr(sys.modules[stronger.function.__module__], prop.name, None) is prop
 
 
 def _saves_history(search: PlannedSearch, prop: Property) -> bool:

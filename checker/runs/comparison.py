@@ -82,6 +82,8 @@ def _comparison(trace: Trace, plan: Plan, system: System, run: Run, control: Pla
         control = control.for_single_runs()
     runs = _Runs(trace, system, run, control)
     holds = runs.holds(runs.followed)
+    if holds:
+        holds = runs.holds_afterwards()
     if holds is False and runs.has_other_nodes:
         # The partitions of the run leave out a further node, which the fault model may not allow.
         holds = None
@@ -120,6 +122,22 @@ class _Runs:
         if self._prop.kind == "recovery":
             return None
         return holds_in(self._system, self._prop, run, self._trace.trap)
+
+    def holds_afterwards(self) -> bool | None:
+        """Whether the control does more than postpone the violation; None if that is unknown."""
+        system = self._system
+        monitor = Monitor(system, [self._prop], system.folds)
+        states = [state for _, state in self.followed]
+        trap = self._trace.trap
+        if trap and trap.fair:
+            # A cycle that does not close may only have become longer.
+            cycle = states[-1:] if trap.loop is None else states[trap.loop :]
+            return all(monitor.value(self._prop, state) is True for state in cycle) or None
+        if self._prop.kind != "at_rest":
+            return True
+        paths = breadth_first(states[-1:], lambda p: system.unaided(p.state), limit=MOST_FOLLOWING)
+        resting = [path.state for path, _ in paths if system.at_rest(path.state)]
+        return not any(map(monitor.on_state, resting)) if resting else None
 
     def differences(self) -> list[Difference]:
         """The differences to mark, from the most specific test that finds one."""

@@ -9,6 +9,7 @@ import attrs
 #: disk: a write failed. cluster: a host was lost. Three kinds only prevent a verdict. bounds: a state
 #: constraint was exceeded. sharded: the whole graph is unavailable. held: a limit or bound truncates a
 #: run that liveness depends on. large: a reduced search takes over, so no report has this kind.
+#: deferred: why livelocks were not sought.
 Kind = Literal[
     "time",
     "memory",
@@ -25,6 +26,7 @@ Kind = Literal[
     "sharded",
     "held",
     "large",
+    "deferred",
 ]
 
 
@@ -74,6 +76,8 @@ class StopReason:
                 return "no fair cycle was found, but a limit or bound cuts a run short"
             case "large":
                 return "the search is large enough for reductions"
+            case "deferred":
+                return "replies were deferred (select an @at_rest property alone to prevent that)"
             case "disk":
                 return "cannot write to disk"
             case "cluster":

@@ -10,6 +10,7 @@ from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
 from splitbrain.checks.planner import may_defer
 from splitbrain.loading.registry import Model
+from splitbrain.loading.transfer import MARK
 from splitbrain.properties.election import one_vote_per_term
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.api import Limits
@@ -89,6 +90,27 @@ def test_a_step_that_could_lead_to_a_second_vote(term, voted):
     old = LeaderView(id=N1, term=1, voted=N1)
     new = LeaderView(id=N1, term=term, voted=voted)
     assert one_vote_per_term.implied_by.function((old,), (new,)) is not True
+
+
+def test_a_changed_copy_of_the_property_gets_no_shortcut():
+    one_vote = evolve(one_vote_per_term, function=lambda views, given: len(given) < 2)
+
+    @frozen
+    class Strict(type(voters((0, None), (1, N1)))):
+        properties = (one_vote,)
+
+    assert sb.check(Strict(nodes=2), reduce=True).verdict == "violated"
+
+
+def test_the_order_of_sets_is_still_verified_in_this_process(command, monkeypatch, tmp_path):
+    monkeypatch.delenv(MARK)
+    monkeypatch.chdir(tmp_path)
+    command("new", "votes")
+    file = tmp_path / "votes.py"
+    text = file.read_text().replace("one_leader", "one_vote_per_term")
+    file.write_text(text.replace("id=s.id,", "id=s.id, voted=s.voted, term=list({1, 2})[0],"))
+    assert command("check", file, "--nodes=2", "--reduce") == 75
+    assert "order" in command.err
 
 
 @sb.invariant(over="process")

@@ -1,8 +1,9 @@
 """The comparison of a counterexample with a fix: which steps it marks, and what it claims."""
 
 import pytest
-from attrs import evolve
+from attrs import evolve, frozen
 
+import splitbrain as sb
 from splitbrain import check
 from splitbrain.catalogue.catalogue import plan_of_bug, read
 from splitbrain.catalogue.fixes import catalogued_fixes
@@ -143,3 +144,44 @@ def test_each_bug_has_its_plan_and_control_by_name_and_by_trace(model):
         assert (found.protocol, found.environment) == (control.protocol, control.environment)
         comparison = stored(name).explanation.comparison
         assert not (comparison.failure or comparison.violates), name
+
+
+@frozen
+class Candidate:
+    id: sb.Id
+    tries: int = 0
+    leads: bool = False
+
+
+def someone_leads(nodes):
+    return any(node.leads for node in nodes)
+
+
+@pytest.mark.parametrize(
+    ("kind", "next_tries", "violates"),
+    [
+        (sb.eventually, lambda tries, most: [(tries + 1) % most], None),
+        (sb.at_rest, lambda tries, most: [min(tries + 1, 2 * most - 2)], None),
+        (sb.at_rest, lambda tries, most: ["wins", tries + 1] if tries < most else [], True),
+    ],
+    ids=["a longer cycle", "held by a limit", "a lucky outcome"],
+)
+def test_a_fix_that_only_postpones_the_violation_gets_no_credit(kind, next_tries, violates):
+    @frozen
+    class Retrying(sb.Protocol):
+        most: int = 2
+        properties = (kind(someone_leads),)
+
+        def initial(self, id):
+            return [Candidate(id), Candidate(id, leads=True)]
+
+        @sb.timeout(when=lambda s: not s.leads, limit=lambda s: s.tries < 3)
+        def retry(self, s):
+            for tries in next_tries(s.tries, self.most):
+                yield sb.Outcome(
+                    evolve(s, leads=True) if tries == "wins" else evolve(s, tries=tries)
+                )
+
+    trace = check(Retrying(nodes=1), compare=Retrying(nodes=1, most=3)).traces["someone_leads"]
+    assert not trace.explanation.comparison.failure
+    assert trace.explanation.comparison.violates is violates

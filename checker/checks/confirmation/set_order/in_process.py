@@ -53,6 +53,8 @@ class _Copy:
             new = self._modules(system.protocol)
             listed = ((*model.properties, *model.promises()) for model in (old, new))
             counterparts = dict(zip(*listed, strict=True))
+            # A shortcut checks a shipped property that the model does not list.
+            counterparts = {p: p for p in monitor.properties if p.is_shipped} | counterparts
             self._properties = [counterparts[prop] for prop in monitor.properties]
             named = dict(zip(folds_of(counterparts), folds_of(counterparts.values()), strict=True))
             folds = tuple(named[fold] for fold in system.folds)
