@@ -180,6 +180,14 @@ def _why_uncovered(report: Report, undecided: Sequence[Property]) -> str:
     return "the search ended too early"
 
 
+def _unlisted_properties(plan: Plan) -> list[str]:
+    """The properties in the body of the model's class that it does not offer."""
+    offered = {*plan.protocol.properties, *plan.properties}
+    used = offered | {prop.about for prop in offered}
+    members = vars(type(plan.protocol)).values()
+    return [each.name for each in members if isinstance(each, Property) and each not in used]
+
+
 def remarks(report: Report) -> Iterator[str]:
     """The further facts that limit what a search has shown."""
     exploration = report.exploration
@@ -199,6 +207,8 @@ def remarks(report: Report) -> Iterator[str]:
         yield f"never reached: {', '.join(dict.fromkeys(report.missing))}"
     elif report.missing and exploration.complete:
         yield f"never happened in this scope: {', '.join(report.missing)}"
+    if unlisted := _unlisted_properties(report.plan):
+        yield f"not checked, because `properties` omits them: {', '.join(unlisted)}"
     yield from inactivity(report).lines()
     for name, why in report.idle_budgets.items():
         yield f"{name} of the model's environment has no effect: {why}"

@@ -4,6 +4,7 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import redirect_stderr, redirect_stdout
 from io import StringIO
+from math import ceil
 from typing import Any
 
 import click
@@ -23,6 +24,8 @@ from splitbrain.spec.protocol import handlers
 Changes = dict[str, Any]
 #: Their files belong to the scope that was searched.
 _STORAGE_OPTIONS = ("--checkpoint", "--checkpoint-every", "--resume", "--spill")
+#: If no scope is smaller, the limit is raised by this factor.
+_FURTHER = 10
 
 
 def next_commands(
@@ -41,9 +44,10 @@ def next_commands(
             yield f"to check a smaller scope{when}: {_command(words, changes)}"
             return
     stopped = report.exploration.stopped
-    unlimited = without_options(words, [LIMIT_OPTIONS.get(stopped.kind, "")] if stopped else [])
-    if unlimited != words and not growth:
-        yield f"to search without the limit: {_command(unlimited, {})}"
+    if stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
+        # The limit stays, because the walks can miss that a model is unbounded.
+        option = LIMIT_OPTIONS[stopped.kind].removeprefix("--")
+        yield f"to search further: {_command(words, {option: ceil(_FURTHER * stopped.amount)})}"
 
 
 def _smaller_scopes(

@@ -22,6 +22,11 @@ def action_name(handler: Handler) -> str:
     return handler.name if handler.kind in NAMED else handler.kind
 
 
+def handler_label(handler: Handler) -> str:
+    """The name of a handler with its message, because one method may take several."""
+    return f"{handler.name} ({handler.message.__name__})" if handler.message else handler.name
+
+
 def family_of(name: str) -> str:
     """The name of an event without its argument: `transfer` for `transfer(n2)`."""
     return name.partition("(")[0]

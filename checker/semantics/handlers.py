@@ -10,6 +10,7 @@ import attrs
 from splitbrain.errors import CallError, ModelError
 from splitbrain.semantics.beginnings import Beginnings, process_ids
 from splitbrain.semantics.environment import Storage
+from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.invoke import (
     Effect,
     HandlerCall,
@@ -76,7 +77,7 @@ class ModelCache:
             self.value(Id(each.name, 0)): each for each in components(type(protocol))
         }
         self.calls: list[MemoisedCall] = []
-        #: By the name of each handler that was called, except for polls and joint steps.
+        #: By the label of each handler that was called, except for polls and joint steps.
         self.has_acted: dict[str, bool] = {}
         #: Whether to memoise even the calls that a search tabulates, for a later search.
         self.keeps_calls = False
@@ -121,7 +122,7 @@ class ModelCache:
 
         #: Handlers of messages and reports, each with the event that it takes.
         self._takers = [(h.message or h.kind, h, run(h)) for h in self.table if h.kind in TAKEN]
-        self._names = {run: handler.name for _, handler, run in self._takers}
+        self._names = {run: handler_label(handler) for _, handler, run in self._takers}
         #: The handler for each event and class of local state.
         self._chosen: dict[tuple[type | str, type], HandlerCall | None] = {}
         #: The outcomes of a delivery: (local state, envelope) -> effects.

@@ -5,7 +5,7 @@ calls and a sample of the later ones are made twice, and their results compared.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from inspect import getsourcefile, getsourcelines, signature, unwrap
+from inspect import getsourcefile, getsourcelines, isgeneratorfunction, signature, unwrap
 from pathlib import Path
 from types import GeneratorType, NoneType
 from typing import Any, ClassVar
@@ -355,6 +355,13 @@ class HandlerCall:
         except StopIteration as end:
             if end.value:
                 raise misused(self._method, "both yields and returns outcomes: yield all") from end
+            is_silent = not outcomes and end.value is None
+            if is_silent and self._message and isgeneratorfunction(self._method):
+                raise misused(
+                    self._method,
+                    "yielded nothing: yield Outcome(s) to ignore the message, or return () to leave"
+                    " it in flight",
+                ) from end
         except ModelError:
             raise
         except FAULTS as error:
@@ -463,20 +470,11 @@ class HandlerCall:
         return made
 
     def _sent(self, src: Id, sends: Iterable[Any]) -> tuple[Envelope, ...]:
-        """The envelopes of an outcome. Its sends may be nested, and each may list its messages."""
-        envelopes: list[Envelope] = []
-        for send in sends:
-            if not isinstance(send, Send):
-                if type(send) not in (tuple, list):
-                    raise misused(self._method, f"sends {send!r}: use Send(dst, message) or to()")
-                envelopes += self._sent(src, send)
-            elif type(send.message) is list:
-                envelopes += [self._envelope(src, Send(send.dst, each)) for each in send.message]
-            else:
-                envelopes.append(self._envelope(src, send))
-        return tuple(envelopes)
+        return tuple([self._envelope(src, send) for send in sends])
 
     def _envelope(self, src: Id, send: Send) -> Envelope:
+        if not isinstance(send, Send):
+            raise misused(self._method, f"sends {send!r}: use Send(dst, message) or to()")
         key = (src, send.dst, send.message)
         try:
             known = self._envelopes[key]

@@ -130,11 +130,24 @@ class Outcome:
     ) -> None:
         """Keyword arguments are added to `others`."""
         _set_state(self, state)
-        _set_sends(self, (sends,) if isinstance(sends, Send) else tuple(sends))
+        _set_sends(self, sends if sends == () else _flattened(sends))
         _set_note(self, note)
         _set_sync(self, sync)
         _set_others(self, (*others, *named.items()) if others or named else ())
         _set_label(self, label)
+
+
+def _flattened(sends: Any) -> tuple[Send, ...]:
+    """One `Send` for each message. This must not wait, because the handler may reuse its lists."""
+    flat: list[Send] = []
+    for send in (sends,) if isinstance(sends, Send) else sends:
+        if isinstance(send, Send) and type(send.message) is list:
+            flat += [Send(send.dst, message) for message in send.message]
+        elif type(send) in (tuple, list):
+            flat += _flattened(send)
+        else:
+            flat.append(send)
+    return tuple(flat)
 
 
 # The slots' own setters are the fastest way into a frozen class.
@@ -773,7 +786,7 @@ def declared_handlers(protocol: type, attempt: Attempt = STOP_AT_FIRST) -> tuple
             function = getattr(member, "__func__", member)
             marked = getattr(function, _MARK, None) or getattr(member, _MARK, None)
             if marked is not None:
-                marked = [_with_helpers(protocol, cls, function, h) for h in marked]
+                marked = [_with_helpers(protocol, cls, name, function, h) for h in marked]
                 found[name] = tuple(h._replace(select=_selection(protocol, cls, h)) for h in marked)
             elif isinstance(function, _Decorator) or _hides_handler(member):
                 with attempt:
@@ -800,7 +813,9 @@ def _resolved(protocol: type, name: str, handler: Handler) -> Handler:
     )
 
 
-def _with_helpers(protocol: type, declaring: type, method: Any, handler: Handler) -> Handler:
+def _with_helpers(
+    protocol: type, declaring: type, attribute: str, method: Any, handler: Handler
+) -> Handler:
     """Turn a `reply` or `select` that is a plain function into a method, which the engines expect."""
     names: dict[str, Any] = {}
     for option, helper in getattr(method, _HELPERS, {}).items():
@@ -808,11 +823,12 @@ def _with_helpers(protocol: type, declaring: type, method: Any, handler: Handler
             continue
         takes_self = required_arguments(helper) == (2 if option == "reply" else 4)
         name = getattr(handler, option)
-        is_in_class = "." in getattr(helper, "__qualname__", "").rpartition("<locals>.")[2]
-        if hasattr(protocol, name) and (takes_self or is_in_class):
+        members = [vars(cls).get(name) for cls in protocol.__mro__]
+        is_member = any(helper in (each, getattr(each, "__func__", None)) for each in members)
+        if is_member or (takes_self and hasattr(protocol, name)):
             continue
         # No method of the author can have this name.
-        names[option] = f"{handler.name}.{option}"
+        names[option] = f"{attribute}.{option}"
         setattr(declaring, names[option], helper if takes_self else staticmethod(helper))
     return handler._replace(**names)
 

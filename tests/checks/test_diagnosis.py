@@ -16,6 +16,7 @@ from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.plan import Plan, change_environment
+from splitbrain.checks.summary import remarks
 from splitbrain.cli import progress
 from splitbrain.cli.options import choose
 from splitbrain.loading.registry import Model, installed
@@ -73,7 +74,7 @@ def test_counts_include_the_search_before_the_reductions(monkeypatch, command):
     ("model", "part", "remedy"),
     [
         (Beating, "Ping messages in flight", "timer beat, or use --network set"),
-        (voting.Unlimited, "Ping messages in flight", "The limit of beat stays true"),
+        (voting.Unlimited, "Ping messages in flight", "The limit of beat allows that"),
         (Echoing, "the content of Ping messages", "the handler of Ping."),
         (ticking(0, lambda x: x - 1), "extra", "limit=lambda s: s.count < 2 to the timer tick."),
         (ticking((0, 0), lambda x: (0, x[1] + 1)), "extra", "timer tick."),
@@ -85,6 +86,16 @@ def test_what_grows_is_named_with_its_remedy(model, part, remedy):
     (growth,) = growing(plan_of(model).system())
     assert growth.text.startswith(f"{part} still grew")
     assert remedy in growth.text
+
+
+def test_a_counter_that_may_be_reset_is_named():
+    class Resetting(Election):
+        @splitbrain.timeout
+        def tick(self, s):
+            return [splitbrain.Outcome(evolve(s, extra=value)) for value in (0, s.extra + 1)]
+
+    (growth,) = growing(plan_of(Resetting).system())
+    assert growth.text.startswith("extra still grew")
 
 
 @pytest.mark.parametrize("following", [lambda x: (x + 1) % 50, lambda x: min(x + 1, 100)])
@@ -199,6 +210,11 @@ def test_a_cold_start_of_elasticsearch_offers_a_formed_cluster(command, model):
     assert "add --set established=1" in command.out
 
 
+def test_without_a_smaller_scope_the_limit_is_raised(command):
+    assert command("check", path_of(Election), "--nodes=2", "--max-states=3") == 20
+    assert offered(command)[2:] == ["--nodes=2", "--max-states", "30"]
+
+
 # -- a pass ----------------------------------------------------------------------------------------
 
 
@@ -222,6 +238,24 @@ def test_a_handler_that_acts_only_after_a_fault_is_named():
 def test_the_verdict_says_that_no_handler_took_a_step(command):
     assert command("check", path_of(voting.Asleep), "--crashes=1") == 0
     assert "No handler of the model ever took a step" in command.out.splitlines()[-1]
+
+
+def test_holds_names_an_ignored_message_of_a_shared_handler_and_an_unlisted_property():
+    class Shared(Election):
+        @splitbrain.upon(voting.Vote, voting.Ping)
+        def tally(self, s, msg):
+            if isinstance(msg, voting.Ping):
+                return splitbrain.Outcome(s)
+            return splitbrain.Outcome(evolve(s, leads=True), splitbrain.Send(s.id, voting.Ping()))
+
+        @splitbrain.invariant
+        def forgotten(nodes):
+            return False
+
+    assert [*remarks(check(plan_of(Shared)))] == [
+        "not checked, because `properties` omits them: forgotten",
+        "called, but never changed a state or sent a message: tally (Ping)",
+    ]
 
 
 def test_an_incomplete_search_names_nothing():

@@ -116,3 +116,43 @@ def test_lists_and_functions_as_arguments():
     by_method = sb.Recovery(periodic=[Gossip.speak], election=Gossip.speak, write=Gossip.hear)
     assert by_method == sb.Recovery(periodic="speak", election="speak", write="hear")
     assert sb.invariant(about=lambda views: False)(lambda views: True).about.kind == "reachable"
+
+
+def test_an_outcome_keeps_the_messages_that_its_lists_had():
+    n1, n2 = sb.ids("n", 2)
+    batch = [Hello(n1)]
+    inner = [sb.to([n2], batch)]
+    outcome = sb.Outcome(Peer(n1), [inner])
+    batch.append(Hello(n2))
+    inner.clear()
+    assert outcome.sends == (sb.Send(n2, Hello(n1)),)
+
+
+def test_a_generator_must_say_what_becomes_of_a_message():
+    @frozen
+    class Silent(Gossip):
+        def hear(self, s, msg, src):
+            if s.spoke:
+                yield sb.Outcome(s)
+
+    assert "yielded nothing" in sb.check(Silent(nodes=2)).report.exploration.failure.message
+
+
+def test_each_poll_keeps_its_own_reply_function():
+    class Other:
+        def speak(self):
+            return "other"
+
+    def asking(reply):
+        @sb.poll(reply=reply)
+        def ask(self, s, replies): ...
+
+        return ask
+
+    class Model(Gossip):
+        first = asking(lambda s: 1)
+        second = asking(lambda s: 2)
+        third = asking(Other.speak)
+
+    replies = [getattr(Model(), h.reply)(None) for h in handlers(Model) if h.kind == "poll"]
+    assert replies == [1, 2, "other"]

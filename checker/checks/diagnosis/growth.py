@@ -67,7 +67,9 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
     raised = set[Part]()
     candidates: set[Part] | None = None
     timers = list[str]()
-    for step, (action, state) in enumerate(islice(walk(system, number), _MILESTONES[-1]), 1):
+    is_greedy = number % 3 == 2
+    moves = walk(system, number, sizes.of_locals if is_greedy else None)
+    for step, (action, state) in enumerate(islice(moves, _MILESTONES[-1]), 1):
         yield
         if action.kind in _TIMERS and step > _MILESTONES[-2]:
             timers.append(action.name)
@@ -107,7 +109,10 @@ def _describe(
     by_remedy = defaultdict(list)
     for part in sorted(parts):
         by_remedy[_remedy(system, causes[part], timers)].append(part)
-    are_copies = all(_has_many_copies(part, state) for part in causes)
+    budget = system.environment.budget
+    # A set network has no budgets for these.
+    may_use_set = not (budget.drops or budget.duplicates)
+    are_copies = may_use_set and all(_has_many_copies(part, state) for part in causes)
     found = []
     for remedy, grown in by_remedy.items():
         text = (
@@ -128,7 +133,7 @@ def _remedy(system: System, causes: list[Action], timers: list[str]) -> str:
             noun = "timers" if unlimited[1:] else "timer"
             return f"Add a condition such as {_EXAMPLE} to the {noun} {listed(unlimited)}"
         names = listed(own_timers)
-        return f"The limit of {names} stays true: make it false at a bound, as in {_EXAMPLE}"
+        return f"The limit of {names} allows that: let it return False sooner, as in {_EXAMPLE}"
     ((kind, name), _), *_ = recent.most_common()
     if kind != "deliver":
         return f"Bound it in the handler of {name}, or give that event a smaller budget"
@@ -162,13 +167,16 @@ class _Sizes:
                 sizes[part] = sum(map(self._of, values))
         return sizes
 
+    def of_locals(self, state: ClusterState) -> float:
+        return sum(map(self._of, state.locals))
+
     def _of(self, value: Any) -> float:
         if id(value) not in self._known:
             self._known[id(value)] = value, self._measure(value)
         return self._known[id(value)][1]
 
     def _measure(self, value: Any) -> float:
-        if isinstance(value, Id | Enum):
+        if isinstance(value, Id | Enum | bool):
             return 0
         if isinstance(value, int | float):
             return abs(value)

@@ -13,6 +13,7 @@ from splitbrain.checks.report import Report, Result
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.sources import is_model_module, is_shipped
 from splitbrain.semantics.environment import Budget
+from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.system import System
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.properties import Property
@@ -51,21 +52,17 @@ def inactivity(report: Report) -> Inactivity:
     idle = _idle_handlers(system)
     if is_shipped(type(system.protocol)):
         # It keeps settings in fields, and has handlers for settings that may be off.
-        return Inactivity([_label(h) for h in idle if h.message], [], [])
+        return Inactivity([handler_label(h) for h in idle if h.message], [], [])
     # A timer that changes nothing is no step, so the report already says that it never happened.
     names = system.event_names.of_handlers
-    handlers = [_label(h) for h in idle if h.message or names[h] not in report.missing]
-    without_faults = [*map(_label, _idle_without_faults(system))]
+    handlers = [handler_label(h) for h in idle if h.message or names[h] not in report.missing]
+    without_faults = [*map(handler_label, _idle_without_faults(system))]
     return Inactivity(handlers, without_faults, _constant_fields(report))
-
-
-def _label(handler: Handler) -> str:
-    return f"{handler.name} ({handler.message.__name__})" if handler.message else handler.name
 
 
 def _idle_handlers(system: System) -> list[Handler]:
     model = system.model_cache
-    return [h for h in model.table if model.has_acted.get(h.name) is False]
+    return [h for h in model.table if model.has_acted.get(handler_label(h)) is False]
 
 
 def _idle_without_faults(searched: System) -> list[Handler]:

@@ -1,6 +1,6 @@
 """Cheap random walks, which compute few successors for each step."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from itertools import count, islice
 from random import Random
 
@@ -21,8 +21,13 @@ _MAX_STARTS = 8
 _MAX_MESSAGES = 16
 
 
-def walk(system: System, number: int) -> Iterator[Move]:
-    """The steps of a walk, which depend only on its number. It may be endless."""
+def walk(
+    system: System, number: int, size: Callable[[ClusterState], float] | None = None
+) -> Iterator[Move]:
+    """The steps of a walk, which depend only on its number. It may be endless.
+
+    size: prefer the step with the largest result. A random choice would soon stop or reset a counter.
+    """
     random = Random(number)
     opening, later = _TIMER_PROBABILITIES[number % STYLES]
     state = random.choice([*islice(system.initial_states(), _MAX_STARTS)])
@@ -40,6 +45,9 @@ def walk(system: System, number: int) -> Iterator[Move]:
             moves = system.spontaneous(state, limited=True) or _delivery(system, state, random)
         else:
             moves = _delivery(system, state, random) or system.spontaneous(state, limited=True)
+        if size and moves:
+            largest = max(size(after) for _, after in moves)
+            moves = [move for move in moves if size(move[1]) == largest]
         moves = moves or system.successors(state)
         if not moves:
             return
