@@ -44,7 +44,7 @@ def next_commands(
             yield f"to check a smaller scope{when}: {_command(words, changes)}"
             return
     stopped = report.exploration.stopped
-    if stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
+    if not growth and stopped and stopped.amount and stopped.kind in ("time", "states", "depth"):
         # The limit stays, because the walks can miss that a model is unbounded.
         option = LIMIT_OPTIONS[stopped.kind].removeprefix("--")
         yield f"to search further: {_command(words, {option: ceil(_FURTHER * stopped.amount)})}"
