@@ -59,7 +59,7 @@ SYSTEMS = (
     "etcd --nodes 5",
     "consul --nodes 5",
     "mongodb --nodes 5",
-    "mongodb-pv0-election --nodes 5",
+    "mongodb-pv0-election --nodes 3",
     "redis-sentinel --nodes 5",
     "redis-cluster --nodes 5",
     "kafka --nodes 5",
