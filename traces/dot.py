@@ -101,6 +101,7 @@ def _caption(content: Story, edges: Iterable[Edge], trace: Trace) -> list[str]:
     if claim := summary.headline(content):
         lines += [claim, summary.expectation(content), *summary.outcome(content)]
     lines += map(summary.operation_text, content.operations)
+    lines += summary.final_table_lines(content)
     marks = [*dict.fromkeys(_EDGE_LEGEND[edge.kind] for edge in edges)]
     if trace.timeline:
         marks += ["green frame: holds the lock", "shaded: fault"]

@@ -76,18 +76,8 @@ def _closing_notes(content: Story) -> Iterator[list[str]]:
         yield ["Decisive steps (shaded)", *steps, summary.untested_faults(content)]
     if comparison := content.explanation.comparison:
         yield [*heading(comparison), *findings(comparison, content.property)]
-    if table := summary.final_table(content):
-        mark = " (meets the goal)" if content.ends == "reached" else " (in conflict)"
-        rows = (
-            f"{row.name}: "
-            + " | ".join(
-                f"{lane} = {cell.text or 'missing'}{mark if cell.marked else ''}"
-                for lane, cell in zip(table.columns, row.cells, strict=True)
-                if cell.text or cell.marked
-            )
-            for row in table.rows
-        )
-        yield [table.title, *rows]
+    if table := summary.final_table_lines(content):
+        yield table
 
 
 def _step(content: Story, ids: Mapping[str, str], row: int) -> Iterator[str]:

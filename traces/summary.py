@@ -154,3 +154,20 @@ def final_table(story: Story) -> FinalTable | None:
             for row in found.rows
         ),
     )
+
+
+def final_table_lines(story: Story) -> list[str]:
+    """The title and the rows of the final table, for a format that has no tables."""
+    table = final_table(story)
+    if not table:
+        return []
+    mark = " (meets the goal)" if story.ends == "reached" else " (in conflict)"
+    lines = [table.title]
+    for row in table.rows:
+        cells = (
+            f"{lane} = {cell.text or 'missing'}{mark if cell.marked else ''}"
+            for lane, cell in zip(table.columns, row.cells, strict=True)
+            if cell.text or cell.marked
+        )
+        lines.append(f"{row.name}: {' | '.join(cells)}")
+    return lines
