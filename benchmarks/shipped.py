@@ -4,7 +4,6 @@ import json
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from statistics import median
 
 from benchmarks.floors import SMALL_CHECK_GAIN, Floor
 from benchmarks.measuring import ratio
@@ -73,13 +72,16 @@ def long_searches(repeat: int, with_bound: bool) -> Grid:
     columns += ["speed-up of two separate searches"] if with_bound else []
     rows = []
     for arguments in LONG:
-        rounds = [(_check(arguments), _check(arguments, workers=2)) for _ in range(repeat)]
+        rounds = []
+        paths = []
+        for _ in range(repeat):
+            paths.append(_critical_path(arguments))
+            rounds.append((_check(arguments), _check(arguments, workers=2)))
         if any(_counts(one) != _counts(two) for one, two in rounds):
             raise ToolError(f"{arguments}: the counts depend on the number of workers")
         ones, twos = ([ran.seconds for ran in runs] for runs in zip(*rounds, strict=True))
         row = [f"`{arguments}`", f"{min(ones):.2f}", f"{min(twos):.2f}", str(ratio(ones, twos))]
-        cpu = median(one.cpu for one, _ in rounds)
-        row.append(f"{cpu / _critical_path(arguments):.1f}")
+        row.append(str(ratio([one.cpu for one, _ in rounds], paths)))
         if with_bound:
             with ThreadPoolExecutor(2) as pool:
                 both = max(ran.seconds for ran in pool.map(_check, [arguments] * 2))

@@ -24,7 +24,7 @@ from splitbrain.search.scout import SEED, WalkSummary
 from splitbrain.semantics.watchdog import Watchdog
 
 #: Each process memoises for itself, so more of them would repeat too many calls to the model.
-MAX_PROCESSES = 4
+MAX_PROCESSES = 8
 
 
 class ScoutWorkers:
