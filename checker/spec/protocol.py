@@ -381,6 +381,8 @@ def upon(
     if wrong or not events:
         given = f"not {wrong[0]!r}" if wrong else "and none is given"
         raise ModelError(f"@upon takes the classes of messages, {given}: write @upon(Message)")
+    if list in events:
+        raise ModelError("a list is sent as its items, so @upon(list) never runs: use a tuple")
     if fairness == "strong" and {*events} & _BEFALLING.keys() - {Suspect, Trust, Expire}:
         raise ModelError("faults and restarts are never fair: remove fairness=")
     if link and {*events} - {Suspect, Trust}:

@@ -37,6 +37,7 @@ SLIPS = [
     (TICK, "    @timeout\n    @timeout", "Ring.pass_on has a decorator that hides its handler"),
     ("@upon(Token)", "@upon()", "@upon takes the classes of messages, and none is given"),
     ("@upon(Token)", "@upon(Token())", "@upon takes the classes of messages, not Token()"),
+    ("@upon(Token)", "@upon(list)", "a list is sent as its items"),
 ]
 
 
