@@ -13,6 +13,7 @@ from splitbrain.checks import hunting
 from splitbrain.implementation import driver, logged_run
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.implementation.views import ViewBuilder
+from splitbrain.loading.transfer import MARK
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.traces.titles import titled
 from splitbrain.traces.trace import Action, Envelope
@@ -220,7 +221,7 @@ def test_a_driver_that_ignores_the_end_of_input_is_killed(tmp_path, monkeypatch)
 
 @pytest.mark.extended
 def test_the_driver_of_a_worker_exits_normally(command, tmp_path, monkeypatch):
-    monkeypatch.delenv(hunting.MARK)
+    monkeypatch.delenv(MARK)
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
     write_ticker("correct")
     assert command("check", "adapter.py", "--search=hunt", "--walks=30", "--workers=2") == 20

@@ -15,6 +15,7 @@ import pytest
 from splitbrain.checks import hunting
 from splitbrain.implementation import driver
 from splitbrain.implementation.subject import RealCode
+from splitbrain.loading.transfer import MARK
 from splitbrain.search.repeating import TRIES
 from tests.support.places import ROOT
 from tests.support.processes import HUNG, assert_ended
@@ -91,7 +92,7 @@ def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
     adapter, command, monkeypatch, lapse, period, least
 ):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
-    monkeypatch.delenv(hunting.MARK)
+    monkeypatch.delenv(MARK)
     monkeypatch.setenv("STEADY_PARENT", str(os.getpid()))
     options = "--search=hunt", "--workers=2", "--time-limit=3600", "--walks=40", "--json"
     assert (
@@ -103,7 +104,7 @@ def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
 @pytest.mark.extended
 def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, monkeypatch):
     monkeypatch.setattr(hunting, "ALONE_SECONDS", 0)
-    monkeypatch.delenv(hunting.MARK)
+    monkeypatch.delenv(MARK)
     monkeypatch.setenv("STEADY_PARENT", str(os.getpid()))
     options = "--search=hunt", "--workers=2", "--time-limit=3600", "--walks=12"
     assert command("check", adapter, *options, "--set=lapse=fall") == 14
