@@ -146,6 +146,10 @@ class _Searches:
         merged_views.is_relied_on = task.symmetry is not None
         try:
             return _check(plan, search, task)
+        except Exception:
+            # The check may continue, although this has refuted the symmetry.
+            self._tally.covered_if_symmetric.clear()
+            raise
         finally:
             merged_views.is_relied_on = False
 

@@ -89,7 +89,8 @@ class BreadthFirst(Exhaustive):
             # The deepest level may be incomplete.
             steps = found.exploration.counts.depth - (0 if stopped.kind == "depth" else 1)
             names = {prop.name for prop in task.properties if not prop.is_progress}
-            task.tally.cover(names - found.monitor.decided.keys(), steps)
+            names -= found.monitor.decided.keys()
+            task.tally.cover(names, steps, uses_symmetry=task.symmetry is not None)
         return found
 
 

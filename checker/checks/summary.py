@@ -1,6 +1,7 @@
 """The scope and the outcome of a check in plain words."""
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 
 import attrs
@@ -154,7 +155,9 @@ def coverage(report: Report) -> Iterator[str]:
     """What an exhaustive search has shown, although it ended early."""
     undecided = [r.property for r in report.results if r.verdict is Verdict.UNDETERMINED]
     names = [prop.name for prop in undecided if prop.kind != "reachable"]
-    steps = {name: n for name in names if (n := report.tally.covered_steps.get(name))}
+    exact = Counter(report.tally.covered_steps)
+    longest = exact | Counter(report.tally.covered_if_symmetric)
+    steps = {name: longest[name] for name in names if longest[name]}
     if not steps:
         if names and report.plan.subject.nodes_are_processes:
             yield f"covered: no length of runs, because {_why_uncovered(report, undecided)}"
@@ -165,7 +168,7 @@ def coverage(report: Report) -> Iterator[str]:
     text = (
         f"covered: all runs of up to {amount(min(steps.values()), 'steps')}; none violates {which}"
     )
-    if report.plan.request.symmetry:
+    if any(steps[name] > exact[name] for name in steps):
         text += ", if the declared symmetry is true"
     yield text
 
@@ -180,12 +183,17 @@ def _why_uncovered(report: Report, undecided: Sequence[Property]) -> str:
     return "the search ended too early"
 
 
-def _unlisted_properties(plan: Plan) -> list[str]:
-    """The properties in the body of the model's class that it does not offer."""
+def unlisted_properties(plan: Plan) -> list[str]:
+    """The properties in the body of the model's class or of its bases that it does not offer."""
     offered = {*plan.protocol.properties, *plan.properties}
     used = offered | {prop.about for prop in offered}
-    members = vars(type(plan.protocol)).values()
-    return [each.name for each in members if isinstance(each, Property) and each not in used]
+    unlisted = []
+    for cls in type(plan.protocol).__mro__:
+        for name, member in vars(cls).items():
+            prop = member.__func__ if isinstance(member, staticmethod) else member
+            if isinstance(prop, Property) and prop not in used:
+                unlisted.append(f"{cls.__name__}.{name}")
+    return unlisted
 
 
 def remarks(report: Report) -> Iterator[str]:
@@ -207,7 +215,7 @@ def remarks(report: Report) -> Iterator[str]:
         yield f"never reached: {', '.join(dict.fromkeys(report.missing))}"
     elif report.missing and exploration.complete:
         yield f"never happened in this scope: {', '.join(report.missing)}"
-    if unlisted := _unlisted_properties(report.plan):
+    if unlisted := unlisted_properties(report.plan):
         yield f"not checked, because `properties` omits them: {', '.join(unlisted)}"
     yield from inactivity(report).lines()
     for name, why in report.idle_budgets.items():

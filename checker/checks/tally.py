@@ -18,6 +18,8 @@ class Tally:
     counts: Counts = attrs.field(factory=Counts)
     #: By the name of a property: it holds on all runs of up to this many steps.
     covered_steps: dict[str, int] = attrs.field(factory=dict)
+    #: The same from searches with a symmetry, which only a complete search verifies.
+    covered_if_symmetric: dict[str, int] = attrs.field(factory=dict)
     #: By the name of a property: the system of the search that has visited every state for it.
     complete_systems: dict[str, System] = attrs.field(factory=dict)
 
@@ -29,6 +31,7 @@ class Tally:
         self.earlier_states = self.states
         self.counts = Counts()
 
-    def cover(self, names: Iterable[str], steps: int) -> None:
+    def cover(self, names: Iterable[str], steps: int, *, uses_symmetry: bool) -> None:
+        covered = self.covered_if_symmetric if uses_symmetry else self.covered_steps
         for name in sorted(names):
-            self.covered_steps[name] = max(self.covered_steps.get(name, 0), steps)
+            covered[name] = max(covered.get(name, 0), steps)

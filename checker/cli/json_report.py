@@ -8,6 +8,7 @@ import attrs
 from splitbrain.checks.check import Report
 from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.summary import unlisted_properties
 from splitbrain.cli.failure import failure_of
 from splitbrain.cli.pictures import Pictures
 from splitbrain.cli.selection import Selection
@@ -73,6 +74,7 @@ def summary(report: Report, selected: Selection, pictures: Pictures) -> dict[str
         "handlers_covered": {"fired": len(fired), "all": len(fired) + len(silent)},
         "never_reached": report.missing,
         "never_acted": inactivity(report)._asdict(),
+        "unlisted_properties": unlisted_properties(plan),
         "notes": list(report.notes),
         "without_effect": report.idle_budgets,
         "livelock": livelock_of(report, pictures),

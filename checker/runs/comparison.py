@@ -38,6 +38,8 @@ from splitbrain.traces.trace import Comparison, Difference, State, Trace
 MOST_CONTROLS = 4
 #: The number of differences for which the rest of the run is repeated.
 MOST_REPETITIONS = 12
+#: The number of states that the control's choices may lead to after one event.
+MOST_OUTCOMES = 100
 
 
 def record_compared(report: Report, result: Result, controls: Controls | None) -> Trace:
@@ -124,7 +126,7 @@ class _Runs:
         return holds_in(self._system, self._prop, run, self._trace.trap)
 
     def holds_afterwards(self) -> bool | None:
-        """Whether the control does more than postpone the violation; None if that is unknown."""
+        """Whether the violation is more than postponed, or missed by luck; None if that is unknown."""
         system = self._system
         monitor = Monitor(system, [self._prop], system.folds)
         states = [state for _, state in self.followed]
@@ -133,11 +135,36 @@ class _Runs:
             # A cycle that does not close may only have become longer.
             cycle = states[-1:] if trap.loop is None else states[trap.loop :]
             return all(monitor.value(self._prop, state) is True for state in cycle) or None
+        if trap:
+            return True
+        ends = self._ends_of_all_outcomes(monitor)
+        if monitor.decided:
+            return False
+        if ends is None:
+            return None
         if self._prop.kind != "at_rest":
             return True
-        paths = breadth_first(states[-1:], lambda p: system.unaided(p.state), limit=MOST_FOLLOWING)
+        paths = breadth_first(ends, lambda p: system.unaided(p.state), limit=MOST_FOLLOWING)
         resting = [path.state for path, _ in paths if system.at_rest(path.state)]
         return not any(map(monitor.on_state, resting)) if resting else None
+
+    def _ends_of_all_outcomes(self, monitor: Monitor) -> list[ClusterState] | None:
+        """Show the monitor every outcome of the events on the control; None if there are too many."""
+        prefixes = {self._follower.start: self.followed[:1]}
+        for _ in self._run[1:]:
+            longer: dict[ClusterState, Run] = {}
+            for before, prefix in prefixes.items():
+                moves = self._follower.outcomes(prefix)
+                if not moves:
+                    longer[before] = (*prefix, (None, before))
+                for action, after in moves:
+                    monitor.on_step(before, after, action)
+                    monitor.on_state(after)
+                    longer[after] = (*prefix, (action, after))
+            if len(longer) > MOST_OUTCOMES:
+                return None
+            prefixes = longer
+        return [*prefixes]
 
     def differences(self) -> list[Difference]:
         """The differences to mark, from the most specific test that finds one."""

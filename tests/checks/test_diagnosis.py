@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import signal
 from itertools import count
 
 import pytest
@@ -16,7 +17,7 @@ from splitbrain.checks.diagnosis.inactivity import inactivity
 from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.variety import Variety
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.summary import remarks
+from splitbrain.checks.summary import coverage, remarks
 from splitbrain.cli import progress
 from splitbrain.cli.options import choose
 from splitbrain.loading.registry import Model, installed
@@ -174,6 +175,28 @@ def test_no_covered_run_is_a_counterexample(engine):
     assert max(covered) == 4
 
 
+def test_a_false_symmetry_covers_no_counterexample(command):
+    arguments = "check", path_of(voting.Lopsided), "--nodes=5", "--reduce"
+    assert command(*arguments, "--max-states=40") == 20
+    assert "covered: all runs of up to 2 steps; none violates a property\n" in command.out
+    assert command(*arguments, "--depth=5", "--json") == 12
+    assert json.loads(command.out)["covered_steps"] == {}
+
+
+def test_an_interrupted_search_has_not_verified_its_symmetry():
+    @splitbrain.invariant
+    def interrupts(nodes):
+        if all(node.extra == 1 for node in nodes):
+            signal.raise_signal(signal.SIGINT)
+        return True
+
+    plan = evolve(plan_of(voting.Lopsided), properties=(interrupts,))
+    report = check(plan.searched(symmetry=True, engine="reference"))
+    assert report.symmetry_checked == 0
+    assert not report.tally.covered_steps
+    assert next(coverage(report)).endswith("if the declared symmetry is true")
+
+
 @pytest.mark.parametrize(
     ("options", "text"),
     [
@@ -253,9 +276,14 @@ def test_holds_names_an_ignored_message_of_a_shared_handler_and_an_unlisted_prop
             return False
 
     assert [*remarks(check(plan_of(Shared)))] == [
-        "not checked, because `properties` omits them: forgotten",
+        "not checked, because `properties` omits them: Shared.forgotten",
         "called, but never changed a state or sent a message: tally (Ping)",
     ]
+
+
+def test_json_names_an_unlisted_property_of_a_base_class(command):
+    assert command("check", path_of(voting.Forgetful), "--json") == 0
+    assert json.loads(command.out)["unlisted_properties"] == ["Rules.forgotten"]
 
 
 def test_an_incomplete_search_names_nothing():

@@ -145,3 +145,38 @@ def changes(seen, before, after):
 def counts_changes(nodes, changes):
     """The count is positive."""
     return changes > 0
+
+
+class Rules:
+    @staticmethod
+    @invariant
+    def forgotten(nodes):
+        return False
+
+
+@frozen
+class Forgetful(Rules, Election):
+    pass
+
+
+@invariant
+def nobody_leads(nodes):
+    return not leaders(nodes)
+
+
+@frozen
+class Lopsided(Protocol):
+    """The last node leads after three steps, which the false symmetry hides."""
+
+    properties = (nobody_leads,)
+
+    def symmetric(self):
+        return [self.processes()]
+
+    def initial(self, id):
+        return Voter(id, extra=0)
+
+    @timeout
+    def tick(self, s):
+        leads = s.id.number == self.nodes and s.extra == 2
+        return Outcome(evolve(s, extra=s.extra + 1, leads=leads))

@@ -185,3 +185,30 @@ def test_a_fix_that_only_postpones_the_violation_gets_no_credit(kind, next_tries
     trace = check(Retrying(nodes=1), compare=Retrying(nodes=1, most=3)).traces["someone_leads"]
     assert not trace.explanation.comparison.failure
     assert trace.explanation.comparison.violates is violates
+
+
+@pytest.mark.parametrize(("most", "violates"), [(100, False), (1, None)])
+def test_a_fix_is_judged_by_all_its_outcomes(monkeypatch, most, violates):
+    @sb.invariant
+    def is_patient(nodes):
+        return nodes[0].tries < 9
+
+    @frozen
+    class Jumping(sb.Protocol):
+        far: int = 9
+        properties = (is_patient,)
+
+        def initial(self, id):
+            return Candidate(id)
+
+        @sb.timeout
+        def jump(self, s):
+            return [sb.Outcome(evolve(s, tries=tries)) for tries in (1, self.far)]
+
+    def verdict(far):
+        report = check(Jumping(nodes=1), compare=Jumping(nodes=1, far=far))
+        return report.traces["is_patient"].explanation.comparison.violates
+
+    monkeypatch.setattr("splitbrain.runs.comparison.MOST_OUTCOMES", most)
+    assert verdict(10) is True
+    assert verdict(2) is violates

@@ -156,3 +156,18 @@ def test_each_poll_keeps_its_own_reply_function():
 
     replies = [getattr(Model(), h.reply)(None) for h in handlers(Model) if h.kind == "poll"]
     assert replies == [1, 2, "other"]
+
+
+def test_a_method_that_hides_the_given_reply_gets_a_warning():
+    def answer(self, s):
+        return 1
+
+    class Hiding(sb.Protocol):
+        @sb.poll(reply=answer)
+        def ask(self, s, replies):
+            return ()
+
+    Hiding.answer = lambda self, s: 2
+    with pytest.warns(UserWarning, match=r"Hiding\.answer overrides the function in reply= of ask"):
+        [handler] = handlers(Hiding)
+    assert handler.reply == "answer"

@@ -41,6 +41,8 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
     """Check determinism, shorten the runs and verify symmetry, within the limits of the search."""
     exploration = found.exploration
     confirmed = Confirmed(exploration)
+    if task.symmetry and plan.request.symmetry:
+        confirmed.symmetry_checked = 0.0
     witnesses_shown = all(prop.kind == "reachable" for prop in plan.properties)
     try:
         confirmed.lengths |= exploration.walked
@@ -87,7 +89,6 @@ def confirm(plan: Plan, task: Task, found: SearchResult) -> Confirmed:
             exhaustive = exploration.complete or stuck
             trusted = exhaustive and plan.request.trusts_catalogue
             trusted = trusted and is_verified(task.system, plan.properties, task.reductions)
-            confirmed.symmetry_checked = 0.0
             confirmed.rests_on_catalogue = trusted
             confirmed.symmetry_checked = task.symmetry.verify(
                 found.monitor, exhaustive and not trusted
