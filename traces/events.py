@@ -7,6 +7,7 @@ from attrs import frozen
 
 from splitbrain.traces.messages import flights
 from splitbrain.traces.story import Cell, Story
+from splitbrain.traces.summary import trap_border
 from splitbrain.traces.timeline import Timeline
 from splitbrain.traces.trace import Trace
 
@@ -71,7 +72,8 @@ def _step_events(trace: Trace, story: Story) -> list[Event]:
         for cell in sorted(cells[row], key=lambda cell: cell.lane != action.process):
             lines += [f"{cell.lane}: {cell.title}", *_details(cell)]
         title, *details = [*_banners(story, row), *lines]
-        text = (f"{row}. {title}", *details)
+        borders = [banner.text for banner in trap_border(story) if banner.row == row]
+        text = (f"{row}. {title}", *details, *borders)
         leads = action.process in step.state.leads
         steps.append(Event(row, action.kind, lanes, text, leads, row in decisive))
     has_unsent = any(each.src not in trace.lanes for each in trace.steps[0].state.network)

@@ -5,7 +5,7 @@ message that waits does so in a channel beside its sender's column, on the sende
 wall. So nothing that is drawn crosses the text of a lane, by construction.
 """
 
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable
 from functools import lru_cache
 from itertools import accumulate
 
@@ -16,6 +16,7 @@ from splitbrain.traces.characters import printable
 from splitbrain.traces.messages import Flight
 from splitbrain.traces.picture import BLUE, BROWN, CODE, INK, MAGENTA, PURPLE, RED, SLATE, WHITE
 from splitbrain.traces.story import Banner, Cell, Story
+from splitbrain.traces.summary import trap_border
 
 MARGIN = 22.0
 GUTTER = 26.0
@@ -155,7 +156,7 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
     """Positions for `story`. top: where the head of the page ends, given the page's width."""
     blocks = {(cell.lane, cell.row): text_block(cell) for cell in story.cells}
     tags: dict[int, tuple[tuple[Banner, tuple[str, ...]], ...]] = {}
-    for banner in (*_border(story), *story.banners):
+    for banner in (*trap_border(story), *story.banners):
         lines = lettering.wrapped(banner.text, TAG_LIMIT, 9.5, bold=True)
         tags[banner.row] = (*tags.get(banner.row, ()), (banner, lines))
     position = {lane: place for place, lane in enumerate(story.lanes)}
@@ -222,14 +223,6 @@ def lay_out(story: Story, top: Callable[[float], float]) -> Layout:
         ring=ring,
         foot=max(rows[-1].bottom, ring) + 22,
     )
-
-
-def _border(story: Story) -> Iterator[Banner]:
-    """The tag on the line behind which the goal is out of reach, or the cycle starts."""
-    if story.trap is not None and story.trap.fair:
-        yield from (Banner(row, "trap", "cycle starts") for row in story.repeated()[:1])
-    elif story.trap is not None and story.trap.first + 1 < story.rows:
-        yield Banner(story.trap.first + 1, "trap", "unrecoverable")
 
 
 def waits(flight: Flight) -> bool:

@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from splitbrain.traces.comparison_text import both_outcomes
 from splitbrain.traces.plain import MODEL_ERROR
 from splitbrain.traces.scope import amount, listed
-from splitbrain.traces.story import Story
+from splitbrain.traces.story import Banner, Story
 from splitbrain.traces.trace import SURVIVE, ClientOperation, TableCell, TableRow
 
 #: The most characters that are shown of a history.
@@ -55,6 +55,14 @@ def outcome(story: Story) -> list[str]:
     if not lines and story.ends == "violated" and story.property:
         lines = [f"{story.property} is false after step {story.rows - 1}"]
     return lines
+
+
+def trap_border(story: Story) -> Iterator[Banner]:
+    """The tag on the line behind which the goal is out of reach, or the cycle starts."""
+    if story.trap is not None and story.trap.fair:
+        yield from (Banner(row, "trap", "cycle starts") for row in story.repeated()[:1])
+    elif story.trap is not None and story.trap.first + 1 < story.rows:
+        yield Banner(story.trap.first + 1, "trap", "unrecoverable")
 
 
 def recovery_lines(story: Story) -> Iterator[str]:

@@ -64,7 +64,9 @@ CONDITIONS = {
         CHOICE, '"step", "reachable")', '"step", "reachable", "at_rest")', 190
     ),
     "views only": Condition(CHOICE, "prop.words or (", "(", 111),
-    "sending to oneself is loud": Condition(STEPS, " and effect.local.id not in receivers", "", 34),
+    "sending to oneself is loud": Condition(
+        STEPS, " and effect.local.id not in receivers", "", 172
+    ),
     "changing a history is loud": Condition(STEPS, " and following == history", "", 194),
     "changing a reply is loud": Condition(
         STEPS, "[self.replies[local], *read]", "read", witnesses.changed_reply

@@ -18,6 +18,7 @@ from benchmarks.models.raft_election import RaftElection
 from splitbrain import Budget, Environment, Id, Outcome, invariant, reachable, timeout
 from splitbrain.catalogue.catalogue import Scope, plan_of_bug, plan_of_scope, read
 from splitbrain.checks.engines import Task, search
+from splitbrain.checks.tally import Tally
 from splitbrain.loading.registry import find, installed
 from splitbrain.models.raft.model import Raft
 from splitbrain.search.api import Limits
@@ -274,7 +275,7 @@ def test_a_search_begins_anew_where_a_model_answers_otherwise(
         limits = Limits(states=states)
         asked = Question(Drawn(nodes=2, seed=seed), RAFT.environment, (), limits=limits)
         request = attrs.evolve(asked.request, engine="table")
-        task = Task(asked.begin()[0], (), request, Watchdog(), unsaved=[])
+        task = Task(asked.begin()[0], (), request, Watchdog(), Tally(), unsaved=[])
         found = search(task)
         outdated += len(task.unsaved or ()) - 1
         for save in task.unsaved or ():
