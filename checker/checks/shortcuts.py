@@ -33,11 +33,12 @@ class Shortcuts:
             if prop.implied_by and prop not in failed and _saves_history(planned, prop)
             if _is_declared_with(prop, prop.implied_by)
         }
+        # These make the search dearer, which pays only if they leave a later one nothing to do.
         quiescent = [
             prop
             for search in later
+            if all(p not in failed and _can_join(planned, search, p) for p in search.properties)
             for prop in search.properties
-            if prop not in failed and _can_join(planned, search, prop)
         ]
         #: The property that was asked for, by the one that a shortcut checks.
         self._asked = {stronger.get(prop, prop): prop for prop in (*stronger, *quiescent)}

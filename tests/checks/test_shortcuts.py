@@ -8,14 +8,16 @@ from attrs import evolve, frozen
 import splitbrain as sb
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan, change_environment
-from splitbrain.checks.planner import may_defer
+from splitbrain.checks.planner import may_defer, plan_searches
+from splitbrain.checks.shortcuts import Shortcuts
+from splitbrain.cli.options import choose
 from splitbrain.loading.registry import Model
 from splitbrain.loading.transfer import MARK
 from splitbrain.properties.election import one_vote_per_term
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.api import Limits
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.request import SearchRequest
+from splitbrain.search.request import REDUCTIONS, SearchRequest
 from tests.oracle.quorum_models import QuorumModel, shown
 
 N1, N2 = sb.ids("n", 2)
@@ -194,3 +196,11 @@ def test_random_protocols_have_the_same_quiescent_states(models):
         # An unconfirmed pass may see further states.
         both = frozenset({"deferred-replies", "dead-messages"})
         assert quiescent_views(case, both) >= expected, case.seed
+
+
+@pytest.mark.parametrize(("model", "joins"), [("two-phase-commit", False), ("multi-paxos", True)])
+def test_quiescence_joins_a_search_only_if_that_saves_another(model, joins):
+    plan = choose(model, (), None, (), (), all_properties=False).plan
+    searches = plan_searches(plan.searched(reduce=frozenset(REDUCTIONS))).searches
+    checked = Shortcuts(searches, set()).search.properties
+    assert any(prop.kind == "at_rest" for prop in checked) == joins
