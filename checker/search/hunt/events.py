@@ -65,6 +65,8 @@ class EventTable:
 
         self.events = [*_declared_events(system), *_fault_events(system)]
         self.requests = [event for event in self.events if event.kind == "request"]
+        #: The requests that are operations of clients.
+        self.operations = [e for e in self.requests if hasattr(system.subject.clients, e.family)]
         #: The events that probably start an election.
         self.elections = self._find_elections()
         #: The timers that fire in every round of a recovery, such as heartbeats.
@@ -72,7 +74,7 @@ class EventTable:
         #: The requests that append an entry.
         self.writes = self._find_writes(system)
         #: The other timeouts and requests, such as snapshots, transfers and membership changes.
-        self.admin_events = self._find_admin_events(system)
+        self.admin_events = self._find_admin_events()
         #: Whether `Steering` can elect a leader. A model's scope has too few terms for it.
         self.can_be_steered = self.is_live and bool(self.elections) and _shows_leader(system)
         self.message_types = list(dict.fromkeys(h.message for h in model.of("deliver")))
@@ -149,9 +151,8 @@ class EventTable:
         reads = system.subject.clients.reads if system.subject.clients else ()
         return [event for event in self.requests if event.family not in reads]
 
-    def _find_admin_events(self, system: System) -> list[Event]:
-        routine = {*self.elections, *self.periodic, *self.writes}
-        routine.update(e for e in self.requests if hasattr(system.subject.clients, e.family))
+    def _find_admin_events(self) -> list[Event]:
+        routine = {*self.elections, *self.periodic, *self.writes, *self.operations}
         return [event for event in self.events if event.handler and event not in routine]
 
 
