@@ -33,7 +33,8 @@ from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.saved_runs import ReplayOutcome, replay
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import UNREPEATED
-from splitbrain.search.hunt.trial import Finding, Testbed
+from splitbrain.search.hunt.testbeds import Testbed
+from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import SavedRun, Unrepeated
 from splitbrain.search.portfolio import with_findings
 from splitbrain.search.repeating import TRIES
@@ -95,6 +96,7 @@ class _Coordinator:
         self._hunter = Hunter(
             self._new_system, wanted, self._request.seed, depth, is_hunt, plan.options
         )
+        self._hunter.sampler.must_stop = task.watchdog.stop_reason
         #: The sums over all processes.
         self.statistics = self._hunter.statistics
         self.findings = Findings(task.watchdog, self._shortening_seconds())

@@ -32,6 +32,9 @@ STRAY_OUTPUT_PERIOD = 16
 RANDOM_VARIABLE = "SPLITBRAIN_RANDOM"
 #: The environment variable that is set only for a driver whose log is collected.
 LOG_VARIABLE = "SPLITBRAIN_LOG"
+#: The environment variable that offers a driver this version of plans. A user may set it to 0.
+PLANS_VARIABLE = "SPLITBRAIN_PLANS"
+PLANS_VERSION = 1
 
 #: The folders and commands of drivers that did not exit in time. A hunt may start thousands of
 #: processes, and must not wait for each.
@@ -68,6 +71,7 @@ class Driver:
         environment.pop(LOG_VARIABLE, None)
         if is_logged:
             environment[LOG_VARIABLE] = "1"
+        environment.setdefault(PLANS_VARIABLE, str(PLANS_VERSION))
         #: A fork of the checker inherits this object, but must start its own driver.
         self.owner_pid = os.getpid()
         self._request_count = 0

@@ -12,17 +12,29 @@ from splitbrain.implementation.builds import build_seconds, ensure_built
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
-from splitbrain.implementation.driver import Driver, DriverError, ExitError, HangError
+from splitbrain.implementation.driver import (
+    PLANS_VERSION,
+    Driver,
+    DriverError,
+    ExitError,
+    HangError,
+)
 from splitbrain.implementation.locations import member_folder
 from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import Input, InputHistory, Node, Observation, PanicError
 from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.runtime import Runtime
+from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.values import Id
 
 #: How much of an invalid reply an error quotes.
 QUOTED_REPLY_CHARACTERS = 500
+#: A plan that hangs is repeated step by step, and waits again. It therefore waits for only a third of
+#: a longer `reply_timeout`, but at least for this long.
+MIN_PLAN_TIMEOUT_SECONDS = 10.0
+#: A driver replies after the first step that ends this long after the request.
+PLAN_PAUSE_SECONDS = 0.1
 
 
 class _MissingKeyError(UnsoundError, ModelError):
@@ -66,6 +78,8 @@ class DriverNode:
 class DriverRuntime(Runtime):
     """Starts the driver on first use, and again after it has ended."""
 
+    #: False if the nodes cannot share a process.
+    can_use_plans = True
     key_advice = (
         "The driver's `key` must cover all state of the node and its disk, and `disk` all that"
         " survives a crash. A request without `continue` must begin with an empty disk."
@@ -78,7 +92,7 @@ class DriverRuntime(Runtime):
         self._adapter = declarations.adapter
         self._command = [os.fspath(word) for word in self._adapter.command]
         self._folder = member_folder(self._adapter, "command")
-        self._decoder = ReplyDecoder(declarations)
+        self.decoder = ReplyDecoder(declarations)
         self._headers = BoundedCache[str]()
         self._driver: Driver | None = None
         #: The nodes that the driver keeps alive: at most one for each id.
@@ -133,26 +147,43 @@ class DriverRuntime(Runtime):
         try:
             reply = self._decode(node, self._exchange(node, new_inputs, log))
         except ReportedPanicError as panic:
-            raise self._panic_error(node, str(panic)) from None
+            raise self._panic_error(str(panic), self._request_of(node)) from None
         except DriverError as error:
-            failure = self._driver_failure(node, error)
+            failure = self._driver_failure(error, self._request_of(node))
             self.close()
             raise failure from error
         except BaseException:
             # The reply to an interrupted request would be taken for that of the next.
             self.close()
             raise
+        self.has_plans = self.can_use_plans and reply.plans == PLANS_VERSION
         if reply.continues:
             self._alive[node.id] = node
-        return self._decoder.apply_guards(node.setup, node.id, reply.observation)
+        return self.decoder.apply_guards(node.setup, node.id, reply.observation)
+
+    @calls_model
+    def exchange_plan(self, line: bytes) -> bytes:
+        """The reply to a line of a plan. Raises CallError, after which the driver must be closed."""
+        # The driver discards these nodes.
+        self._alive.clear()
+        timeout = self._adapter.reply_timeout
+        seconds = min(timeout, max(timeout / 3, MIN_PLAN_TIMEOUT_SECONDS)) + PLAN_PAUSE_SECONDS
+        try:
+            return self._running_driver(is_logged=False).ask(line, seconds)
+        except DriverError as error:
+            raise self._driver_failure(error, request_text="") from error
+
+    def _running_driver(self, *, is_logged: bool) -> Driver:
+        if self._driver is None or self._driver.owner_pid != os.getpid():
+            self._alive.clear()
+            self._driver = self._start_driver(is_logged)
+        return self._driver
 
     def _exchange(
         self, node: DriverNode, new_inputs: Sequence[Input], log: LogBuffer | None
     ) -> bytes:
         """Send the shortest request that brings a node up to date, and return the reply."""
-        if self._driver is None or self._driver.owner_pid != os.getpid():
-            self._alive.clear()
-            self._driver = self._start_driver(is_logged=log is not None)
+        driver = self._running_driver(is_logged=log is not None)
         # A driver that has never replied with `continue` may reject both of these members.
         flags = ""
         if self._alive and not node.needs_key:
@@ -163,7 +194,7 @@ class DriverRuntime(Runtime):
             flags += ', "continue": true'
             inputs = new_inputs
         request = self._request(node.setup, node.id, inputs, flags)
-        return self._driver.ask(request.encode(), self._adapter.reply_timeout, log)
+        return driver.ask(request.encode(), self._adapter.reply_timeout, log)
 
     def _start_driver(self, is_logged: bool) -> Driver:
         ensure_built(self._adapter, self.declarations.location)
@@ -182,38 +213,45 @@ class DriverRuntime(Runtime):
 
     def _decode(self, node: DriverNode, line: bytes) -> Reply:
         try:
-            return self._decoder.decode(node.setup, node.id, line)
+            return self.decoder.decode(node.setup, node.id, line)
         except (ValueError, TypeError, RecursionError, ModelError) as error:
             problem = "it is nested too deeply" if isinstance(error, RecursionError) else error
             quoted = line.decode(errors="replace").strip()[:QUOTED_REPLY_CHARACTERS]
             raise DriverError(f"gave an invalid reply: {problem}\n  reply: {quoted}") from error
 
-    def _panic_error(self, node: DriverNode, panic: str) -> PanicError:
+    def _request_of(self, node: DriverNode) -> str:
+        return self.request_text(node.setup, node.id, node.history)
+
+    def _panic_error(self, panic: str, request_text: str) -> PanicError:
         problem, *other_lines = f"the code panicked: {panic.strip()}".splitlines()
         details = "".join(f"\n  {line}" for line in other_lines)
-        details += self.request_text(node.setup, node.id, node.history)
+        details += request_text
         return PanicError(self.declarations.location, problem, panic, details)
 
-    def _driver_failure(self, node: DriverNode, error: DriverError) -> CallError:
+    def _driver_failure(self, error: DriverError, request_text: str) -> CallError:
         """A panic if one has ended the driver, or else an error with a request that repeats it."""
         if self._driver and isinstance(error, ExitError):
             panic = self._driver.panic(self._adapter.panic_pattern)
             if panic:
-                return self._panic_error(node, panic)
+                return self._panic_error(panic, request_text)
         problem, *details = f"the driver {shlex.join(self._command)} {error}".split("\n")
         if self._driver:
             details += [f"  stderr: {line}" for line in self._driver.stderr().splitlines()]
         failure = CallError(self.declarations.location, problem)
         failure.is_hang = isinstance(error, HangError)
         message = "\n".join([str(failure), *details])
-        return failure.copy(message + self.request_text(node.setup, node.id, node.history))
+        return failure.copy(message + request_text)
 
 
 def _request_header(setup: ClusterSetup, id: Id) -> str:
     """The start of every request for a node: a JSON object without its closing brace."""
+    return json.dumps({"id": str(id), **cluster_members(setup)}).removesuffix("}")
+
+
+def cluster_members(setup: ClusterSetup) -> dict[str, Any]:
+    """The members of a request that describe the cluster."""
     parameters = {
         name: value if value is None or type(value) is float else stored_value(value)
         for name, value in setup.parameters.items()
     }
-    header = {"id": str(id), "nodes": list(setup.ids), "parameters": parameters}
-    return json.dumps(header).removesuffix("}")
+    return {"nodes": list(setup.ids), "parameters": parameters}

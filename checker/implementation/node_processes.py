@@ -14,6 +14,8 @@ from splitbrain.spec.values import Id
 class NodeProcessRuntime(DriverRuntime):
     """Starts a new process for every request that begins with an empty disk."""
 
+    can_use_plans = False
+
     def __init__(self, declarations: Declarations, varies_draws: bool) -> None:
         super().__init__(declarations, varies_draws)
         self._drivers: dict[Id, Driver] = {}

@@ -43,6 +43,7 @@ _REPLY = _Schema(
         "disk": str,
         "state": str,
         "continue": bool,
+        "plans": int,
         "panic": str,
         "answers": list,
     },
@@ -54,7 +55,13 @@ _ANSWER = _Schema(
 _SEND = _Schema(
     "an item of `sends`", {"to": str, "message": object, "label": str}, required=["to", "message"]
 )
-_JSON_TYPE_NAMES = {str: "a string", dict: "an object", list: "an array", bool: "a boolean"}
+_JSON_TYPE_NAMES = {
+    str: "a string",
+    dict: "an object",
+    list: "an array",
+    bool: "a boolean",
+    int: "an integer",
+}
 
 
 class ReportedPanicError(Exception):
@@ -68,6 +75,8 @@ class Reply(NamedTuple):
     observation: Observation
     #: Whether the driver keeps the node alive.
     continues: bool
+    #: The version of the plans that the driver runs, or 0.
+    plans: int
 
 
 class ReplyDecoder:
@@ -131,20 +140,20 @@ class ReplyDecoder:
             raise ValueError("`key` is empty")
         key = reply.get("key", "")
         sends = [self._sent(setup, send) for send in reply.get("sends", ())]
-        view, reported_view = self._view(setup, id, reply["view"])
+        view, reported_view = self.view(setup, id, reply["view"])
         observation = Observation(
             view=view,
             events=self._events(setup, reply.get("enabled")),
             sends=by_destination(sends),
-            answers=tuple(map(_answer, reply.get("answers", ()))),
+            answers=tuple(map(decode_answer, reply.get("answers", ()))),
             key=key,
             disk=reply.get("disk") or key,
             state_text=reply.get("state", ""),
             reported_view=reported_view,
         )
-        return Reply(observation, reply.get("continue", False))
+        return Reply(observation, reply.get("continue", False), reply.get("plans", 0))
 
-    def _view(self, setup: ClusterSetup, id: Id, fields: dict[str, Any]) -> tuple[Any, bytes]:
+    def view(self, setup: ClusterSetup, id: Id, fields: dict[str, Any]) -> tuple[Any, bytes]:
         """The view, and the one copy of its serialised form that all observations share."""
         serialised = marshal.dumps(fields, MARSHAL_VERSION)
         key = (id, len(setup.ids), serialised)
@@ -191,7 +200,8 @@ def _variants_named(setup: ClusterSetup, name: Any) -> list[str]:
     return variants
 
 
-def _answer(answer: Any) -> Answer:
+def decode_answer(answer: Any) -> Answer:
+    """An item of `answers`. Raises ValueError or ModelError."""
     _validate(answer, _ANSWER)
     is_refused = bool(answer.get("refused"))
     has_result = "result" in answer

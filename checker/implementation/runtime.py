@@ -31,6 +31,8 @@ class Runtime(ABC):
 
     #: Tells the user how to repair an incomplete state key.
     key_advice: str
+    #: Whether the nodes are in one driver, which has said that it runs plans.
+    has_plans = False
 
     def __init__(self, declarations: Declarations, varies_draws: bool) -> None:
         """varies_draws: whether `Harness.random` is "varied"."""

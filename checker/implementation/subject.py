@@ -9,6 +9,8 @@ import attrs
 from splitbrain.errors import UnsoundError
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations
+from splitbrain.implementation.driver_runtime import DriverRuntime
+from splitbrain.implementation.driver_walk import DriverWalk
 from splitbrain.implementation.durability import VoterDurability
 from splitbrain.implementation.histories import Histories
 from splitbrain.implementation.inputs import exported_lines
@@ -24,15 +26,17 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol
 from splitbrain.spec.recovery import is_recovers_name, recovers
 from splitbrain.spec.stored_values import check_storable
-from splitbrain.spec.subject import HEADROOM, Subject
+from splitbrain.spec.subject import Subject
 
 #: The behaviours that no search of real code covers.
 UNEXPLORED = "threads, crashes within an event, and other iteration orders of sets and maps"
 #: The budgets of a hunt: the faults that every consensus library must tolerate, and client requests.
 #: A partition, or the start of a recovery phase, can lose many messages at once.
-HUNT_BUDGETS = {"crashes": 3, "restarts": 3, "drops": 100, "requests": 4}
+HUNT_BUDGETS = {"crashes": 12, "restarts": 12, "drops": 1000, "requests": 30}
 #: The requests of a hunt with clients. A stale read alone needs two writes and several reads.
-HUNT_CLIENT_REQUESTS = 16
+HUNT_CLIENT_REQUESTS = 60
+#: By how much a hunt raises each `bound`. Only long walks come near these limits.
+HUNT_HEADROOM = 30
 #: The cluster sizes that a hunt draws from. Most bugs need only three nodes, whose walks are shorter.
 HUNT_NODE_COUNTS = (3, 3, 5)
 
@@ -119,7 +123,7 @@ class RealCode(Subject):
     def hunt_scope(self, given: Collection[str]) -> tuple[dict[str, int], dict[str, int]]:
         """A maintainer cannot know which bounds and faults matter, so a hunt raises them."""
         defaults = default_bounds(type(self.model), self._declarations.options)
-        bounds = {name: default + HEADROOM for name, default in defaults.items()}
+        bounds = {name: default + HUNT_HEADROOM for name, default in defaults.items()}
         budgets = dict(HUNT_BUDGETS)
         if self.clients:
             budgets["requests"] = HUNT_CLIENT_REQUESTS
@@ -128,6 +132,17 @@ class RealCode(Subject):
     def _without_given(self, values: Mapping[str, Any], given: Collection[str]) -> dict[str, Any]:
         fixed = {*given, *self.model.given_parameters}
         return {name: value for name, value in values.items() if name not in fixed}
+
+    def has_plans(self) -> bool:
+        return not self.merges_states and self._steps.runtime.has_plans
+
+    def walk_in_driver(
+        self, settings: Mapping[str, Any], events: Sequence[str], rules: Mapping[str, Any]
+    ) -> DriverWalk:
+        runtime = self._steps.runtime
+        assert isinstance(runtime, DriverRuntime)
+        setup = ClusterSetup(self._declarations, self._copy(self.harness, settings))
+        return DriverWalk(runtime, setup, events, rules)
 
     def built_in(self, name: str) -> Property | None:
         if self.recovery and is_recovers_name(name):

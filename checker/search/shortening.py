@@ -115,6 +115,17 @@ def _still_possible(
                 counterparts.update(zip(old, new, strict=False))
 
 
+def spans_to_remove(step_count: Callable[[], int]) -> Iterator[range]:
+    """Ever shorter ranges of steps, counted from 0. The run may shrink between two of them."""
+    size = max((step_count() + 1) // 4, 1)
+    while size:
+        # From the end, so that consequences go before their causes are tried.
+        for end in range(step_count(), 0, -size):
+            if end <= step_count():
+                yield range(max(end - size, 0), end)
+        size //= 2
+
+
 class Shortener:
     """Keeps the shortest run so far that has a symptom."""
 
@@ -166,13 +177,8 @@ class Shortener:
             own = [at for at, (a, _) in enumerate(self._best) if a and a.process == process]
             if own[1:]:
                 yield own
-        span = max(len(self._best) // 4, 1)
-        while span:
-            # From the end, so that consequences go before their causes are tried.
-            for last in range(len(self._best) - 1, 0, -span):
-                if last < len(self._best):
-                    yield range(max(last - span, 0) + 1, last + 1)
-            span //= 2
+        for span in spans_to_remove(lambda: len(self._best) - 1):
+            yield range(span.start + 1, span.stop + 1)
 
     def rearrange(self) -> Run:
         """Remove steps, and search for the shortest order of the rest. It computes all successors of

@@ -550,10 +550,10 @@ class ModelCache:
         if local.id in self.components and not self._is_shown(type(local)):
             return UNSEEN
         view = call(self.protocol.view, memory(local))
-        return accept(self.protocol.view, view if up else _marked_down(view), self.value)
+        return accept(self.protocol.view, view if up else marked_down(view), self.value)
 
 
-def _marked_down(view: Any) -> Any:
+def marked_down(view: Any) -> Any:
     """The view with `up` False, if it has such a field. A computed `up` is the model's own."""
     if is_record(type(view)):
         field = attrs.fields_dict(type(view)).get("up")

@@ -8,7 +8,14 @@ from typing import Any, Literal
 import attrs
 
 from splitbrain.spec.answers import matches
-from splitbrain.spec.linearization import LONG_HISTORY, Operation, apply, conflict, is_linearizable
+from splitbrain.spec.linearization import (
+    LONG_HISTORY,
+    Operation,
+    TooManyOrdersError,
+    apply,
+    conflict,
+    is_linearizable,
+)
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.spec.properties import Fold, Property, make_property
 from splitbrain.spec.values import Id
@@ -90,18 +97,36 @@ def linearizability(service: SequentialObject, fold: Fold) -> Linearizability:
 def conflicting(service: SequentialObject, history: History) -> list[Operation]:
     """The fewest operations that are not linearizable; none if the history is."""
     for key in _keys(history):
-        operations: dict[Any, Operation] = {}
-        for at, e in enumerate(history):
-            if e.key == key and e.outcome == "called":
-                operations[e.node, e.number] = Operation(e.name, e.arguments, at)
-            elif e.key == key:
-                call = operations[e.node, e.number][:3]
-                operations[e.node, e.number] = Operation(
-                    *call, at, e.result, e.outcome == "refused"
-                )
-        if not is_linearizable(service, [*operations.values()]):
-            return conflict(service, [*operations.values()])
+        operations = _operations(history, key)
+        if not is_linearizable(service, operations):
+            return conflict(service, operations)
     return []
+
+
+def quick_verdict(service: SequentialObject, history: History, max_orders: int) -> bool | None:
+    """Whether a history is linearizable; None if the test would visit more partial orders."""
+    verdict: bool | None = True
+    for key in _keys(history):
+        try:
+            if not is_linearizable(service, _operations(history, key), max_orders):
+                return False
+        except TooManyOrdersError:
+            verdict = None
+    return verdict
+
+
+def _operations(history: History, key: Any) -> list[Operation]:
+    operations: dict[Any, Operation] = {}
+    for position, event in enumerate(history):
+        if event.key != key:
+            continue
+        id = (event.node, event.number)
+        if event.outcome == "called":
+            operations[id] = Operation(event.name, event.arguments, position)
+        else:
+            call = operations[id][:3]
+            operations[id] = Operation(*call, position, event.result, event.outcome == "refused")
+    return list(operations.values())
 
 
 def anomaly(service: SequentialObject, history: History) -> str:

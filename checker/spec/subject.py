@@ -12,7 +12,7 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, handlers
 from splitbrain.spec.recovery import Recovery
 
-#: A hunt in real code adds this to the default of each `bound` parameter.
+#: The greatest amount above its default at which a walk of real code can restrict a `bound`.
 HEADROOM = 4
 #: If this environment variable is set, no driver is built. The workers of a search have it.
 SKIP_BUILD_VARIABLE = "SPLITBRAIN_SKIP_BUILD"
@@ -101,6 +101,16 @@ class Subject:
     ) -> tuple[Mapping[str, int], Mapping[str, int]] | None:
         """The bounds and budgets that a hunt uses unless they are given; None to keep the scope."""
         return None
+
+    def has_plans(self) -> bool:
+        """Whether the code is in a driver that runs plans. It is known once a node has started."""
+        return False
+
+    def walk_in_driver(
+        self, settings: Mapping[str, Any], events: Sequence[str], rules: Mapping[str, Any]
+    ) -> Any:
+        """A new `SampledWalk`, with other values for some parameters. It needs `has_plans`."""
+        raise NotImplementedError
 
     def exported_inputs(self, run: Any) -> tuple[dict[str, Any], ...]:
         """The inputs of the nodes in a run, as JSON data."""

@@ -15,7 +15,8 @@ from splitbrain.search.hunt.recovery.endings import endings
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.scale import Scale
-from splitbrain.search.hunt.trial import Finding, Testbed
+from splitbrain.search.hunt.testbeds import Testbed
+from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import TRIES, repeated
 from splitbrain.search.shortening import Shortener, Symptom, transplanted
@@ -78,6 +79,8 @@ class Investigation:
     def confirm(self) -> None:
         """Repeat the finding on fresh nodes. Raises UnrepeatedError, or the ModelError of a phase."""
         finding = self._draft
+        if finding.objection:
+            raise UnrepeatedError(finding.objection)
         is_suspect = self._is_live_hunt and not finding.is_hang
         if finding.failure and is_suspect and not any(self._fails_again() for _ in range(TRIES)):
             raise UnrepeatedError(finding.failure.what)

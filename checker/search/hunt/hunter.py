@@ -4,30 +4,35 @@ A walk depends only on the seed and its number, so any process can take it again
 """
 
 from collections.abc import Callable, Collection, Sequence
+from functools import partial
 from random import Random
-from typing import Any
 
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
-from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.sampling.sampler import Sampler
+from splitbrain.search.hunt.sampling.suspicions import needs_every_step
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Options, Settings, draw_settings
 from splitbrain.search.hunt.statistics import ACCEPTED, Statistics
 from splitbrain.search.hunt.strategies.mix import StrategyMix
-from splitbrain.search.hunt.trial import Finding, Testbed, Trial
-from splitbrain.search.hunt.watching import Watcher
+from splitbrain.search.hunt.testbeds import Testbed, Testbeds
+from splitbrain.search.hunt.trial import Finding, Trial
+from splitbrain.search.hunt.walk import Walk
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability, anomaly
 from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.properties import Property
-from splitbrain.spec.recovery import RECOVERS
 
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
 RENEWAL_STEPS = 200_000
-#: The most combinations of settings whose systems are kept.
-MAX_CACHED_SYSTEMS = 32
+#: If the driver has plans, the checker takes these first walks itself, for the self-test.
+FIRST_STEPWISE_WALKS = 5
+#: It also takes this share of the later ones, each of which costs as much as about fifteen others.
+STEPWISE_SHARE = 0.01
+#: That share, if some property cannot be evaluated on samples.
+HIGH_STEPWISE_SHARE = 0.1
 #: In this many walks, a finding that differs from an accepted one only by further faults is returned,
 #: so that shortening can show whether it needs them.
 SCRUTINISED_WALKS = 300
@@ -62,23 +67,21 @@ class Hunter:
         self._options = options or {}
         must_rest = any(prop.kind == "at_rest" for prop in properties)
         self._mix = StrategyMix(depth, is_hunt, must_rest)
-        #: In the order of their latest use.
-        self._testbeds: dict[tuple[Any, ...], Testbed] = {}
+        self._testbeds = Testbeds(new_system, properties)
+        self.sampler = Sampler(self._testbeds, self._mix)
+        self._stepwise_share = STEPWISE_SHARE
+        if any(map(needs_every_step, properties)):
+            self._stepwise_share = HIGH_STEPWISE_SHARE
         self._steps_since_renewal = 0
 
     def renew(self) -> None:
         """Discard the memoised calls, and with them all live nodes."""
-        self._testbeds.clear()
+        self._testbeds.renew()
         self._steps_since_renewal = 0
 
     def testbed(self, settings: Settings) -> Testbed:
         """The testbed for these settings. Directly after a walk, it is the one that has its run."""
-        key = tuple(settings.items())
-        testbed = self._testbeds.pop(key, None) or self._new_testbed(settings)
-        self._testbeds[key] = testbed
-        if len(self._testbeds) > MAX_CACHED_SYSTEMS:
-            del self._testbeds[next(iter(self._testbeds))]
-        return testbed
+        return self._testbeds.get(settings)
 
     def walk(
         self, number: int, names: Collection[str], known: Collection[str] = (), counts: bool = True
@@ -91,20 +94,26 @@ class Hunter:
         if self._steps_since_renewal > RENEWAL_STEPS:
             self.renew()
         random = Random(f"{self._seed} {number}")
-        testbed = self.testbed(draw_settings(random, self._options))
-        scale = Scale()
-        if self.is_hunt and testbed.table.is_live:
-            scale = Scale.draw(random, testbed.table, number)
+        settings = draw_settings(random, self._options)
         statistics = self.statistics if counts else Statistics()
         steps_before = statistics.steps
-        trial = Trial(testbed, self.properties, names, random, statistics)
-        found = trial.run(self._mix, scale, known, self.baseline)
+        is_sampled = self._is_sampled(number, random)
+        if is_sampled:
+            counted = statistics if counts else None
+            found = self.sampler.walk(random, settings, names, known, self.baseline, counted)
+        else:
+            testbed = self.testbed(settings)
+            scale = Scale()
+            if self.is_hunt and testbed.table.is_live:
+                scale = Scale.draw(random, testbed.table, number)
+            trial = Trial(testbed, self.properties, names, random, statistics)
+            found = trial.run(self._driving(testbed, scale), known, self.baseline)
+            if counts:
+                self.after_walk(testbed, tuple(trial.walk.run))
         self._steps_since_renewal += statistics.steps - steps_before
-        if counts:
-            self.after_walk(testbed, tuple(trial.walk.run))
         new = {}
         for name, finding in found.items():
-            if self.is_accepted(name, finding, strictly=number < SCRUTINISED_WALKS):
+            if self.is_accepted(name, finding, strictly=is_sampled or number < SCRUTINISED_WALKS):
                 statistics.tallies[ACCEPTED] += 1
                 continue
             if finding.stall and counts:
@@ -161,12 +170,15 @@ class Hunter:
     ) -> dict[str, Finding]:
         """Take an uncounted walk with given settings and scale. Its stalls are unconfirmed."""
         trial = Trial(testbed, self.properties, names, random, Statistics())
-        return trial.run(self._mix, scale, (), Baseline(), is_brief=True)
+        return trial.run(self._driving(testbed, scale), (), Baseline(), is_brief=True)
 
-    def _new_testbed(self, settings: Settings) -> Testbed:
-        system = self.new_system(**settings)
-        watcher = Watcher(system, [p for p in self.properties if p.kind != RECOVERS.kind])
-        return Testbed(settings, system, EventTable(system), watcher, [*system.initial_states()])
+    def _is_sampled(self, number: int, random: Random) -> bool:
+        if not self.is_hunt or number < FIRST_STEPWISE_WALKS or not self.sampler.is_available:
+            return False
+        return random.random() >= self._stepwise_share
+
+    def _driving(self, testbed: Testbed, scale: Scale) -> Callable[[Walk], None]:
+        return partial(self._mix.drive, table=testbed.table, scale=scale)
 
 
 def anomaly_in(system: System, prop: Property, run: Run) -> str:

@@ -14,9 +14,9 @@ from splitbrain.spec.subject import HEADROOM
 
 #: The number of walks that draw from EARLY_SIZES.
 EARLY_WALKS = 200
-#: A size is the amount by which a walk may exceed the default bounds. HEADROOM is the whole scope.
+#: A size is the amount by which a walk may exceed the default bounds. None is the whole scope.
 EARLY_SIZES = (0, 0, 0, 1, 1, 2, HEADROOM)
-LATER_SIZES = (0, 1, 1, 2, HEADROOM, HEADROOM, HEADROOM)
+LATER_SIZES = (0, 1, 1, 2, HEADROOM, HEADROOM, None)
 #: A small walk draws one of these as the probability of omitting each family of events.
 OMISSION_PROBABILITIES = (0, 0, 0.3, 0.7)
 
@@ -38,7 +38,7 @@ class Scale:
     def draw(cls, random: Random, table: EventTable, walk_number: int) -> "Scale":
         """The scale of the walk with this number."""
         size = random.choice(EARLY_SIZES if walk_number < EARLY_WALKS else LATER_SIZES)
-        if size == HEADROOM:
+        if size is None:
             return cls()
         families = dict.fromkeys(event.family for event in table.events)
         omission_probability = random.choice(OMISSION_PROBABILITIES)
@@ -56,7 +56,7 @@ class Scale:
                 max_occurrences[event] = 0
             elif event.budget and event.kind != "restart":
                 max_occurrences[event] = sizes[event.family] + 1
-        return cls(max_headroom, max_occurrences, (size + 1) / HEADROOM)
+        return cls(max_headroom, max_occurrences, min((size + 1) / HEADROOM, 1))
 
     def allows(self, walk: Walk, event: Event, node: int) -> bool:
         """Whether an event at a node may be the next step of a walk."""

@@ -1,14 +1,22 @@
 """The counts of the walks of one process."""
 
 from collections import Counter
+from collections.abc import Iterable
 
 import attrs
+
+from splitbrain.spec.clients import ClientEvent
+from splitbrain.spec.objects import SequentialObject
 
 # The keys of `Statistics.tallies`, which are also keys of the JSON output.
 PHASES = "recovery_phases"
 RECOVERED = "recovered"
 UNREPEATED = "unrepeated_findings"
 ACCEPTED = "accepted_findings"
+SAMPLED = "sampled_walks"
+DISMISSED = "dismissed_suspicions"
+UNEXAMINED = "unexamined_suspicions"
+UNCHECKED = "unchecked_histories"
 #: The key for each outcome of a client's operation.
 OPERATIONS = {"called": "operations", "done": "answered", "refused": "refused"}
 
@@ -26,6 +34,8 @@ class Statistics:
     tallies: Counter[str] = attrs.field(factory=Counter)
     #: The properties whose precondition was met.
     evaluated: set[str] = attrs.field(factory=set)
+    #: The properties of which a sample has raised a false suspicion.
+    misled: set[str] = attrs.field(factory=set)
     #: Whether some view has the field `leads`.
     shows_leaders: bool = False
     #: Whether some node has led.
@@ -41,6 +51,19 @@ class Statistics:
     #: Digests of the local states that were reached. They are the same in every process.
     local_states: set[int] = attrs.field(factory=set)
 
+    def count_operations(
+        self, service: SequentialObject | None, events: Iterable[ClientEvent]
+    ) -> None:
+        """Add the calls and answers of a walk."""
+        if service is None:
+            return
+        # Programs read these keys even if the walks had no such operation.
+        self.tallies.update(dict.fromkeys(OPERATIONS.values(), 0))
+        for event in events:
+            self.tallies[OPERATIONS[event.outcome]] += 1
+            if event.name in service.reads:
+                self.read_outcomes.add(event.outcome)
+
     def add(self, other: "Statistics") -> None:
         """Add the counts of other walks."""
         self.walks += other.walks
@@ -49,6 +72,7 @@ class Statistics:
         self.coverage.update(other.coverage)
         self.tallies.update(other.tallies)
         self.evaluated.update(other.evaluated)
+        self.misled.update(other.misled)
         self.shows_leaders |= other.shows_leaders
         self.has_seen_leader |= other.has_seen_leader
         self.has_seen_change |= other.has_seen_change

@@ -1,6 +1,6 @@
 """One walk with its recovery phase, and the findings that it produces."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from random import Random
 from typing import Any, NamedTuple
@@ -9,23 +9,24 @@ from zlib import adler32, crc32
 from splitbrain.errors import CallError
 from splitbrain.search.failure import NO_FAILURE, Failure, failed_action
 from splitbrain.search.hunt.baseline import Baseline, Signature
-from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.recovery.endings import draw_ending
+from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, endings
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
-from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Settings
-from splitbrain.search.hunt.statistics import OPERATIONS, PHASES, RECOVERED, Statistics
-from splitbrain.search.hunt.strategies.mix import StrategyMix
-from splitbrain.search.hunt.walk import Walk
-from splitbrain.search.hunt.watching import Watcher
+from splitbrain.search.hunt.statistics import PHASES, RECOVERED, UNCHECKED, Statistics
+from splitbrain.search.hunt.testbeds import Testbed
+from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
+from splitbrain.spec.clients import Linearizability, quick_verdict
 from splitbrain.spec.panics import Panicked, panic_group
 from splitbrain.spec.properties import Property
 from splitbrain.spec.recovery import RECOVERS, stall_group
 from splitbrain.spec.values import order_key
+
+#: The most partial orders that the linearizability test visits for one history of real code.
+MAX_ORDERS = 20_000
 
 
 class Finding(NamedTuple):
@@ -42,16 +43,8 @@ class Finding(NamedTuple):
     stall: Stall | None = None
     #: If the run has been confirmed on fresh nodes, their system.
     system: System | None = None
-
-
-class Testbed(NamedTuple):
-    """The system for one combination of settings, with the caches that its walks share."""
-
-    settings: Settings
-    system: System
-    table: EventTable
-    watcher: Watcher
-    starts: list[ClusterState]
+    #: If not "", only a sampled walk has shown the finding, and the run is a repetition without it.
+    objection: str = ""
 
 
 class _NodePanickedError(Exception):
@@ -74,29 +67,34 @@ class Trial:
         self._names = names
         self._properties = [prop for prop in properties if prop.name in names]
         self._statistics = statistics
-        self._found: dict[str, Finding] = {}
+        self.found: dict[str, Finding] = {}
+        self._has_unchecked_history = False
         self.walk = Walk(self._system, random.choice(testbed.starts), random, 0, self._check_step)
 
     def run(
         self,
-        mix: StrategyMix,
-        scale: Scale,
+        drive: Callable[[Walk], None],
         known: Collection[str],
         baseline: Baseline,
         is_brief: bool = False,
+        ending: Ending | None = None,
     ) -> dict[str, Finding]:
-        """Take a random walk. known, is_brief: see `Phase.run`."""
+        """Let a function take the steps. known, is_brief: see `Phase.run`.
+
+        ending: the one that the recovery phase should resemble, instead of a random one.
+        """
         try:
             self._check_start()
-            mix.drive(self.walk, self._testbed.table, scale)
-            self._check_recovery({*known, *self._accepted_groups(baseline)}, is_brief)
+            with suppress(WalkEndedError):
+                drive(self.walk)
+            self._check_recovery({*known, *self._accepted_groups(baseline)}, is_brief, ending)
         except _NodePanickedError:
             pass
         except CallError as error:
             if NO_FAILURE.name in self._names:
-                self._found[NO_FAILURE.name] = self._failure(error)
+                self.found[NO_FAILURE.name] = self._failure(error)
         self._count()
-        return self._found
+        return self.found
 
     def replay(self, run: Run) -> dict[str, Finding]:
         """Take the steps of a given run, and try every ending after it."""
@@ -107,8 +105,8 @@ class Trial:
                 self.walk.take(move)
             has_recovery = any(prop.kind == RECOVERS.kind for prop in self._properties)
             if has_recovery and (stall := first_stall(self._system, self.walk.state)):
-                self._found[stall.group] = self._finding()._replace(stall=stall)
-        return self._found
+                self.found[stall.group] = self.finding()._replace(stall=stall)
+        return self.found
 
     def _accepted_groups(self, baseline: Baseline) -> list[str]:
         """The symptoms that would be accepted after this walk, and so need no long phase."""
@@ -119,7 +117,8 @@ class Trial:
         names = [accepted.name for accepted in baseline.signatures]
         return [name for name in names if baseline.may_explain(own._replace(name=name))]
 
-    def _finding(self) -> Finding:
+    def finding(self) -> Finding:
+        """The run so far."""
         run = tuple(self.walk.run)
         return Finding(run, len(run) - 1, self._testbed.settings)
 
@@ -132,7 +131,7 @@ class Trial:
     def _check_start(self) -> None:
         monitor = self._testbed.watcher.monitor.sharing(self._properties)
         for name in monitor.on_state(self.walk.state):
-            self._found[name] = self._finding()
+            self.found[name] = self.finding()
         self._statistics.evaluated |= monitor.non_vacuous
 
     def _check_step(self, before: ClusterState, action: Action, after: ClusterState) -> None:
@@ -143,7 +142,7 @@ class Trial:
         if self._testbed.table.is_live:
             view = watcher.views[self.walk.last_actor]
             if isinstance(view, Panicked):
-                self._found[panic_group(view.panic)] = self._finding()
+                self.found[panic_group(view.panic)] = self.finding()
                 raise _NodePanickedError
         if not statistics.has_seen_delivery and action.kind == "deliver" and action.envelope:
             statistics.has_seen_delivery = action.envelope.src != action.envelope.dst
@@ -155,31 +154,51 @@ class Trial:
                 getattr(view, "leads", False) for view in watcher.views
             )
         for prop in affected:
-            if prop.name not in self._names:
+            if prop.name not in self._names or self._is_too_long(prop, after):
                 continue
-            if prop.name not in self._found and watcher.decides(prop, before, action, after):
-                self._found[prop.name] = self._finding()
+            if prop.name not in self.found and watcher.decides(prop, before, action, after):
+                self.found[prop.name] = self.finding()
             if prop.name not in statistics.evaluated and watcher.applies(prop, after):
                 statistics.evaluated.add(prop.name)
 
-    def _check_recovery(self, known: Collection[str], is_brief: bool) -> None:
+    def _is_too_long(self, prop: Property, state: ClusterState) -> bool:
+        """Whether this is linearizability, and the history of real code has too many orders."""
+        if not (self._testbed.table.is_live and isinstance(prop, Linearizability)):
+            return False
+        if self._has_unchecked_history or prop.name in self.found:
+            return self._has_unchecked_history
+        history = state.history[self._system.folds.index(prop.folds[0])]
+        # The property itself reports an exception of the user's object, with its location.
+        with suppress(Exception):
+            if quick_verdict(prop.service, history, MAX_ORDERS) is None:
+                self._has_unchecked_history = True
+                self._statistics.tallies[UNCHECKED] += 1
+        return self._has_unchecked_history
+
+    def _check_recovery(
+        self, known: Collection[str], is_brief: bool, wanted: Ending | None
+    ) -> None:
         names = [prop.name for prop in self._properties if prop.kind == RECOVERS.kind]
         if not names:
             return
-        ending = draw_ending(self._system, self.walk.state, self.walk.random)
-        if ending is None:
+        possible = endings(self._system, self.walk.state)
+        if not possible:
             return
+        if wanted:
+            ending = max(possible, key=lambda each: (each == wanted, each.core == wanted.core))
+        else:
+            ending = choose_ending(possible, self._system.views(self.walk.state), self.walk.random)
         phase = Phase(self._system, self.walk.state, ending)
         try:
             stall = phase.run(known, is_brief)
         except CallError:
             # No trace has the steps of a phase. Confirming this finding raises the error again.
-            self._found[stall_group("error")] = self._finding()
+            self.found[stall_group("error")] = self.finding()
             return
         statistics = self._statistics
         statistics.steps += phase.walk.steps_taken
         if stall:
-            self._found[stall.group] = self._finding()._replace(stall=stall)
+            self.found[stall.group] = self.finding()._replace(stall=stall)
         if stall or phase.has_recovered:
             statistics.tallies[PHASES] += 1
             statistics.tallies.setdefault(RECOVERED, 0)
@@ -194,15 +213,9 @@ class Trial:
         statistics.steps += walk.steps_taken
         statistics.longest_run = max(statistics.longest_run, len(walk.run) - 1)
         statistics.varied.update(self._testbed.settings)
-        service = self._system.subject.clients
-        if service:
-            # Programs read these keys even if the walks had no such operation.
-            statistics.tallies.update(dict.fromkeys(OPERATIONS.values(), 0))
+        subject = self._system.subject
         for local in walk.state.locals:
-            for event in self._system.subject.client_events(local):
-                statistics.tallies[OPERATIONS[event.outcome]] += 1
-                if service and event.name in service.reads:
-                    statistics.read_outcomes.add(event.outcome)
+            statistics.count_operations(subject.clients, subject.client_events(local))
         new_states = self._testbed.table.reached_states
         statistics.local_states.update(map(_digest, new_states))
         new_states.clear()

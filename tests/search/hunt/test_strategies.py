@@ -9,9 +9,9 @@ import pytest
 
 from benchmarks.recall.rows import plan_of
 from splitbrain import timeout
-from splitbrain.search.hunt.background import BackgroundWork
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.recovery.background import BackgroundWork
 from splitbrain.search.hunt.scale import EARLY_WALKS, Scale
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
 from splitbrain.search.hunt.steering import Steering

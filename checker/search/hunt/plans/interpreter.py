@@ -17,6 +17,7 @@ from splitbrain.search.hunt.plans.ops import (
     WIPE,
     Events,
     Op,
+    Sample,
     Step,
 )
 from splitbrain.search.hunt.scale import Scale
@@ -80,6 +81,7 @@ class Interpreter:
         self._is_limited = True
         #: It includes a step that has raised an exception.
         self.trail: list[Step] = []
+        self.samples: list[Sample] = []
         self._step_count = 0
         #: The first start of a node has the node as its number.
         self._next_number = len(walk.nodes)
@@ -95,8 +97,8 @@ class Interpreter:
 
     @property
     def views(self) -> Sequence[Any]:
-        """The current views."""
-        return self._system.views(self._walk.state)
+        """The views at the latest look."""
+        return self.samples[-1].views
 
     def run(self, plan: Sequence[Op]) -> None:
         """Run ops. The exceptions of the walk pass."""
@@ -129,7 +131,7 @@ class Interpreter:
             case "repeat":
                 self._repeat(op)
             case "look":
-                self.trail.append([LOOK, 0, 0, 0, 0])
+                self._look()
             case "replay":
                 for step in op["steps"]:
                     self._replay(step)
@@ -180,11 +182,15 @@ class Interpreter:
                     return
                 self._run_op(part)
 
+    def _look(self) -> None:
+        self.trail.append([LOOK, 0, 0, 0, 0])
+        self.samples.append(Sample(len(self.trail), self._system.views(self._walk.state)))
+
     def _replay(self, step: Step) -> None:
         code, node, origin, ordinal, number = step
         self._next_number = max(self._next_number, number)
         if code == LOOK:
-            self.trail.append(step)
+            self._look()
         elif code in (REBOOT, WIPE):
             self._reboot(node, wipes=code == WIPE)
         elif code not in (DELIVER, DUPLICATE):
@@ -297,7 +303,7 @@ class Interpreter:
         id = self._system.ids[node]
         code = WIPE if wipes and budget.lost_disks else REBOOT
         self.trail.append([code, node, 0, 0, self._next_number])
-        # A walk that continues a trace may begin with this node down, and its messages untracked.
+        # A walk that continues a trace may begin with this node down.
         if not self._move(id, "crash", "crash"):
             self.trail.pop()
             return
@@ -336,7 +342,7 @@ class Interpreter:
             self._walk.in_flight.sort(key=lambda message: message.channel)
             return
         (cluster,) = self._system.protocol.clusters()
-        positions = {envelope: position for position, envelope in enumerate(cluster.in_flight)}
+        positions = {envelope: position for position, envelope in enumerate(cluster.messages)}
         self._walk.in_flight.sort(key=lambda message: positions.get(message.envelope, 0))
 
     def _collect_messages(self, origin: int | None) -> None:

@@ -25,6 +25,16 @@ LOOK = -5
 
 #: The age at which a message of a slow type begins.
 SLOW_AGE = 1_000
+#: The size of a seed, which must survive a JSON library that has only floats.
+SEED_BITS = 53
+
+
+class Sample(NamedTuple):
+    """The result of a look."""
+
+    #: The length of the trail, including the look.
+    length: int
+    views: tuple[Any, ...]
 
 
 class Until(NamedTuple):
@@ -104,7 +114,7 @@ def look() -> Op:
 
 
 def replay(steps: Sequence[Step]) -> Op:
-    """Take those steps of a trail that are possible. It must be the first op of its walk."""
+    """Take those steps of a trail that are possible. No other op may precede it."""
     return {"op": "replay", "steps": steps}
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 from random import Random
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState
@@ -39,7 +39,13 @@ def endings(system: System, state: ClusterState) -> list[Ending]:
 def possible_cores(
     system: System, state: ClusterState, available: Sequence[int]
 ) -> list[tuple[int, ...]]:
-    """All available nodes, and each bare majority of neighbouring ones, if they are connected."""
+    """Those of `majorities` that are connected."""
+    cores = majorities(system, available)
+    return [core for core in cores if not _stays_partitioned(system, state, core)]
+
+
+def majorities(system: System, available: Sequence[int]) -> list[tuple[int, ...]]:
+    """All available nodes, and each bare majority of neighbouring ones."""
     recovery = system.subject.recovery
     assert recovery
     needed = len(system.ids) // 2 + 1
@@ -49,9 +55,8 @@ def possible_cores(
     if len(available) < needed:
         return []
     ring = [*available, *available]
-    majorities = [ring[first : first + needed] for first in range(len(available))]
-    cores = dict.fromkeys(tuple(sorted(core)) for core in (available, *majorities))
-    return [core for core in cores if not _stays_partitioned(system, state, core)]
+    bare = [ring[first : first + needed] for first in range(len(available))]
+    return list(dict.fromkeys(tuple(sorted(core)) for core in (available, *bare)))
 
 
 def surviving_messages(system: System, state: ClusterState, ending: Ending) -> Flight:
@@ -71,21 +76,17 @@ def surviving_messages(system: System, state: ClusterState, ending: Ending) -> F
     return tuple(survivors)
 
 
-def draw_ending(system: System, state: ClusterState, random: Random) -> Ending | None:
+def choose_ending(possible: list[Ending], views: Sequence[Any], random: Random) -> Ending:
     """Half of the phases run all nodes, which shows a stuck follower. The others run a bare quorum."""
-    possible = endings(system, state)
-    if not possible:
-        return None
     size = random.choice((len(possible[0].core), len(possible[-1].core)))
     possible = [ending for ending in possible if len(ending.core) == size]
-    weights = [_weight(system, state, ending) for ending in possible]
+    weights = [_weight(views, ending) for ending in possible]
     (ending,) = random.choices(possible, weights)
     return ending
 
 
-def _weight(system: System, state: ClusterState, ending: Ending) -> int:
+def _weight(views: Sequence[Any], ending: Ending) -> int:
     """Prefer the endings that leave the protocol something to repair."""
-    views = system.views(state)
     versions = {getattr(views[node], "version", None) for node in ending.core}
     weight = LAGGING_CORE_WEIGHT if len(versions) > 1 else 1
     if ending.loses_messages:

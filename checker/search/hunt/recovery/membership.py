@@ -1,18 +1,28 @@
 """The voters and learners of a cluster, as its adapter declares them."""
 
 from collections.abc import Collection, Iterable
-from typing import Any
+from typing import Any, Protocol
 
 from splitbrain.errors import ModelError
-from splitbrain.search.hunt.walk import Walk
 from splitbrain.semantics.invoke import call, place
+from splitbrain.semantics.system import System
 from splitbrain.spec.values import Id
+
+
+class Observable(Protocol):
+    """A walk in the checker, or one that plans drive."""
+
+    system: System
+    nodes: list[int]
+
+    def view(self, node: int) -> Any:
+        """The current view of a node."""
 
 
 class Membership:
     """Reads the configurations in the current state of a walk. Sets hold the names of nodes."""
 
-    def __init__(self, walk: Walk) -> None:
+    def __init__(self, walk: Observable) -> None:
         recovery = walk.system.subject.recovery
         assert recovery
         self._recovery = recovery
@@ -23,7 +33,7 @@ class Membership:
         """The sets of which a node needs a majority. A joint configuration has two."""
         function = self._recovery.voters
         if function is None:
-            views = self._walk.system.views(self._walk.state)
+            views = map(self._walk.view, self._walk.nodes)
             return [{str(view.id) for view in views if getattr(view, "member", True)}]
         result = call(function, self._walk.view(node))
         sets = list(result) if _is_collection(result) else [result]

@@ -6,11 +6,11 @@ from typing import NamedTuple
 
 import attrs
 
-from splitbrain.search.hunt.background import BackgroundWork
+from splitbrain.search.hunt.recovery.background import BackgroundWork
 from splitbrain.search.hunt.recovery.endings import Ending, surviving_messages
 from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.recovery.progress import GOAL, STAGES, Progress
-from splitbrain.search.hunt.rounds import Rounds
+from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Budget
@@ -75,7 +75,7 @@ class Phase:
         node_rounds = len(ending.core) * max(self._recovery.rounds, DEFAULT_ROUNDS)
         max_steps = self.max_steps_per_node_round * node_rounds
         self.walk = Walk(system, start, Random(str(tuple(ending))), max_steps, self._notice_panic)
-        self._rounds = Rounds(self.walk, self._recovery, list(ending.core), obeys_limits=False)
+        self._rounds = Rounds(self.walk, self._recovery, list(ending.core))
         self.membership = Membership(self.walk)
         self._progress = self.progress_class(self._rounds, self.membership)
         self.has_recovered = False
@@ -103,7 +103,7 @@ class Phase:
             return None
         try:
             for node in self._restarting:
-                self._rounds.fault("restart", node)
+                self._rounds.restart(node)
             self._rounds.deliver()
             while len(self._stages) < self._recovery.rounds:
                 self._begin_round()
@@ -136,7 +136,7 @@ class Phase:
                     return True
             if self._ends_if_fastest(core):
                 return True
-            background = BackgroundWork(self.walk, probability=1)
+            background = BackgroundWork(self.walk)
             self._rounds.after_input = background.finish
             return bool(background.timers) and self._ends_if_fastest(core)
         except WalkEndedError:

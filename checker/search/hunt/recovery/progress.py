@@ -6,7 +6,7 @@ from typing import Any
 from splitbrain.errors import ModelError
 from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS, RetriedRequest
-from splitbrain.search.hunt.rounds import Rounds
+from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.semantics.invoke import call, place
 
 # Each stage completes the sentence "n1 and n2 did not ...".

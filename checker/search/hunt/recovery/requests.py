@@ -3,7 +3,7 @@
 from collections.abc import Collection
 from typing import Any
 
-from splitbrain.search.hunt.rounds import Rounds
+from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.search.repeating import most_similar
 from splitbrain.semantics.state import ClusterState
 

@@ -17,7 +17,7 @@ from splitbrain.search.hunt.recovery.progress import (
     version,
 )
 from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS
-from splitbrain.search.hunt.rounds import Rounds
+from splitbrain.search.hunt.recovery.rounds import Rounds
 from splitbrain.semantics.invoke import call
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.shares import process_share

@@ -1,9 +1,10 @@
-"""The interface of a strategy."""
+"""The interfaces of strategies."""
 
 from abc import ABC, abstractmethod
 from itertools import product
 
 from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.scheduler import Scheduler
 
 #: The probability that a walk ends with all nodes settling, which exposes what separate groups decided.
@@ -13,13 +14,38 @@ REUNION_PROBABILITY = 0.3
 class Strategy(ABC):
     """Chooses the steps of one walk. It never names an event of a particular model or library."""
 
-    #: False if it needs the whole scope of real code, instead of a random `Scale`.
-    uses_small_scopes = True
-
     @staticmethod
     def weight(table: EventTable) -> float:
         """The relative frequency of its walks. It is 0 for a system that it does not suit."""
         return 1
+
+    @abstractmethod
+    def run(self) -> None:
+        """Take steps. Let WalkEndedError pass, and return if no step is possible any more."""
+
+
+class PlanStrategy(Strategy):
+    """A strategy for real code. It writes plans, which run in the driver or in the checker."""
+
+    #: By how much a walk inside a driver may exceed the default length.
+    length_factor = 2
+
+    def __init__(self, plan: PlanBuilder) -> None:
+        self.plan = plan
+        self.roles = plan.roles
+        #: The only permitted source of random numbers.
+        self.random = plan.random
+
+    @classmethod
+    def drive(cls, plan: PlanBuilder) -> None:
+        """Take a whole walk."""
+        plan.work_promptly()
+        cls(plan).run()
+        plan.views()
+
+
+class StepStrategy(Strategy):
+    """A strategy for any model. Unlike a plan, it can undo steps, and take every kind of event."""
 
     def __init__(self, scheduler: Scheduler) -> None:
         self.scheduler = scheduler
@@ -27,10 +53,6 @@ class Strategy(ABC):
         self.table = scheduler.table
         #: The only permitted source of random numbers.
         self.random = scheduler.walk.random
-
-    @abstractmethod
-    def run(self) -> None:
-        """Take steps. Let WalkEndedError pass, and return if no step is possible any more."""
 
     def probe_requests(self, nodes: list[int]) -> None:
         """Try each kind of request at nodes that may be out of date, followed by their old messages.

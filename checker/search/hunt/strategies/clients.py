@@ -1,16 +1,14 @@
 """A strategy for stale reads and lost writes in real code that declares `clients`."""
 
-from splitbrain.search.hunt.background import BackgroundWork
-from splitbrain.search.hunt.rounds import ELECTION_TIMEOUT_ROUNDS, MAX_HOPS, Rounds
-from splitbrain.search.hunt.scheduler import Scheduler
-from splitbrain.search.hunt.strategies.base import Strategy
-from splitbrain.semantics.event_names import family_of
-from splitbrain.spec.recovery import Recovery
+from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.plans import ops
+from splitbrain.search.hunt.plans.builder import PlanBuilder
+from splitbrain.search.hunt.plans.ops import Until
+from splitbrain.search.hunt.strategies.base import PlanStrategy
+from splitbrain.search.hunt.view_fields import last_entry, latest_leader
 
-#: The shares of messages that are late, so that old replies can be mistaken for new ones.
-HOLD_PROBABILITIES = (0, 0.1, 0.2, 0.3, 0.4, 0.4)
-#: The probability that all operations use one key. Operations on different keys cannot conflict.
-ONE_KEY_PROBABILITY = 0.8
+#: The percentages of messages that are late, so that old replies can be mistaken for new ones.
+DELAY_PERCENTAGES = (0, 10, 20, 30, 40, 40)
 #: The probabilities that an admin event, such as a leadership transfer, precedes an operation.
 ADMIN_EVENT_PROBABILITIES = (0, 0, 0.2, 0.5)
 #: The probability that the node which misses a write is the leader.
@@ -23,165 +21,133 @@ SLOW_NODE_PROBABILITY = 0.5
 MAX_RETRANSMISSIONS = 2
 #: The most operations with late messages that precede a scenario.
 MAX_DELAYED_OPERATIONS = 5
-MAX_WRITE_ATTEMPTS = 2
+#: The most rounds of periodic timers in an election, which may wait for a lease or count ticks.
+MAX_ELECTION_ROUNDS = 3
 
 
-class Clients(Strategy):
+class Clients(PlanStrategy):
     """Runs operations, and then reads at a node whose data is likely to be stale."""
 
-    def __init__(self, scheduler: Scheduler) -> None:
-        super().__init__(scheduler)
-        system = self.walk.system
-        service = system.subject.clients
-        assert service
-        timeouts = [handler.name for handler in system.model_cache.of("timeout")]
-        self._timers = system.subject.recovery or Recovery(periodic=timeouts, election=timeouts)
-        self._rounds = Rounds(self.walk, self._timers, self.walk.nodes, obeys_limits=True)
-        self._background = BackgroundWork(self.walk)
-        self._rounds.after_input = self._background.finish
+    @staticmethod
+    def weight(table: EventTable) -> float:
+        if not table.operations:
+            return 0
+        return 3.5 if table.can_be_steered else 1.5
 
-        requests = list(dict.fromkeys(event.family for event in self.table.requests))
-        operations = [name for name in requests if hasattr(service, name)]
-        argument = ""
-        if service.keys and self.walk.chance(ONE_KEY_PROBABILITY):
-            argument = f"({self.random.choice(service.keys)})"
-        self._writes = [name + argument for name in operations if name not in service.reads]
-        reads = [name + argument for name in operations if name in service.reads]
-        self._reads = reads or self._writes
-
-        routine = {*operations, *self._timers.periodic, *self._timers.election}
-        self._admin_events = [n for n in (*timeouts, *requests) if family_of(n) not in routine]
+    def __init__(self, plan: PlanBuilder) -> None:
+        super().__init__(plan)
+        self._writes = plan.on_own_key(self.roles.updates)
+        self._reads = plan.on_own_key(self.roles.reads) or self._writes
         self._admin_probability = self.random.choice(ADMIN_EVENT_PROBABILITIES)
+        plan.network["reorder"] = self.random.choice((0, 30))
+        #: The nodes that run, and the one that probably leads them.
+        self._group = plan.nodes
+        self._leader = 0
 
     def run(self) -> None:
-        rounds = self._rounds
+        plan = self.plan
         choice = self.random.choice
-        # Another strategy may have left faults and messages behind.
-        rounds.fault("heal", None)
-        for node in self.walk.nodes:
-            rounds.fault("restart", node)
-            rounds.fault("resume", node)
-        if choice((True, False)):
-            rounds.hold(self.walk.in_flight)
-
-        scenarios = [self.read_at_paused_node] * 3 + [
-            self.read_at_new_leader,
-            self.read_after_reboot,
-        ]
-        for _ in range(choice((1, 1, 2))):
+        scenarios = [self.read_at_paused_node] * 3
+        scenarios += [self.read_at_new_leader, self.read_after_reboot]
+        for _ in range(choice((1, 2, 3))):
             self.complete_write()
-            self._background.end_slowness()
-            if self.walk.chance(SLOW_NODE_PROBABILITY):
-                self._background.slow_down(choice(self.walk.nodes))
-            rounds.hold_probability = choice(HOLD_PROBABILITIES)
+            plan.work_promptly()
+            if plan.chance(SLOW_NODE_PROBABILITY):
+                plan.slow_down(choice(plan.nodes))
+            plan.network["delay"] = choice(DELAY_PERCENTAGES)
             for _ in range(self.random.randint(0, MAX_DELAYED_OPERATIONS)):
-                self._operate(choice((self._writes, self._reads, self._reads)), self.walk.nodes)
-            rounds.hold_probability = 0
+                self._operate(choice((self._writes, self._reads, self._reads)), choice(plan.nodes))
+            del plan.network["delay"]
             run_scenario = choice(scenarios)
             run_scenario()
-            rounds.group = self.walk.nodes
-            rounds.release()
-            rounds.deliver()
+            self._group = plan.nodes
+            if choice((True, True, False)):
+                plan.release_all()
+            plan.exchange(plan.nodes)
 
     def read_at_paused_node(self) -> None:
         """A node misses a write. It then takes a read, and only after that its old messages."""
-        walk = self.walk
-        rounds = self._rounds
+        plan = self.plan
         choice = self.random.choice
-        leaders = rounds.leaders() if walk.chance(PAUSE_LEADER_PROBABILITY) else []
-        paused = choice(leaders or walk.nodes)
-        rounds.group = [node for node in walk.nodes if node != paused]
+        paused = self._leader if plan.chance(PAUSE_LEADER_PROBABILITY) else choice(plan.nodes)
+        self._group = plan.others(paused) or plan.nodes
         self.complete_write()
-        if walk.chance(REBOOT_BEFORE_READ_PROBABILITY) and rounds.fault("crash", paused):
-            rounds.fault("restart", paused)
+        plan.hold_all()
+        if plan.chance(REBOOT_BEFORE_READ_PROBABILITY):
+            plan.reboot(paused)
             # A restarted node may accept reads only after it has heard of a leader.
-            rounds.fire_one(self._timers.periodic, rounds.leaders())
-            rounds.group = walk.nodes
-            rounds.deliver(hops=1)
-        old_messages = [message for message in walk.in_flight if message.receiver == paused]
-        rounds.fire_one(self._reads, [paused])
+            plan.tick(self._leader)
+            plan.add(plan.delivery(plan.nodes, [paused]))
+        plan.fire(self._reads, paused)
         if choice((True, True, True, False)):
-            rounds.release()
-            rounds.deliver_each(old_messages)
+            plan.add(plan.delivery(plan.nodes, [paused], age=1, reorder=0))
         else:
             # The read overtakes the old messages, or reaches only some of the other nodes.
-            rounds.hold(old_messages)
-            rounds.group = [node for node in walk.nodes if node == paused or choice((True, False))]
-            rounds.deliver()
+            plan.exchange([node for node in plan.nodes if node == paused or choice((True, False))])
 
     def read_at_new_leader(self) -> None:
         """A leader disappears as it answers a write, and its successor takes a read at once."""
-        rounds = self._rounds
-        old_leaders = rounds.leaders()
-        self._operate(self._writes, old_leaders, settles=False)
-        rounds.group = [node for node in self.walk.nodes if node not in old_leaders]
+        plan = self.plan
+        self._operate(self._writes, self._leader, settles=False)
+        self._group = plan.others(self._leader) or plan.nodes
         self._elect()
         if self.random.choice((True, False)):
-            rounds.hold(self.walk.in_flight)
-        self._operate(self._reads, rounds.leaders() or rounds.group)
+            plan.hold_all()
+        self._operate(self._reads, self._leader)
 
     def read_after_reboot(self) -> None:
         """Nodes restart directly after a write, which must still be there."""
-        nodes = self.walk.nodes
-        self._operate(self._writes, nodes, settles=False)
+        nodes = self.plan.nodes
+        self._operate(self._writes, self.random.choice(nodes), settles=False)
         for node in self.random.sample(nodes, self.random.randint(1, len(nodes))):
-            self._rounds.fault("crash", node)
-            self._rounds.fault("restart", node)
+            self.plan.reboot(node)
         self._elect()
-        self._operate(self._reads, nodes)
+        self._operate(self._reads, self.random.choice(nodes))
 
     def complete_write(self) -> None:
         """Complete a write in the group, after an election if that is necessary."""
-        rounds = self._rounds
-        for _ in range(MAX_WRITE_ATTEMPTS):
-            self._elect()
-            rounds.deliver()
-            if self._operate(self._writes, rounds.leaders() or rounds.group):
-                return
-            # The supposed leader may be from an old term.
-            rounds.fire_one(self._timers.election, rounds.group)
-            rounds.deliver()
+        self._elect()
+        self.plan.exchange(self._group)
+        self._operate(self._writes, self._leader)
 
     def _elect(self) -> None:
         """Run until the group has a leader, and no longer."""
-        rounds = self._rounds
-        for attempt in range(ELECTION_TIMEOUT_ROUNDS):
-            if attempt and not rounds.leaders():
-                # A lease may have to expire first.
-                rounds.run_round()
-            if rounds.leaders():
-                return
-            rounds.fire_one(self._timers.election, rounds.group)
-            for _ in range(MAX_HOPS):
-                if rounds.leaders():
-                    return
-                rounds.deliver(hops=1)
+        plan = self.plan
+        group = self._group
+        views = plan.views()
+        leader = latest_leader(views, group)
+        if leader is not None:
+            self._leader = leader
+            return
+        shuffled = self.random.sample(group, len(group))
+        self._leader = max(shuffled, key=lambda node: last_entry(views[node]))
+        plan.campaign(self._leader, group)
+        has_leader = Until("leads", group)
+        round = [
+            ops.fire_all(self.roles.periodic, group),
+            ops.fire(self.roles.elections, group),
+            plan.delivery(group, group, has_leader),
+        ]
+        plan.add(ops.repeat(round, MAX_ELECTION_ROUNDS, has_leader))
 
-    def _operate(self, names: list[str], nodes: list[int], settles: bool = True) -> bool:
-        """Call one of these operations at one of these nodes. Returns whether it succeeded.
+    def _operate(self, operations: list[int], node: int, *, settles: bool = True) -> None:
+        """Call one of these operations, if possible at this node, and wait for its answer.
 
         settles: whether the remaining messages are delivered after the answer.
         """
-        rounds = self._rounds
-        if self.walk.chance(self._admin_probability):
-            rounds.fire_one(self._admin_events, rounds.group)
-            rounds.deliver(hops=self.random.randrange(MAX_HOPS))
-        node = rounds.fire_one(names, nodes)
-        if node is None:
-            return False
-        for hop in range(1, MAX_HOPS * (MAX_RETRANSMISSIONS + 1)):
-            outcome = self._latest_outcome(node)
-            if outcome != "called":
-                if settles:
-                    rounds.deliver()
-                return outcome == "done"
-            if hop % MAX_HOPS == 0:
-                rounds.fire_one(self._timers.periodic, [node, *rounds.leaders()])
-            rounds.deliver(hops=1)
-        return False
-
-    def _latest_outcome(self, node: int) -> str:
-        """The outcome of the newest operation at a node; "called" if it has no answer."""
-        events = self.walk.system.subject.client_events(self.walk.state.locals[node])
-        latest = max(reversed(events), key=lambda event: event.number, default=None)
-        return str(latest.outcome) if latest else "called"
+        plan = self.plan
+        group = self._group
+        if plan.chance(self._admin_probability):
+            plan.fire(self.roles.admin_events, *group)
+            plan.exchange(group, count=self.random.randrange(4 * len(group)))
+        calls = [ops.fire(operations, [node]), ops.fire(operations, group)]
+        answered = Until("answered")
+        delivery = plan.delivery(group, group, answered)
+        retransmission = [ops.fire(self.roles.periodic, [node, self._leader]), delivery]
+        plan.add(
+            ops.repeat(calls, until=Until("stepped")),
+            delivery,
+            ops.repeat(retransmission, MAX_RETRANSMISSIONS, answered),
+        )
+        if settles:
+            plan.exchange(group)

@@ -10,7 +10,7 @@ import attrs
 from splitbrain.search.hunt.disturbances import Disturber
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
-from splitbrain.search.hunt.strategies.base import Strategy
+from splitbrain.search.hunt.strategies.base import StepStrategy
 
 #: A walk ends after this many consecutive actions without a step.
 MAX_IDLE_ACTIONS = 12
@@ -28,7 +28,7 @@ SLOW_REBOOT_PROBABILITY = 0.5
 REDELIVERY_PROBABILITY = 0.5
 
 
-class Factions(Strategy):
+class Factions(StepStrategy):
     """Connects the pivot to one faction or the other, between events at the heads and the pivot."""
 
     @staticmethod

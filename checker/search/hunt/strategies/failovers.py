@@ -1,13 +1,15 @@
-"""A strategy for bugs that need diverging logs from several terms.
+"""A strategy for bugs that need diverging logs, or messages, from several terms.
 
 It is the counterpart of `Rivals` for views that show the leader and its log. With those it can choose
 voters that will elect a candidate, and end a term exactly when an entry is appended or committed.
 """
 
 from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.scheduler import Scheduler
-from splitbrain.search.hunt.steering import Steering
-from splitbrain.search.hunt.strategies.base import Strategy
+from splitbrain.search.hunt.plans import ops
+from splitbrain.search.hunt.plans.builder import PlanBuilder
+from splitbrain.search.hunt.plans.ops import Until
+from splitbrain.search.hunt.strategies.base import PlanStrategy
+from splitbrain.search.hunt.view_fields import has_diverged, last_entry, leads
 
 #: A walk draws one of these as its number of elections.
 ELECTION_COUNTS = (3, 4, 5, 6)
@@ -23,88 +25,128 @@ EARLY_WEIGHTS = (9, 1, 1, 2)
 LATER_WEIGHTS = (2, 4, 1, 3)
 
 
-class Failovers(Strategy):
+class Failovers(PlanStrategy):
     """Elects one leader after another, each of which replicates its log only in part."""
-
-    uses_small_scopes = False
 
     @staticmethod
     def weight(table: EventTable) -> float:
         # A larger cluster has more ways in which logs can diverge.
         return min(table.quorum_size + 1, 4) if table.can_be_steered else 0
 
-    def __init__(self, scheduler: Scheduler) -> None:
-        super().__init__(scheduler)
-        self._steering = Steering(scheduler)
+    def __init__(self, plan: PlanBuilder) -> None:
+        super().__init__(plan)
+        choice = self.random.choice
+        self._quorum_size = self.roles.table.quorum_size
         self._former_leaders: list[int] = []
-        self._write_counts = self.random.choice(((0,), (0, 0, 1), (0, 1, 1, 2)))
-        self._reboot_probability = self.random.choice((0, 0, 0.7))
-        self._admin_probability = self.random.choice((0, 0, 0.5))
+        self._writes = plan.on_own_key(self.roles.writes)
+        self._write_counts = choice(((0,), (0, 0, 1), (0, 1, 1, 2)))
+        self._reboot_probability = choice((0, 0, 0.7))
+        self._admin_probability = choice((0, 0, 0.5))
+        self._read_probability = choice((0, 0, 0.5))
+        #: The views before the current election.
+        self._views = plan.views()
 
     def run(self) -> None:
-        steering = self._steering
+        plan = self.plan
         for _ in range(self.random.choice(ELECTION_COUNTS)):
-            candidate = self._choose_candidate()
+            old_leader = plan.leader()
+            candidate = self._choose_candidate(old_leader)
             group = self._choose_voters(candidate)
-            if self._former_leaders and self.walk.chance(self._reboot_probability):
+            if self._former_leaders and plan.chance(self._reboot_probability):
                 # A voter must remember its vote and its log.
-                steering.reboot(group[-1])
-            if steering.elect(candidate, group):
+                plan.reboot(group[-1])
+            if old_leader is not None and leads(self._views[candidate]):
+                plan.depose(candidate, [old_leader])
+            plan.elect(candidate, group)
+            self._run_term(candidate, group)
+            self._views = plan.views()
+            if leads(self._views[candidate]):
                 self._former_leaders.append(candidate)
-                self._run_term(candidate, group)
-        leader = steering.leader()
-        if leader is not None and self.walk.chance(REUNION_PROBABILITY):
+        leader = plan.leader()
+        if leader is not None and plan.chance(REUNION_PROBABILITY):
             self._reunite(leader)
 
     def _reunite(self, leader: int) -> None:
         """The nodes outside the quorum get their old messages, or first a heartbeat."""
-        steering = self._steering
-        steering.since_step = self.random.choice((0, self.walk.next_step, self.walk.next_step))
-        steering.tick(leader)
-        steering.exchange(self.walk.nodes)
+        plan = self.plan
+        if self.random.choice((True, False, False)):
+            plan.release_all()
+        else:
+            plan.hold_all()
+        plan.tick(leader)
+        plan.exchange(plan.nodes)
 
-    def _choose_candidate(self) -> int:
-        leader = self._steering.leader()
-        candidates = [node for node in self.table.servers if node != leader] or self.table.servers
+    def _choose_candidate(self, leader: int | None) -> int:
+        candidates = self.plan.others(leader) or self.plan.nodes
         former = [node for node in candidates if node in self._former_leaders]
-        if former and self.walk.chance(RETURN_PROBABILITY):
+        if former and self.plan.chance(RETURN_PROBABILITY):
             return self.random.choice(former)
         return self.random.choice(candidates)
 
     def _choose_voters(self, candidate: int) -> list[int]:
         """A bare quorum, with the candidate first."""
-        steering = self._steering
-        others = [node for node in self.table.servers if node != candidate]
+        views = self._views
+        others = self.plan.others(candidate)
         self.random.shuffle(others)
-        others.sort(key=steering.leads)
-        if self.walk.chance(WILLING_VOTERS_PROBABILITY):
-            others.sort(key=lambda node: steering.last_entry(node) > steering.last_entry(candidate))
-        return [candidate, *others[: self.table.quorum_size - 1]]
+        others.sort(key=lambda node: leads(views[node]))
+        if self.plan.chance(WILLING_VOTERS_PROBABILITY):
+            others.sort(key=lambda node: last_entry(views[node]) > last_entry(views[candidate]))
+        return [candidate, *others[: self._quorum_size - 1]]
 
     def _run_term(self, leader: int, voters: list[int]) -> None:
-        steering = self._steering
-        for _ in range(self.random.choice(self._write_counts)):
-            steering.fire(self.table.writes, leader)
-        if self.walk.chance(self._admin_probability):
-            steering.fire(self.table.admin_events, leader)
-
-        old_version = steering.version(leader)
+        plan = self.plan
+        self._submit_requests(leader)
         # Logs diverge only if the first terms commit little.
-        is_early = len(self._former_leaders) <= 2
+        is_early = len(self._former_leaders) < 2
         (reach,) = self.random.choices(REACHES, EARLY_WEIGHTS if is_early else LATER_WEIGHTS)
         if reach == "minority":
-            steering.exchange(self._choose_minority(leader))
+            plan.exchange(self._choose_minority(leader))
         elif reach == "first commit":
-            steering.exchange(voters, until=lambda: steering.version(leader) > old_version)
+            plan.exchange(voters, Until("commits", [leader]))
         else:
-            steering.exchange(voters)
+            plan.exchange(voters)
         if reach == "all":
             self._reunite(leader)
 
+    def _submit_requests(self, leader: int) -> None:
+        plan = self.plan
+        for _ in range(self.random.choice(self._write_counts)):
+            plan.fire(self._writes, leader)
+        if plan.chance(self._admin_probability):
+            plan.fire(self.roles.admin_events, leader)
+        if plan.chance(self._read_probability):
+            plan.fire(plan.on_own_key(self.roles.reads), leader, *self._former_leaders)
+
     def _choose_minority(self, leader: int) -> list[int]:
         """The leader and too few others to commit, preferably ones whose logs it overwrites."""
-        others = [node for node in self.table.servers if node != leader]
+        others = self.plan.others(leader)
         self.random.shuffle(others)
-        others.sort(key=lambda node: not self._steering.has_diverged(node, leader))
-        most = max(self.table.quorum_size - 2, 0)
+        others.sort(key=lambda node: not has_diverged(self._views[node], self._views[leader]))
+        most = max(self._quorum_size - 2, 0)
         return [leader, *others[: self.random.choice((0, most, most))]]
+
+
+class LateReplies(Failovers):
+    """A leader's last messages, or the replies to them, arrive several terms later."""
+
+    @staticmethod
+    def weight(table: EventTable) -> float:
+        return Failovers.weight(table) / 2
+
+    def _run_term(self, leader: int, voters: list[int]) -> None:
+        plan = self.plan
+        choice = self.random.choice
+        minority = self._choose_minority(leader)
+        # A former leader that hears this one loses the entries to which its late replies refer.
+        audience = choice((minority, minority, voters, [*voters, *self._former_leaders[-1:]]))
+        plan.exchange(audience)
+        for _ in range(choice((0, 1, 2, 3))):
+            plan.fire(self._writes, leader)
+        self._submit_requests(leader)
+        if leader in self._former_leaders:
+            plan.exchange(minority)
+            receivers = choice(([leader], [leader], plan.nodes))
+            plan.add(plan.delivery(plan.nodes, receivers, age=choice((1, 2))), ops.look())
+        if choice((True, False)):
+            plan.tick(leader)
+        plan.add(plan.delivery([leader], audience))

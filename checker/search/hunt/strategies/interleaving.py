@@ -4,7 +4,7 @@ import attrs
 
 from splitbrain.search.hunt.disturbances import Disturber
 from splitbrain.search.hunt.events import EventTable
-from splitbrain.search.hunt.strategies.base import Strategy
+from splitbrain.search.hunt.strategies.base import StepStrategy
 
 #: Deliveries without effect do not lengthen a walk, so the loop needs a limit of its own.
 MAX_ATTEMPTS = 600
@@ -14,7 +14,7 @@ DELIVERY_PROBABILITIES = (0.4, 0.7, 0.9)
 FAULT_FACTORS = (0.1, 0.3, 1)
 
 
-class Interleaving(Strategy):
+class Interleaving(StepStrategy):
     """Interleaves deliveries, timeouts, requests and faults freely in the whole cluster."""
 
     @staticmethod

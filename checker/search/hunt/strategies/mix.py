@@ -1,40 +1,49 @@
-"""Chooses the strategies of a walk."""
+"""Chooses the strategy of a walk."""
 
+from collections.abc import Sequence
 from contextlib import suppress
+from random import Random
+from typing import TypeVar
 
 from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.plans.builder import PlanBuilder
+from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.ops import SEED_BITS
+from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.scheduler import Scheduler
-from splitbrain.search.hunt.strategies.base import Strategy
+from splitbrain.search.hunt.strategies.base import PlanStrategy, StepStrategy, Strategy
 from splitbrain.search.hunt.strategies.clients import Clients
 from splitbrain.search.hunt.strategies.factions import Factions
-from splitbrain.search.hunt.strategies.failovers import Failovers
+from splitbrain.search.hunt.strategies.failovers import Failovers, LateReplies
 from splitbrain.search.hunt.strategies.interleaving import Interleaving
+from splitbrain.search.hunt.strategies.long_walk import LongWalk
 from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.strategies.rivals import Rivals
 from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 
 #: The strategies of a hunt. A walk draws one by `Strategy.weight`.
-HUNT_STRATEGIES: tuple[type[Strategy], ...] = (
+HUNT_STRATEGIES: tuple[type[StepStrategy | PlanStrategy], ...] = (
     Interleaving,
     Phases,
     Rivals,
     Factions,
     Failovers,
+    LateReplies,
     Straggler,
     Absence,
+    Clients,
+    LongWalk,
 )
 #: Those of `--search random` in real code.
-RANDOM_STRATEGIES: tuple[type[Strategy], ...] = (Interleaving, Phases)
+RANDOM_STRATEGIES = (Interleaving, Phases)
 
 #: The default length of a walk is this for each node, and at least MIN_STEPS.
 STEPS_PER_NODE = 40
 MIN_STEPS = 200
-#: The share of a hunt's walks that `Clients` continues, if the subject has clients.
-CLIENTS_PROBABILITY = 0.2
-#: Such a walk draws one of these as the most steps of its first strategy.
-STEPS_BEFORE_CLIENTS = (0, 10, 30, 60)
+
+S = TypeVar("S", bound=type[Strategy])
 
 
 class StrategyMix:
@@ -45,33 +54,42 @@ class StrategyMix:
 
         must_rest: whether a property needs quiescent states.
         """
-        self._depth = depth
+        self.depth = depth
         self._is_hunt = is_hunt
         self._must_rest = must_rest
 
     def drive(self, walk: Walk, table: EventTable, scale: Scale) -> None:
-        """Set the length of a walk, and take all its steps."""
+        """Set the length of a walk, and take all its steps in the checker."""
         strategies = HUNT_STRATEGIES if self._is_hunt else RANDOM_STRATEGIES
-        (strategy,) = walk.random.choices(strategies, [each.weight(table) for each in strategies])
-        if not (strategy.uses_small_scopes or scale.is_binding):
+        strategy = _draw(strategies, table, walk.random)
+        if issubclass(strategy, PlanStrategy) and not scale.is_binding:
+            # A scenario needs many events, and omits the others itself.
             scale = Scale()
-        default_steps = max(STEPS_PER_NODE * len(walk.nodes), MIN_STEPS)
-        self._allow_steps(walk, int(default_steps * scale.length_fraction))
-        has_clients = self._is_hunt and walk.system.subject.clients is not None
-        uses_clients = has_clients and walk.chance(CLIENTS_PROBABILITY)
-        if uses_clients:
-            walk.max_steps = min(walk.max_steps, walk.random.choice(STEPS_BEFORE_CLIENTS))
-
-        scheduler = Scheduler(walk, table, scale)
+        walk.max_steps = self._length(len(walk.nodes), scale.length_fraction)
         with suppress(WalkEndedError):
+            if issubclass(strategy, PlanStrategy):
+                interpreter = Interpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
+                strategy.drive(
+                    PlanBuilder(interpreter, EventRoles(walk.system, table), walk.random)
+                )
+                return
+            scheduler = Scheduler(walk, table, scale)
             strategy(scheduler).run()
             if self._must_rest:
                 scheduler.come_to_rest()
-        if uses_clients:
-            self._allow_steps(walk, walk.max_steps + default_steps)
-            scheduler.scale = Scale()
-            with suppress(WalkEndedError):
-                Clients(scheduler).run()
 
-    def _allow_steps(self, walk: Walk, steps: int) -> None:
-        walk.max_steps = steps if self._depth is None else self._depth
+    def draw_for_driver(self, table: EventTable, random: Random) -> tuple[type[PlanStrategy], int]:
+        """The strategy of a walk inside a driver, and its length."""
+        strategies = [each for each in HUNT_STRATEGIES if issubclass(each, PlanStrategy)]
+        strategy = _draw(strategies, table, random)
+        return strategy, self._length(len(table.servers), strategy.length_factor)
+
+    def _length(self, node_count: int, factor: float) -> int:
+        if self.depth is not None:
+            return self.depth
+        return int(max(STEPS_PER_NODE * node_count, MIN_STEPS) * factor)
+
+
+def _draw(strategies: Sequence[S], table: EventTable, random: Random) -> S:
+    (strategy,) = random.choices(strategies, [each.weight(table) for each in strategies])
+    return strategy

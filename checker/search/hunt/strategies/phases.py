@@ -8,7 +8,7 @@ settle (Drăgoi et al., OOPSLA 2020).
 from splitbrain.search.hunt.disturbances import Disturber
 from splitbrain.search.hunt.events import Event
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
-from splitbrain.search.hunt.strategies.base import Strategy
+from splitbrain.search.hunt.strategies.base import StepStrategy
 
 #: A walk ends after this many consecutive phases without a disturbance. One with steps counts half.
 MAX_IDLE_PHASES = 2
@@ -27,7 +27,7 @@ MISSED_SHARES = (0, 0.4, 0.7)
 PARTIAL_HOPS = (0, 1, 2, 2, 3, 3, 4)
 
 
-class Phases(Strategy):
+class Phases(StepStrategy):
     """Runs phases until no disturbance is possible any more."""
 
     def __init__(self, scheduler: Scheduler) -> None:

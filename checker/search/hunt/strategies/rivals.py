@@ -9,7 +9,7 @@ import attrs
 
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
-from splitbrain.search.hunt.strategies.base import Strategy
+from splitbrain.search.hunt.strategies.base import StepStrategy
 
 #: The most terms of a walk. Three let a deposed leader return, and four let its rival do so too.
 MAX_TERMS = 5
@@ -38,7 +38,7 @@ EARLY_CAMPAIGN_PROBABILITY = 0.15
 ELECTION_HOPS = 3
 
 
-class Rivals(Strategy):
+class Rivals(StepStrategy):
     """Alternates the leadership between two nodes."""
 
     @staticmethod

@@ -24,22 +24,16 @@ MAX_HOPS = 6
 class Rounds:
     """A round fires the periodic timers, and then an election timer if a node has lost its leader."""
 
-    def __init__(self, walk: Walk, timers: Recovery, group: list[int], obeys_limits: bool) -> None:
-        """obeys_limits: whether the bounds of the scope apply to timeouts."""
+    def __init__(self, walk: Walk, timers: Recovery, group: list[int]) -> None:
         self.walk = walk
         self.timers = timers
         #: The nodes that run.
         self.group = group
-        #: The probability that a message is held back instead of delivered.
-        self.hold_probability = 0.0
         #: Whether election timeouts vary in length, as random timers do.
         self.varies_timeouts = False
         #: Called with the node after each timeout, request and delivery.
         self.after_input: Callable[[int], None] = lambda node: None
-        self._obeys_limits = obeys_limits
         self._is_fifo = walk.system.environment.network == "fifo"
-        #: By `id()`, because equal messages can be in flight at once.
-        self._held: dict[int, PendingMessage] = {}
         #: The rounds since each node heard from its leader. The first round may have an election.
         self._silent_rounds = Counter(dict.fromkeys(group, ELECTION_TIMEOUT_ROUNDS - 1))
         self._round = 0
@@ -61,11 +55,10 @@ class Rounds:
             return False
         return getattr(view, "term", None) == getattr(leader_view, "term", None)
 
-    def fault(self, kind: str, node: int | None) -> bool:
-        """Take a fault or the end of one. Returns whether that was possible."""
+    def restart(self, node: int) -> None:
+        """Start a node that is down."""
         walk = self.walk
-        process = None if node is None else walk.system.ids[node]
-        return walk.take_one(walk.system.moves_of(walk.state, kind, kind, process))
+        walk.take_one(walk.system.moves_of(walk.state, "restart", "restart", walk.system.ids[node]))
 
     def fire_one(self, names: Collection[str], nodes: Iterable[int]) -> int | None:
         """Take one of these timeouts or requests at one of these nodes, and return that node."""
@@ -95,43 +88,30 @@ class Rounds:
         if not walk.system.model_cache.guard(handler, walk.state.locals[node]):
             return False
         process = walk.system.ids[node]
-        moves = walk.system.moves_of(
-            walk.state, handler.kind, handler.name, process, self._obeys_limits
-        )
+        moves = walk.system.moves_of(walk.state, handler.kind, handler.name, process, limited=False)
         if not walk.take_one(moves):
             return False
         self.after_input(node)
         return True
 
-    def hold(self, messages: Iterable[PendingMessage]) -> None:
-        """Keep messages in flight until `release`."""
-        for message in messages:
-            self._held[id(message)] = message
-
-    def release(self) -> None:
-        """Allow the delivery of all held messages."""
-        self._held.clear()
-
-    def deliver(self, hops: int = MAX_HOPS) -> None:
+    def deliver(self) -> None:
         """Deliver the messages within the group, then the replies to them, and so on."""
-        for _ in range(hops):
+        for _ in range(MAX_HOPS):
             messages = self.walk.messages_within(self.group)
             # Channels take turns at random, and each keeps its order.
             turns = {message.channel: self.walk.random.random() for message in messages}
             messages.sort(key=lambda message: turns[message.channel])
-            if not self.deliver_each(messages):
+            if not self._deliver_each(messages):
                 return
 
-    def deliver_each(self, messages: list[PendingMessage]) -> bool:
+    def _deliver_each(self, messages: list[PendingMessage]) -> bool:
         """Deliver messages that are in the order of their channels. Returns whether any arrived."""
         blocked_channels = set()
         any_arrived = False
         for message in messages:
             if self._is_fifo and message.channel in blocked_channels:
                 continue
-            if self.hold_probability and self.walk.chance(self.hold_probability):
-                self.hold([message])
-            if id(message) in self._held or not self.walk.handle(message):
+            if not self.walk.handle(message):
                 blocked_channels.add(message.channel)
                 continue
             any_arrived = True

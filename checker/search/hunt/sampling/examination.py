@@ -1,0 +1,237 @@
+"""Shortens a suspicious walk in the driver, and repeats it step by step in the checker."""
+
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from random import Random
+from typing import Any, NamedTuple
+
+import attrs
+
+from splitbrain.errors import CallError
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.plans import ops
+from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.ops import LOOK, Sample, Step
+from splitbrain.search.hunt.plans.roles import EventRoles
+from splitbrain.search.hunt.recovery.endings import Ending
+from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery
+from splitbrain.search.hunt.sampling.sampled_walk import (
+    NO_LIMIT,
+    SampledWalk,
+    begin_walk,
+    without_looks,
+)
+from splitbrain.search.hunt.sampling.suspicions import Screening, Suspicion
+from splitbrain.search.hunt.scale import Scale
+from splitbrain.search.hunt.settings import Settings
+from splitbrain.search.hunt.statistics import Statistics
+from splitbrain.search.hunt.testbeds import Testbeds
+from splitbrain.search.hunt.trial import Finding, Trial
+from splitbrain.search.hunt.walk import Walk, WalkEndedError
+from splitbrain.search.repeating import TRIES
+from splitbrain.search.shortening import spans_to_remove
+from splitbrain.spec.panics import is_panic_group
+from splitbrain.spec.recovery import RECOVERS
+
+#: The work after which shortening in the driver ends, in its steps. The checker shortens further.
+MAX_SHORTENING_STEPS = 20_000
+#: The costs of a step in the checker, a sample, and a new driver, in steps of the driver.
+CHECKER_STEP_COST = 15
+SAMPLE_COST = 10
+RESTART_COST = 1_000
+
+
+class Case(NamedTuple):
+    """A sampled walk, with all that is needed to take it again."""
+
+    walk: SampledWalk
+    roles: EventRoles
+    settings: Settings
+    seed: int
+    max_steps: int
+    #: The ending of its recovery phase, if it had one, and the length of the trail before that.
+    ending: Ending | None
+    length: int
+
+
+class Examination:
+    """Call `run` once."""
+
+    def __init__(
+        self,
+        testbeds: Testbeds,
+        case: Case,
+        suspicion: Suspicion,
+        depth: int | None,
+        must_stop: Callable[[], object],
+    ) -> None:
+        """must_stop: ends the shortening, but not the repetition."""
+        self._testbeds = testbeds
+        self._case = case
+        self._suspicion = suspicion
+        self._max_steps = NO_LIMIT if depth is None else depth
+        self._must_stop = must_stop
+        self._properties = [prop for prop in testbeds.properties if prop.name == suspicion.name]
+        self._is_stall = any(prop.kind == RECOVERS.kind for prop in self._properties)
+        self._is_fatal = is_panic_group(suspicion.name) or suspicion.name == NO_FAILURE.name
+        #: The shortest trail so far that raises the suspicion, with its settings.
+        self.trail = case.walk.trail[: suspicion.length]
+        self.settings = case.settings
+        #: The work so far, in steps of the driver.
+        self.cost = 0
+
+    def run(self, known: Collection[str], baseline: Baseline) -> dict[str, Finding]:
+        """The findings of the repetition; none if the suspicion was false. known: see `Phase.run`."""
+        failure = self._case.walk.failure
+        if failure and self._is_fatal and (unrepeated := self._complete_trail()):
+            return unrepeated
+        whole_trail = self.trail
+        # Each repetition of a hang waits for a timeout.
+        if not (failure and failure.is_hang):
+            self._shorten()
+        found: dict[str, Finding] = {}
+        if self.trail is not whole_trail:
+            found, _, _ = self._repeat(self.trail, self.settings, known, baseline)
+        if not found:
+            found = self._repeat_whole(whole_trail, known, baseline)
+        length = len(without_looks(whole_trail))
+        return {
+            name: finding._replace(original_length=max(length, finding.original_length))
+            for name, finding in found.items()
+        }
+
+    # -- in the driver ---------------------------------------------------------------------
+
+    def _shorten(self) -> None:
+        if not self._attempt(self.trail, self.settings):
+            return
+        self._attempt(without_looks(self.trail), self.settings)
+        size = (NO_LIMIT, 0)
+        while (len(self.trail), len(self.settings)) < size:
+            size = (len(self.trail), len(self.settings))
+            # The indexes of events depend on the number of nodes.
+            for dropped in [name for name in self.settings if name != "nodes"]:
+                fewer = {name: value for name, value in self.settings.items() if name != dropped}
+                self._attempt(self.trail, fewer)
+            for code in sorted({step[0] for step in self.trail}, reverse=True):
+                self._attempt([step for step in self.trail if step[0] != code], self.settings)
+            for span in spans_to_remove(lambda: len(self.trail)):
+                self._attempt(self.trail[: span.start] + self.trail[span.stop :], self.settings)
+
+    def _attempt(self, trail: list[Step], settings: Settings) -> bool:
+        """Keep the possible steps of a trail, if they raise the suspicion too."""
+        if self.cost > MAX_SHORTENING_STEPS or self._must_stop():
+            return False
+        case = self._case
+        walk = begin_walk(case.roles, settings, case.seed, self._max_steps)
+        suspicions = []
+        with suppress(WalkEndedError, CallError):
+            walk.run([ops.replay(trail), ops.look()])
+            if self._is_stall and case.ending:
+                length = len(walk.trail)
+                stage = QuickRecovery(walk, case.roles, case.ending).missing_stage()
+                suspicions.append(Suspicion(self._suspicion.name, stage, length))
+        suspicions += Screening(walk, self._properties).suspicions
+        self.cost += len(walk.trail) + SAMPLE_COST * (len(walk.samples) + 1)
+        if walk.failure:
+            self.cost += MAX_SHORTENING_STEPS if walk.failure.is_hang else RESTART_COST
+        for suspicion in suspicions:
+            if suspicion[:2] == self._suspicion[:2]:
+                self.trail = [*trail] if walk.failure else walk.trail[: suspicion.length]
+                if self.trail and self.trail[-1][0] == LOOK:
+                    self.trail.pop()
+                self.settings = settings
+                return True
+        return False
+
+    # -- in the checker --------------------------------------------------------------------
+
+    def _complete_trail(self) -> dict[str, Finding]:
+        """A failed driver has not sent its last steps. Returns a finding if it does not fail again."""
+        case = self._case
+        for _ in range(TRIES):
+            trial, interpreter = interpreted(self._testbeds, case)
+            self.cost += CHECKER_STEP_COST * len(interpreter.trail)
+            if trial.found:
+                self.trail = interpreter.trail
+                return {}
+            self._testbeds.renew()
+        return self._unrepeated(trial)
+
+    def _repeat_whole(
+        self, trail: list[Step], known: Collection[str], baseline: Baseline
+    ) -> dict[str, Finding]:
+        """A suspicion is dismissed only if the checker has seen what the driver has."""
+        for _ in range(TRIES):
+            found, trial, interpreter = self._repeat(trail, self._case.settings, known, baseline)
+            if found or self._is_stall or self._is_explained(trail, trial, interpreter):
+                return found
+            self._testbeds.renew()
+        return self._unrepeated(trial)
+
+    def _repeat(
+        self, trail: list[Step], settings: Settings, known: Collection[str], baseline: Baseline
+    ) -> tuple[dict[str, Finding], Trial, Interpreter]:
+        testbed = self._testbeds.get(settings)
+        statistics = Statistics()
+        names = (self._suspicion.name, NO_FAILURE.name)
+        trial = Trial(testbed, self._properties, names, Random(0), statistics)
+        interpreter = Interpreter(trial.walk, testbed.table, Scale(), self._case.seed)
+
+        def drive(walk: Walk) -> None:
+            walk.max_steps = self._max_steps
+            for step in trail:
+                # The watchdog interrupts work that does not poll it.
+                self._must_stop()
+                interpreter.run([ops.replay([step])])
+
+        found = trial.run(drive, known, baseline, ending=self._case.ending)
+        self.cost += CHECKER_STEP_COST * statistics.steps
+        return found, trial, interpreter
+
+    def _is_explained(self, trail: list[Step], trial: Trial, interpreter: Interpreter) -> bool:
+        """Whether a repetition without a finding has met a bound, or shows the same as the walk."""
+        case = self._case
+        if trial.walk.steps_taken >= self._max_steps:
+            return True
+        taken = without_looks(interpreter.trail)
+        if taken != without_looks(trail):
+            # Only the steps of a recovery phase can exceed the bounds.
+            bounded = without_looks(case.walk.trail[: case.length])
+            return case.ending is not None and taken[: len(bounded)] == bounded
+        return not self._is_fatal and agrees(case.walk, trial.walk, interpreter.samples)
+
+    def _unrepeated(self, trial: Trial) -> dict[str, Finding]:
+        walk = self._case.walk
+        seen = "the violation"
+        if self._is_fatal:
+            seen = repr(walk.panic or (walk.failure and walk.failure.what))
+        objection = f"{seen} occurred inside the driver, but not when its steps were repeated"
+        return {self._suspicion.name: trial.finding()._replace(objection=objection)}
+
+
+def interpreted(testbeds: Testbeds, case: Case) -> tuple[Trial, Interpreter]:
+    """Run the plans of a sampled walk in the checker, until a panic or a failure."""
+    testbed = testbeds.get(case.settings)
+    trial = Trial(testbed, (), [NO_FAILURE.name], Random(0), Statistics())
+    trial.walk.max_steps = NO_LIMIT
+    interpreter = Interpreter(trial.walk, testbed.table, Scale(), case.seed, case.max_steps)
+    trial.run(lambda walk: interpreter.run(case.walk.plan), (), Baseline())
+    return trial, interpreter
+
+
+def agrees(sampled: SampledWalk, walk: Walk, samples: Sequence[Sample]) -> bool:
+    """Whether a repetition, which may end earlier, has the views and answers of a sampled walk."""
+    for id, local in zip(walk.system.ids, walk.state.locals, strict=True):
+        events = [*walk.system.subject.client_events(local)]
+        if events != [event for event in sampled.history if event.node == id][: len(events)]:
+            return False
+    pairs = zip(sampled.samples, samples, strict=False)
+    return all(all(map(_has_same_fields, one.views, other.views)) for one, other in pairs)
+
+
+def _has_same_fields(view: Any, extended: Any) -> bool:
+    """In the checker, a view also has the events of clients."""
+    names = attrs.fields_dict(type(view))
+    return all(getattr(view, name) == getattr(extended, name) for name in names)

@@ -1,0 +1,217 @@
+"""Takes sampled walks, and has their suspicions examined."""
+
+from collections import Counter
+from collections.abc import Callable, Collection, Sequence
+from contextlib import suppress
+from functools import cached_property
+from random import Random
+
+from splitbrain.errors import ModelError
+from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.plans import ops
+from splitbrain.search.hunt.plans.builder import PlanBuilder
+from splitbrain.search.hunt.plans.ops import DELIVER, DUPLICATE, REBOOT, SEED_BITS, WIPE, Step
+from splitbrain.search.hunt.plans.roles import EventRoles
+from splitbrain.search.hunt.sampling.examination import Case, Examination, agrees, interpreted
+from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
+from splitbrain.search.hunt.sampling.sampled_walk import begin_walk, can_sample, without_looks
+from splitbrain.search.hunt.sampling.suspicions import Screening, Suspicion
+from splitbrain.search.hunt.sampling.triage import Triage
+from splitbrain.search.hunt.settings import Settings
+from splitbrain.search.hunt.statistics import (
+    DISMISSED,
+    SAMPLED,
+    UNCHECKED,
+    UNEXAMINED,
+    Statistics,
+)
+from splitbrain.search.hunt.strategies.mix import StrategyMix
+from splitbrain.search.hunt.testbeds import Testbeds
+from splitbrain.search.hunt.trial import Finding
+from splitbrain.search.hunt.view_fields import leads
+from splitbrain.search.hunt.walk import WalkEndedError
+from splitbrain.search.repeating import TRIES
+from splitbrain.spec.recovery import RECOVERS
+
+#: A walk draws one of these as the steps between two samples, besides those that its strategy takes.
+LOOK_PERIODS = (5, 30, 150)
+LOOK_PERIOD_WEIGHTS = (1, 4, 35)
+#: The length of the walk on which the driver's interpreter is compared with the checker's.
+COMPARED_STEPS = 60
+#: The faults for which a step of a trail stands.
+_FAULT_KINDS = {
+    DUPLICATE: ("duplicate",),
+    REBOOT: ("crash", "restart"),
+    WIPE: ("crash", "disk-lost", "restart"),
+}
+
+
+class Sampler:
+    """Serves one `Hunter`."""
+
+    def __init__(self, testbeds: Testbeds, mix: StrategyMix) -> None:
+        self._testbeds = testbeds
+        self._mix = mix
+        self._triage = Triage()
+        self._roles_by_size: dict[int | None, EventRoles] = {}
+        self._recovery_names = [p.name for p in testbeds.properties if p.kind == RECOVERS.kind]
+        #: Returns a true value once the hunt must end.
+        self.must_stop: Callable[[], object] = lambda: False
+        #: Why the plans of the driver are not used, if it has them and they fail.
+        self.warning = ""
+
+    @cached_property
+    def is_available(self) -> bool:
+        """Whether the driver has plans, and runs them as the checker does."""
+        if not can_sample(self._testbeds.get({}).system):
+            return False
+        # Threaded code may diverge now and then.
+        if any(self._agrees_with_interpreter() for _ in range(TRIES)):
+            return True
+        self.warning = (
+            "the nodes behave differently when the driver runs a whole walk, so the hunt took each"
+            " step itself, which is slower: reading a view or the enabled events must not change a node"
+        )
+        return False
+
+    def walk(
+        self,
+        random: Random,
+        settings: Settings,
+        names: Collection[str],
+        known: Collection[str],
+        baseline: Baseline,
+        statistics: Statistics | None,
+    ) -> dict[str, Finding]:
+        """See `Hunter.walk`. statistics: None for a repetition, which examines every suspicion."""
+        case, stage = self._sample(random, settings)
+        wanted = [prop for prop in self._testbeds.properties if prop.name in names]
+        screening = Screening(case.walk, wanted)
+        suspicions = [each for each in screening.suspicions if each.name not in known]
+        if statistics:
+            self._count(case, screening, statistics)
+        found: dict[str, Finding] = {}
+        for suspicion in suspicions:
+            found |= self._examine(case, suspicion, known, baseline, statistics)
+        has_ended_early = bool(case.walk.panic or case.walk.failure)
+        if case.ending and has_ended_early and suspicions and not found:
+            # The steps of this phase may lie beyond the bounds, which the checker's phase lifts too.
+            stage = "survive"
+        for name in self._recovery_names:
+            if stage and name in names:
+                suspicion = Suspicion(name, stage, case.length)
+                found |= self._examine(case, suspicion, known, baseline, statistics)
+        return found
+
+    def _roles(self, settings: Settings) -> EventRoles:
+        size = settings.get("nodes")
+        if size not in self._roles_by_size:
+            testbed = self._testbeds.create({"nodes": size} if size else {})
+            self._roles_by_size[size] = EventRoles(testbed.system, testbed.table)
+        return self._roles_by_size[size]
+
+    def _sample(self, random: Random, settings: Settings) -> tuple[Case, str]:
+        """A walk, and the stage that its recovery phase has missed, if any."""
+        roles = self._roles(settings)
+        strategy, max_steps = self._mix.draw_for_driver(roles.table, random)
+        seed = random.getrandbits(SEED_BITS)
+        (look_period,) = random.choices(LOOK_PERIODS, LOOK_PERIOD_WEIGHTS)
+        walk = begin_walk(roles, settings, seed, max_steps, look_period)
+        with suppress(WalkEndedError):
+            strategy.drive(PlanBuilder(walk, roles, random))
+        case = Case(walk, roles, settings, seed, max_steps, ending=None, length=len(walk.trail))
+        if walk.panic or walk.failure or not self._recovery_names:
+            return case, ""
+        ending = draw_ending(walk, roles, random)
+        try:
+            stage = QuickRecovery(walk, roles, ending).missing_stage()
+        except WalkEndedError:
+            stage = ""
+        except ModelError:
+            # The checker's phase reports the mistake in the adapter.
+            stage = "error"
+        return case._replace(ending=ending), stage
+
+    def _examine(
+        self,
+        case: Case,
+        suspicion: Suspicion,
+        known: Collection[str],
+        baseline: Baseline,
+        statistics: Statistics | None,
+    ) -> dict[str, Finding]:
+        examination = Examination(self._testbeds, case, suspicion, self._mix.depth, self.must_stop)
+        if statistics is None:
+            return examination.run(known, baseline)
+        triage = self._triage
+        is_new = triage.is_new(suspicion, _ingredients(case.roles, examination))
+        if not (is_new or triage.has_credit):
+            statistics.tallies[UNEXAMINED] += 1
+            return {}
+        found = examination.run(known, baseline)
+        if is_new:
+            triage.record_new(suspicion, _ingredients(case.roles, examination))
+        else:
+            triage.record_familiar(examination.cost)
+        if not found:
+            statistics.tallies[DISMISSED] += 1
+            statistics.misled.add(suspicion.name)
+        return found
+
+    def _agrees_with_interpreter(self) -> bool:
+        roles = self._roles({})
+        nodes = roles.table.servers
+        events = roles.indexes(event for event in roles.table.events if event.handler)
+        round = [ops.fire(events, nodes), ops.deliver(nodes, nodes, count=4 * len(nodes))]
+        walk = begin_walk(roles, {}, 0, COMPARED_STEPS)
+        with suppress(WalkEndedError):
+            walk.run([ops.repeat(round, COMPARED_STEPS), ops.look()])
+        self._testbeds.renew()
+        case = Case(walk, roles, {}, 0, COMPARED_STEPS, ending=None, length=len(walk.trail))
+        trial, interpreter = interpreted(self._testbeds, case)
+        if walk.panic or walk.failure:
+            return bool(trial.found)
+        return walk.trail == interpreter.trail and agrees(walk, trial.walk, interpreter.samples)
+
+    def _count(self, case: Case, screening: Screening, statistics: Statistics) -> None:
+        walk = case.walk
+        system = case.roles.system
+        steps = without_looks(walk.trail[: case.length])
+        self._triage.count_walk(len(walk.trail))
+        statistics.walks += 1
+        statistics.tallies[SAMPLED] += 1
+        statistics.steps += len(walk.trail) - len(walk.samples)
+        statistics.longest_run = max(statistics.longest_run, len(steps))
+        statistics.varied.update(case.settings)
+        statistics.coverage.update(_coverage(case.roles, steps))
+        statistics.evaluated.update([*screening.applicable(statistics.evaluated)])
+        statistics.count_operations(system.subject.clients, walk.history)
+        if screening.has_unchecked_history:
+            statistics.tallies[UNCHECKED] += 1
+        if not statistics.has_seen_leader:
+            views = [v for each in walk.samples if each.length <= case.length for v in each.views]
+            statistics.has_seen_leader = any(map(leads, views))
+
+
+def _coverage(roles: EventRoles, steps: Sequence[Step]) -> Counter[str]:
+    names = roles.system.event_names
+    coverage = Counter[str]()
+    for code, count in Counter([step[0] for step in steps]).items():
+        if code >= 0:
+            event = roles.table.events[code]
+            coverage[names.key(event.kind, event.name)] += count
+        elif code == DELIVER:
+            (message_type,) = roles.table.message_types
+            coverage[names.key("deliver", message_type.__name__)] += count
+        else:
+            for fault in roles.table.faults(*_FAULT_KINDS[code]):
+                coverage[names.key(fault.kind, fault.name)] += count
+    return coverage
+
+
+def _ingredients(roles: EventRoles, examination: Examination) -> frozenset[str]:
+    """The settings, admin events and faults of a trail."""
+    codes = {step[0] for step in examination.trail}
+    families = [roles.table.events[code].family for code in codes.intersection(roles.admin_events)]
+    faults = [kind for code in codes for kind in _FAULT_KINDS.get(code, ())]
+    return frozenset((*examination.settings, *families, *faults))

@@ -1,0 +1,154 @@
+"""Evaluates properties on the samples of a walk.
+
+Each sample is a true state, but history variables and step properties miss the states between two
+samples. A suspicion can therefore be false, and a violation can go unnoticed.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.search.failure import NO_FAILURE
+from splitbrain.search.hunt.baseline import without_numbers
+from splitbrain.search.hunt.plans.ops import REBOOT, WIPE
+from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk
+from splitbrain.semantics.handlers import marked_down
+from splitbrain.semantics.watchdog import calls_model
+from splitbrain.spec.clients import Linearizability, quick_verdict
+from splitbrain.spec.panics import panic_group
+from splitbrain.spec.properties import Property
+from splitbrain.spec.refinement import Refinement
+
+#: The most partial orders that the test of one sampled history visits.
+MAX_ORDERS = 2_000
+
+
+class Suspicion(NamedTuple):
+    """A reason to repeat a walk step by step."""
+
+    #: The name of the property, or the group of a panic.
+    name: str
+    #: Tells suspicions of one property apart. It contains no number and no name of a node.
+    symptom: str
+    #: The length of the trail at which it arose.
+    length: int
+
+
+def needs_every_step(prop: Property) -> bool:
+    """Whether a property cannot be evaluated on samples, which have only views."""
+    return bool(prop.words) or isinstance(prop, Refinement)
+
+
+class Screening:
+    """The suspicions of one walk, at most one for each property."""
+
+    def __init__(self, walk: SampledWalk, properties: Iterable[Property]) -> None:
+        self.suspicions: list[Suspicion] = []
+        #: Whether the clients' history was too long for the linearizability test.
+        self.has_unchecked_history = False
+        self._walk = walk
+        self._properties = [
+            p for p in properties if p.kind in ("invariant", "step") and not needs_every_step(p)
+        ]
+        self._open = [p for p in self._properties if not isinstance(p, Linearizability)]
+        self._histories = {fold: fold.initial for prop in self._open for fold in _folds_of(prop)}
+        self._length = 0
+        if walk.panic:
+            self.suspicions.append(Suspicion(panic_group(walk.panic), "", len(walk.trail)))
+        elif walk.failure:
+            self.suspicions.append(Suspicion(NO_FAILURE.name, "", len(walk.trail)))
+        if self._open:
+            self._check_samples()
+        for prop in self._properties:
+            if isinstance(prop, Linearizability):
+                self._check_history(prop)
+
+    def applicable(self, known: set[str]) -> Iterator[str]:
+        """The further properties whose precondition the last sample meets."""
+        for prop in self._properties:
+            if prop.name in known or not self._walk.samples:
+                continue
+            if prop.about is None or self._value(prop.about, self._walk.views) is True:
+                yield prop.name
+
+    def _check_samples(self) -> None:
+        views: Sequence[Any] = ()
+        for sample in self._walk.samples:
+            steps = self._walk.trail[self._length : sample.length]
+            self._length = sample.length
+            rebooted = {step[1] for step in steps if step[0] in (REBOOT, WIPE)}
+            if views and rebooted:
+                # A step property may allow a change only in a crash.
+                crashed = [*views]
+                for node in rebooted:
+                    crashed[node] = marked_down(sample.views[node])
+                self._check_step(views, tuple(crashed))
+                views = tuple(crashed)
+            changed_fields = self._check_step(views, sample.views)
+            views = sample.views
+            for prop in self._open:
+                if prop.kind == "invariant" and (rebooted or _reads_any(prop, changed_fields)):
+                    self._record(prop, self._value(prop, views))
+
+    def _check_step(self, old_views: Sequence[Any], views: Sequence[Any]) -> set[str]:
+        """Evaluate the step properties, and update the histories. Returns what has changed."""
+        changes = [
+            (old, new)
+            for old, new in zip(old_views or [None] * len(views), views, strict=True)
+            if old is not new
+        ]
+        fields = {
+            field.name
+            for old, new in changes
+            for field in new.__attrs_attrs__
+            if old is None or getattr(old, field.name) != getattr(new, field.name)
+        }
+        for prop in self._open:
+            if prop.kind == "step" and old_views and _reads_any(prop, fields):
+                self._record(prop, self._value(prop, old_views, views))
+        for fold, before in self._histories.items():
+            seen = before
+            for old, new in changes:
+                seen = _result_of(fold.update, seen, old, new)
+            self._histories[fold] = seen
+            if seen != before:
+                fields.add(fold.name)
+        return fields
+
+    def _check_history(self, prop: Linearizability) -> None:
+        history = tuple(self._walk.history)
+        self._length = len(self._walk.trail)
+        verdict = _result_of(quick_verdict, prop.service, history, MAX_ORDERS)
+        if verdict is None:
+            self.has_unchecked_history = True
+            return
+        self._histories[prop.folds[0]] = history
+        self._record(prop, verdict)
+
+    def _value(self, prop: Property, *clusters: Sequence[Any]) -> Any:
+        histories = [self._histories.get(fold, fold.initial) for fold in prop.folds]
+        return _result_of(prop.function, *clusters[: prop.views], *histories)
+
+    def _record(self, prop: Property, value: object) -> None:
+        if value is not True:
+            self.suspicions.append(Suspicion(prop.name, without_numbers(str(value)), self._length))
+            self._open = [other for other in self._open if other is not prop]
+
+
+def _folds_of(prop: Property) -> tuple[Any, ...]:
+    return (*prop.folds, *(prop.about.folds if prop.about else ()))
+
+
+def _reads_any(prop: Property, changed: set[str]) -> bool:
+    """changed: the names of fields and history variables."""
+    if prop.triggers is None:
+        return bool(changed)
+    return not changed.isdisjoint((*prop.triggers, *(fold.name for fold in prop.folds)))
+
+
+@calls_model
+def _result_of(function: Any, *arguments: Any) -> Any:
+    """An exception becomes a suspicion. The repetition reports it, if it occurs there too."""
+    try:
+        return function(*arguments)
+    except (Exception, SystemExit) as error:
+        return type(error).__name__
