@@ -12,6 +12,7 @@ import (
 
 type request struct {
 	cluster
+	planRequest
 	ID            string
 	Inputs        []input
 	Continue, Key bool
@@ -26,17 +27,36 @@ func Main[Disk any](start func(*Context, *Disk) Node) {
 	}
 	in := json.NewDecoder(os.Stdin)
 	out := json.NewEncoder(os.Stdout)
+	plans := &session{in: in, out: os.Stdout}
+	plans.newHost = func(c cluster, name string) walkHost { return newHost(start, c, name) }
 	// Keep the library's output out of the replies.
 	os.Stdout = os.Stderr
 	hosts := map[string]*host{}
 	for in.More() {
 		next := request{Key: true}
 		check(in.Decode(&next))
+		if next.Plan != nil {
+			clear(hosts)
+			servePlan(plans, next)
+			continue
+		}
+		plans.discardWalk()
 		if !next.Continue || hosts[next.ID] == nil {
 			hosts[next.ID] = newHost(start, next.cluster, next.ID)
 		}
 		check(out.Encode(answer(hosts[next.ID], next)))
 	}
+}
+
+func servePlan(plans *session, r request) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			text := fmt.Sprintf("%s: %v", panicSite(), cause)
+			plans.reply(`,"panic":` + string(encode(text)))
+			plans.discardWalk()
+		}
+	}()
+	plans.serve(r.cluster, r.planRequest)
 }
 
 func answer(h *host, r request) (reply object) {
@@ -53,6 +73,9 @@ func answer(h *host, r request) (reply object) {
 	reply = object{
 		"continue": true, "view": node.View(), "enabled": node.Enabled(),
 		"sends": h.cx.sends, "answers": h.cx.answers,
+	}
+	if offersPlans {
+		reply["plans"] = plansVersion
 	}
 	if stateful, hasState := node.(Stateful); hasState && r.Key {
 		state, disk := stateful.State()
