@@ -189,11 +189,7 @@ func (cx *Context) answer(a answer) {
 }
 
 // Encode returns a value as JSON.
-func Encode(value any) string {
-	data, err := json.Marshal(value)
-	Check(err)
-	return string(data)
-}
+func Encode(value any) string { return string(encode(value)) }
 
 // Decode reads JSON into a pointer.
 func Decode(text string, value any) { Check(json.Unmarshal([]byte(text), value)) }

@@ -43,6 +43,7 @@ type reply struct {
 	Enabled  []string `json:"enabled"`
 	Sends    []send   `json:"sends,omitempty"`
 	Answers  []answer `json:"answers,omitempty"`
+	Plans    int      `json:"plans,omitempty"`
 }
 
 // host runs one node in its own synctest bubble, and so with its own clock. Between inputs, the bubble
@@ -175,20 +176,26 @@ func (h *host) dispatch(in input) {
 	}
 }
 
-// observe describes the node after its last input. Sorting hides the order of its goroutines.
+// observe describes the node after its last input.
 func (h *host) observe() reply {
 	if h.node == nil {
 		Fail("%s has not started", h.id)
 	}
-	r := reply{Continue: true, Sends: h.cx.sends, Answers: h.cx.answers}
+	r := reply{Continue: true}
+	r.Sends, r.Answers = h.output()
 	h.do(func() {
 		r.View = h.node.View()
 		r.Enabled = h.node.Enabled()
 	})
+	return r
+}
+
+// output returns that of the last input. Sorting hides the order of the node's goroutines.
+func (h *host) output() ([]send, []answer) {
 	// One-way messages have no Call, and so keep their order, as a FIFO network requires.
-	slices.SortStableFunc(r.Sends, func(a, b send) int {
+	slices.SortStableFunc(h.cx.sends, func(a, b send) int {
 		return cmp.Or(cmp.Compare(a.To, b.To), cmp.Compare(a.Message.Call, b.Message.Call))
 	})
-	slices.SortFunc(r.Answers, func(a, b answer) int { return cmp.Compare(a["id"].(string), b["id"].(string)) })
-	return r
+	slices.SortFunc(h.cx.answers, func(a, b answer) int { return cmp.Compare(a["id"].(string), b["id"].(string)) })
+	return h.cx.sends, h.cx.answers
 }

@@ -4,19 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"runtime"
 	"runtime/debug"
-	"strings"
+	"slices"
 	"testing"
-	"time"
-)
-
-const (
-	// patience must be shorter than the adapter's reply_timeout.
-	patience = 2 * time.Second
-	// inputsPerCollection is the number of inputs between two garbage collections.
-	inputsPerCollection = 500
 )
 
 // Main speaks the driver protocol on stdin and stdout. A panic ends the process, and the adapter's
@@ -61,52 +54,51 @@ func serve(t *testing.T, start Start, stdout io.Writer) {
 	in := json.NewDecoder(os.Stdin)
 	out := json.NewEncoder(stdout)
 	hosts := map[string]*host{}
-	inputs := 0
+	supervisor := newSupervisor()
+	plans := &session{in: in, out: stdout}
+	plans.newHost = func(c cluster, id string) walkHost {
+		return supervisedHost{newHost(t, start, c, m, id), supervisor}
+	}
 	for in.More() {
 		var request struct {
 			cluster
+			planRequest
 			ID       string
 			Inputs   []input
 			Continue bool
 		}
 		Check(in.Decode(&request))
-		watchdog := time.AfterFunc(patience, reportBusyGoroutines)
-		h := hosts[request.ID]
-		if h == nil || !request.Continue {
-			if h != nil {
-				h.crash()
+		if request.Plan != nil {
+			for _, id := range slices.Sorted(maps.Keys(hosts)) {
+				supervisor.watch(hosts[id].crash)
 			}
-			h = newHost(t, start, request.cluster, m, request.ID)
-			hosts[request.ID] = h
+			clear(hosts)
+			plans.serve(request.cluster, request.planRequest)
+			continue
 		}
-		for _, each := range request.Inputs {
-			h.apply(each)
+		plans.discardWalk()
+		var result reply
+		supervisor.watch(func() {
+			h := hosts[request.ID]
+			if h == nil || !request.Continue {
+				if h != nil {
+					h.crash()
+				}
+				h = newHost(t, start, request.cluster, m, request.ID)
+				hosts[request.ID] = h
+			}
+			for _, each := range request.Inputs {
+				h.apply(each)
+			}
+			result = h.observe()
+		})
+		if offersPlans {
+			result.Plans = plansVersion
 		}
-		result := h.observe()
-		watchdog.Stop()
 		Check(out.Encode(result))
-		if inputs += len(request.Inputs); inputs > inputsPerCollection {
-			inputs = 0
-			runtime.GC()
-		}
+		supervisor.collectIfDue(len(request.Inputs))
 	}
 	os.Exit(0)
-}
-
-// reportBusyGoroutines explains a missing reply. The checker shows this after reply_timeout.
-func reportBusyGoroutines() {
-	fmt.Fprintln(os.Stderr, "driver: the input does not end: a goroutine spins, or waits for a mutex, real I/O or a channel from outside its node")
-	stacks := make([]byte, 16<<20)
-	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-		lines := strings.Split(stack, "\n")
-		isIdle := strings.Contains(lines[0], "(durable)") ||
-			strings.Contains(lines[0], "chan receive") && strings.Contains(lines[1], "openBubble")
-		if strings.Contains(lines[0], "synctest bubble") && !isIdle {
-			fmt.Fprintln(os.Stderr, strings.Join(lines[:min(len(lines), 11)], "\n"))
-		}
-	}
-	// Without a pending timer, Go would report a deadlock, and the library would be blamed for it.
-	time.Sleep(24 * time.Hour)
 }
 
 // Fail exits after a mistake in the driver or its input. A panic would be blamed on the library.
