@@ -178,7 +178,8 @@ class Hunter:
         return random.random() >= self._stepwise_share
 
     def _driving(self, testbed: Testbed, scale: Scale) -> Callable[[Walk], None]:
-        return partial(self._mix.drive, table=testbed.table, scale=scale)
+        roles = partial(self._testbeds.roles, testbed.settings)
+        return partial(self._mix.drive, table=testbed.table, roles=roles, scale=scale)
 
 
 def anomaly_in(system: System, prop: Property, run: Run) -> str:

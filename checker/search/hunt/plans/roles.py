@@ -1,6 +1,7 @@
 """The events of an adapter by their role, as the indexes that ops use."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import Any
 
 from splitbrain.search.hunt.events import Event, EventTable
 from splitbrain.semantics.system import System
@@ -12,11 +13,15 @@ class EventRoles:
     def __init__(self, system: System, table: EventTable) -> None:
         self.system = system
         self.table = table
+        #: They spare a strategy its first look, but are those of the default settings.
+        self.initial_views: Sequence[Any] = system.views(next(system.initial_states()))
         self.elections = self.indexes(table.elections)
         self.periodic = self.indexes(table.periodic)
         self.requests = self.indexes(table.requests)
         self.writes = self.indexes(table.writes)
         self.admin_events = self.indexes(table.admin_events)
+        #: The admin events that only an earlier one enables, such as the promotion of a learner.
+        self.follow_ups: list[int] = []
         #: The periodic timers without a limit. They are usually deferred work, such as a flush.
         self.background: list[int] = []
         if system.subject.recovery:

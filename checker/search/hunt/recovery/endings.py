@@ -4,12 +4,15 @@ from collections.abc import Iterable, Sequence
 from random import Random
 from typing import Any, NamedTuple
 
+from splitbrain.search.hunt.view_fields import last_entry, leads, version
 from splitbrain.semantics.network import Flight
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
 
-#: How much more often an ending is drawn if a node of its core is behind, and if it loses messages.
+#: How much more often an ending is drawn if a node of its core is behind, if none leads, and if it
+#: loses messages.
 LAGGING_CORE_WEIGHT = 4
+LEADERLESS_WEIGHT = 2
 LOSS_WEIGHT = 2
 
 
@@ -87,8 +90,10 @@ def choose_ending(possible: list[Ending], views: Sequence[Any], random: Random) 
 
 def _weight(views: Sequence[Any], ending: Ending) -> int:
     """Prefer the endings that leave the protocol something to repair."""
-    versions = {getattr(views[node], "version", None) for node in ending.core}
+    versions = {(version(views[node]), last_entry(views[node])) for node in ending.core}
     weight = LAGGING_CORE_WEIGHT if len(versions) > 1 else 1
+    if not any(leads(views[node]) for node in ending.core):
+        weight *= LEADERLESS_WEIGHT
     if ending.loses_messages:
         weight *= LOSS_WEIGHT
     return weight

@@ -34,8 +34,8 @@ from splitbrain.search.repeating import TRIES
 from splitbrain.spec.recovery import RECOVERS
 
 #: A walk draws one of these as the steps between two samples, besides those that its strategy takes.
-LOOK_PERIODS = (5, 30, 150)
-LOOK_PERIOD_WEIGHTS = (1, 4, 35)
+LOOK_PERIODS = (3, 30, 200)
+LOOK_PERIOD_WEIGHTS = (1, 4, 75)
 #: The length of the walk on which the driver's interpreter is compared with the checker's.
 COMPARED_STEPS = 60
 #: The faults for which a step of a trail stands.
@@ -53,7 +53,6 @@ class Sampler:
         self._testbeds = testbeds
         self._mix = mix
         self._triage = Triage()
-        self._roles_by_size: dict[int | None, EventRoles] = {}
         self._recovery_names = [p.name for p in testbeds.properties if p.kind == RECOVERS.kind]
         #: Returns a true value once the hunt must end.
         self.must_stop: Callable[[], object] = lambda: False
@@ -86,7 +85,7 @@ class Sampler:
         """See `Hunter.walk`. statistics: None for a repetition, which examines every suspicion."""
         case, stage = self._sample(random, settings)
         wanted = [prop for prop in self._testbeds.properties if prop.name in names]
-        screening = Screening(case.walk, wanted)
+        screening = Screening(case.walk, wanted, case.length)
         suspicions = [each for each in screening.suspicions if each.name not in known]
         if statistics:
             self._count(case, screening, statistics)
@@ -103,16 +102,9 @@ class Sampler:
                 found |= self._examine(case, suspicion, known, baseline, statistics)
         return found
 
-    def _roles(self, settings: Settings) -> EventRoles:
-        size = settings.get("nodes")
-        if size not in self._roles_by_size:
-            testbed = self._testbeds.create({"nodes": size} if size else {})
-            self._roles_by_size[size] = EventRoles(testbed.system, testbed.table)
-        return self._roles_by_size[size]
-
     def _sample(self, random: Random, settings: Settings) -> tuple[Case, str]:
         """A walk, and the stage that its recovery phase has missed, if any."""
-        roles = self._roles(settings)
+        roles = self._testbeds.roles(settings)
         strategy, max_steps = self._mix.draw_for_driver(roles.table, random)
         seed = random.getrandbits(SEED_BITS)
         (look_period,) = random.choices(LOOK_PERIODS, LOOK_PERIOD_WEIGHTS)
@@ -159,7 +151,7 @@ class Sampler:
         return found
 
     def _agrees_with_interpreter(self) -> bool:
-        roles = self._roles({})
+        roles = self._testbeds.roles({})
         nodes = roles.table.servers
         events = roles.indexes(event for event in roles.table.events if event.handler)
         round = [ops.fire(events, nodes), ops.deliver(nodes, nodes, count=4 * len(nodes))]

@@ -5,11 +5,12 @@ samples. A suspicion can therefore be false, and a violation can go unnoticed.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from math import inf
 from typing import Any, NamedTuple
 
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import without_numbers
-from splitbrain.search.hunt.plans.ops import REBOOT, WIPE
+from splitbrain.search.hunt.plans.ops import REBOOT, WIPE, Sample
 from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk
 from splitbrain.semantics.handlers import marked_down
 from splitbrain.semantics.watchdog import calls_model
@@ -19,7 +20,7 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
 
 #: The most partial orders that the test of one sampled history visits.
-MAX_ORDERS = 2_000
+MAX_ORDERS = 1_000
 
 
 class Suspicion(NamedTuple):
@@ -41,7 +42,10 @@ def needs_every_step(prop: Property) -> bool:
 class Screening:
     """The suspicions of one walk, at most one for each property."""
 
-    def __init__(self, walk: SampledWalk, properties: Iterable[Property]) -> None:
+    def __init__(
+        self, walk: SampledWalk, properties: Iterable[Property], length: float = inf
+    ) -> None:
+        """length: that of the trail before the recovery phase, of which only the end is checked."""
         self.suspicions: list[Suspicion] = []
         #: Whether the clients' history was too long for the linearizability test.
         self.has_unchecked_history = False
@@ -57,7 +61,8 @@ class Screening:
         elif walk.failure:
             self.suspicions.append(Suspicion(NO_FAILURE.name, "", len(walk.trail)))
         if self._open:
-            self._check_samples()
+            samples = [sample for sample in walk.samples[:-1] if sample.length <= length]
+            self._check_samples([*samples, *walk.samples[-1:]])
         for prop in self._properties:
             if isinstance(prop, Linearizability):
                 self._check_history(prop)
@@ -70,9 +75,9 @@ class Screening:
             if prop.about is None or self._value(prop.about, self._walk.views) is True:
                 yield prop.name
 
-    def _check_samples(self) -> None:
+    def _check_samples(self, samples: list[Sample]) -> None:
         views: Sequence[Any] = ()
-        for sample in self._walk.samples:
+        for sample in samples:
             steps = self._walk.trail[self._length : sample.length]
             self._length = sample.length
             rebooted = {step[1] for step in steps if step[0] in (REBOOT, WIPE)}
@@ -104,7 +109,8 @@ class Screening:
         }
         for prop in self._open:
             if prop.kind == "step" and old_views and _reads_any(prop, fields):
-                self._record(prop, self._value(prop, old_views, views))
+                ends = zip(*changes, strict=True) if prop.over == "process" else (old_views, views)
+                self._record(prop, self._value(prop, *ends))
         for fold, before in self._histories.items():
             seen = before
             for old, new in changes:

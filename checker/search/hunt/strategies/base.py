@@ -6,9 +6,12 @@ from itertools import product
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.scheduler import Scheduler
+from splitbrain.search.hunt.strategies.upsets import upset
 
 #: The probability that a walk ends with all nodes settling, which exposes what separate groups decided.
 REUNION_PROBABILITY = 0.3
+#: The probability that an upset precedes the recovery phase.
+UPSET_PROBABILITY = 0.35
 
 
 class Strategy(ABC):
@@ -41,6 +44,8 @@ class PlanStrategy(Strategy):
         """Take a whole walk."""
         plan.work_promptly()
         cls(plan).run()
+        if plan.chance(UPSET_PROBABILITY):
+            upset(plan)
         plan.views()
 
 

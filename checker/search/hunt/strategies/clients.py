@@ -32,7 +32,7 @@ class Clients(PlanStrategy):
     def weight(table: EventTable) -> float:
         if not table.operations:
             return 0
-        return 3.5 if table.can_be_steered else 1.5
+        return 2.5 if table.can_be_steered else 1.5
 
     def __init__(self, plan: PlanBuilder) -> None:
         super().__init__(plan)
@@ -43,6 +43,7 @@ class Clients(PlanStrategy):
         #: The nodes that run, and the one that probably leads them.
         self._group = plan.nodes
         self._leader = 0
+        self._has_elected = False
 
     def run(self) -> None:
         plan = self.plan
@@ -114,7 +115,8 @@ class Clients(PlanStrategy):
         """Run until the group has a leader, and no longer."""
         plan = self.plan
         group = self._group
-        views = plan.views()
+        views = plan.views() if self._has_elected else self.roles.initial_views
+        self._has_elected = True
         leader = latest_leader(views, group)
         if leader is not None:
             self._leader = leader

@@ -9,16 +9,15 @@ from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.ops import Until
 from splitbrain.search.hunt.strategies.base import PlanStrategy
-from splitbrain.search.hunt.view_fields import has_diverged, last_entry, leads
+from splitbrain.search.hunt.strategies.upsets import split_vote
+from splitbrain.search.hunt.view_fields import has_diverged, last_entry, latest_leader, leads
 
-#: A walk draws one of these as its number of elections.
-ELECTION_COUNTS = (3, 4, 5, 6)
 #: The probability that the candidate is a former leader, which may have entries that no other has.
 RETURN_PROBABILITY = 0.75
 #: The probability that the voters are chosen for their old logs. Others test the election restriction.
 WILLING_VOTERS_PROBABILITY = 0.8
 #: The probability that the last leader finally sends heartbeats to all nodes.
-REUNION_PROBABILITY = 0.7
+REUNION_PROBABILITY = 0.4
 #: How far a leader replicates its log, and the weights of these in the first two terms and later.
 REACHES = ("minority", "first commit", "quorum", "all")
 EARLY_WEIGHTS = (9, 1, 1, 2)
@@ -27,6 +26,9 @@ LATER_WEIGHTS = (2, 4, 1, 3)
 
 class Failovers(PlanStrategy):
     """Elects one leader after another, each of which replicates its log only in part."""
+
+    #: A walk draws one of these as its number of elections with a single candidate.
+    election_counts: tuple[int, ...] = (0, 2, 2, 3, 4, 4, 5, 6)
 
     @staticmethod
     def weight(table: EventTable) -> float:
@@ -44,12 +46,15 @@ class Failovers(PlanStrategy):
         self._admin_probability = choice((0, 0, 0.5))
         self._read_probability = choice((0, 0, 0.5))
         #: The views before the current election.
-        self._views = plan.views()
+        self._views = self.roles.initial_views
 
     def run(self) -> None:
         plan = self.plan
-        for _ in range(self.random.choice(ELECTION_COUNTS)):
-            old_leader = plan.leader()
+        election_count = self.random.choice(self.election_counts)
+        if not election_count:
+            split_vote(plan)
+        for _ in range(election_count):
+            old_leader = latest_leader(self._views, plan.nodes)
             candidate = self._choose_candidate(old_leader)
             group = self._choose_voters(candidate)
             if self._former_leaders and plan.chance(self._reboot_probability):
@@ -127,26 +132,35 @@ class Failovers(PlanStrategy):
 
 
 class LateReplies(Failovers):
-    """A leader's last messages, or the replies to them, arrive several terms later."""
+    """A leader's last messages, or the replies to them, arrive when it leads again."""
+
+    election_counts = (3, 3, 5)
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        return Failovers.weight(table) / 2
+        # Among three nodes, whatever has a reply is on a majority, and is never overwritten.
+        return (table.quorum_size - 1) ** 2 if table.can_be_steered else 0
 
     def _run_term(self, leader: int, voters: list[int]) -> None:
         plan = self.plan
         choice = self.random.choice
-        minority = self._choose_minority(leader)
-        # A former leader that hears this one loses the entries to which its late replies refer.
-        audience = choice((minority, minority, voters, [*voters, *self._former_leaders[-1:]]))
+        minority = voters[: max(self._quorum_size - 1, 2)]
+        audience = choice((minority, minority, minority, voters))
+        if leader in self._former_leaders:
+            self._submit_requests(leader)
+            plan.exchange(choice((minority, minority, [leader])))
+            receivers = choice(([leader], [leader], plan.nodes))
+            plan.add(plan.delivery(plan.nodes, receivers, age=2), ops.look())
+        elif self._former_leaders and choice((True, True, False)):
+            # The former leader loses the entries to which its late replies refer.
+            audience = [*audience, self._former_leaders[-1]]
+            plan.exchange(audience)
+            return
+        # A follower gets further entries only after it has accepted the first.
         plan.exchange(audience)
-        for _ in range(choice((0, 1, 2, 3))):
+        for _ in range(choice((0, 1, 2, 3, 3))):
             plan.fire(self._writes, leader)
         self._submit_requests(leader)
-        if leader in self._former_leaders:
-            plan.exchange(minority)
-            receivers = choice(([leader], [leader], plan.nodes))
-            plan.add(plan.delivery(plan.nodes, receivers, age=choice((1, 2))), ops.look())
         if choice((True, False)):
             plan.tick(leader)
         plan.add(plan.delivery([leader], audience))

@@ -1,7 +1,6 @@
 """Chooses the strategy of a walk."""
 
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Callable, Sequence
 from random import Random
 from typing import TypeVar
 
@@ -21,7 +20,7 @@ from splitbrain.search.hunt.strategies.long_walk import LongWalk
 from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.strategies.rivals import Rivals
 from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
-from splitbrain.search.hunt.walk import Walk, WalkEndedError
+from splitbrain.search.hunt.walk import Walk
 
 #: The strategies of a hunt. A walk draws one by `Strategy.weight`.
 HUNT_STRATEGIES: tuple[type[StepStrategy | PlanStrategy], ...] = (
@@ -58,25 +57,24 @@ class StrategyMix:
         self._is_hunt = is_hunt
         self._must_rest = must_rest
 
-    def drive(self, walk: Walk, table: EventTable, scale: Scale) -> None:
-        """Set the length of a walk, and take all its steps in the checker."""
+    def drive(
+        self, walk: Walk, table: EventTable, roles: Callable[[], EventRoles], scale: Scale
+    ) -> None:
+        """Set the length of a walk, and take all its steps in the checker. Raises WalkEndedError."""
         strategies = HUNT_STRATEGIES if self._is_hunt else RANDOM_STRATEGIES
         strategy = _draw(strategies, table, walk.random)
         if issubclass(strategy, PlanStrategy) and not scale.is_binding:
             # A scenario needs many events, and omits the others itself.
             scale = Scale()
         walk.max_steps = self._length(len(walk.nodes), scale.length_fraction)
-        with suppress(WalkEndedError):
-            if issubclass(strategy, PlanStrategy):
-                interpreter = Interpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
-                strategy.drive(
-                    PlanBuilder(interpreter, EventRoles(walk.system, table), walk.random)
-                )
-                return
-            scheduler = Scheduler(walk, table, scale)
-            strategy(scheduler).run()
-            if self._must_rest:
-                scheduler.come_to_rest()
+        if issubclass(strategy, PlanStrategy):
+            interpreter = Interpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
+            strategy.drive(PlanBuilder(interpreter, roles(), walk.random))
+            return
+        scheduler = Scheduler(walk, table, scale)
+        strategy(scheduler).run()
+        if self._must_rest:
+            scheduler.come_to_rest()
 
     def draw_for_driver(self, table: EventTable, random: Random) -> tuple[type[PlanStrategy], int]:
         """The strategy of a walk inside a driver, and its length."""

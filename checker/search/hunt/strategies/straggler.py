@@ -9,8 +9,9 @@ from collections.abc import Callable, Sequence
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
-from splitbrain.search.hunt.plans.ops import SLOW_AGE, Until
+from splitbrain.search.hunt.plans.ops import SLOW_AGE, Op, Until
 from splitbrain.search.hunt.strategies.base import PlanStrategy
+from splitbrain.search.hunt.strategies.upsets import upset
 from splitbrain.search.hunt.view_fields import last_entry, leads
 
 #: A walk draws one of these as its number of episodes, and an episode as its number of actions.
@@ -20,6 +21,10 @@ ACTION_COUNTS = (1, 1, 2, 3, 4)
 STATES = ("cut off", "cut off", "cut off", "connected", "slow", "slow", "unheard")
 #: The probability that an admin event occurs at the leader, if other nodes enable it too.
 AT_LEADER_PROBABILITY = 0.75
+#: The probability of preferring an admin event that only an earlier one has enabled.
+FOLLOW_UP_PROBABILITY = 0.5
+#: The probability that an admin event concerns the leader, unless it concerns the straggler.
+TARGET_LEADER_PROBABILITY = 0.4
 #: The probability that the remaining messages of an interrupted action are late or lost.
 DELAY_REST_PROBABILITY = 0.3
 #: The probability that another node, which may be the leader, becomes the straggler for an episode.
@@ -68,6 +73,9 @@ class Straggler(PlanStrategy):
             self._request: choice((0, 0, 2)),
             self._administer: choice((3, 6)),
             self._race_admin_events: choice((0, 2, 6)),
+            self._administer_everywhere: choice((0, 0, 2)),
+            self._interrupt_admin_event: choice((0, 0, 3)),
+            self._upset: choice((0, 0, 1)),
             self._tick: choice((0, 1)),
             self._campaign: choice((0, 0, 1)),
             self._reboot: choice((0, 0, 1)),
@@ -189,7 +197,7 @@ class Straggler(PlanStrategy):
     # -- actions ---------------------------------------------------------------------------
 
     def _write(self) -> None:
-        self.plan.fire(self._writes, self._leader)
+        self.plan.add(self._writing())
 
     def _tick(self) -> None:
         self.plan.tick(self._leader)
@@ -212,6 +220,26 @@ class Straggler(PlanStrategy):
         self._deliver(count=self.random.choice((0, 0, 1, 3)))
         self._administer()
 
+    def _upset(self) -> None:
+        upset(self.plan)
+
+    def _administer_everywhere(self) -> None:
+        """Nodes with the same log take their snapshots at about the same time."""
+        if self._families:
+            events = self.random.choice(self._families)
+            for node in self._group:
+                self.plan.fire(events, node)
+
+    def _interrupt_admin_event(self) -> None:
+        """Only the leader learns that an admin event has taken effect, and may have a later write."""
+        plan = self.plan
+        self._administer()
+        plan.add(plan.delivery([self._leader], self._group))
+        if self.random.choice((True, False)):
+            self._write()
+        plan.add(plan.delivery(self._heard, [self._leader], Until("commits", [self._leader])))
+        plan.hold_all()
+
     def _administer(self) -> None:
         """Take the first admin event that is possible, or else a write."""
         plan = self.plan
@@ -219,13 +247,21 @@ class Straggler(PlanStrategy):
         if not plan.chance(AT_LEADER_PROBABILITY):
             node = self._straggler_or_any_node()
         choices = []
+        if self.roles.follow_ups and plan.chance(FOLLOW_UP_PROBABILITY):
+            choices.append(ops.fire(self.roles.follow_ups, [node]))
         for events in self.random.sample(self._families, min(len(self._families), 3)):
             if plan.chance(self.target_straggler_probability):
                 events = self.roles.preferring(events, plan.system.ids[self._straggler])
+            elif plan.chance(TARGET_LEADER_PROBABILITY):
+                events = self.roles.preferring(events, plan.system.ids[self._leader])
             # An earlier action may have moved the leadership.
             choices += [ops.fire(events, [node]), ops.fire(events, self._group)]
-        choices.append(ops.fire(self._writes, [self._leader]))
+        choices.append(self._writing())
         plan.add(ops.repeat(choices, until=Until("stepped")))
+
+    def _writing(self) -> Op:
+        places = [ops.fire(self._writes, [self._leader]), ops.fire(self._writes, self._group)]
+        return ops.repeat(places, until=Until("stepped"))
 
     def _straggler_or_any_node(self) -> int:
         return self.random.choice((self._straggler, self.random.choice(self.plan.nodes)))
@@ -234,17 +270,16 @@ class Straggler(PlanStrategy):
 class Absence(Straggler):
     """Runs one short episode. In a long walk, later events often repair the harm of earlier ones."""
 
-    target_straggler_probability = 0.8
+    target_straggler_probability = 0.7
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        return 3.5 if table.can_be_steered and table.admin_events else 0
+        return 6 if table.can_be_steered and table.admin_events else 0
 
     def run(self) -> None:
         choice = self.random.choice
-        self._families = self.roles.by_family(self.roles.admin_events)
         self._overlap_probability = 0
-        self._leader_change_probability = choice((0, 1))
+        self._leader_change_probability = choice((0, 0, 1))
         past = choice(("new", "ordinary", "administered", "administered", "raced"))
         if past == "new":
             self._cut_off()
@@ -256,10 +291,10 @@ class Absence(Straggler):
         self._deliver_slow_messages()
 
         self._cut_off()
-        if past in ("administered", "raced"):
-            self._find_leader()
         self._act([self._write] * choice(MISSED_WRITE_COUNTS))
-        self._act([self._administer] * choice((1, 1, 2)))
+        actions = [self._administer] * 4
+        actions += [self._interrupt_admin_event, self._administer_everywhere]
+        self._act(self.random.choices(actions, k=choice((1, 1, 2, 3))))
         self._maybe_change_leader()
         if choice((True, False, False)):
             # An event strikes while the straggler catches up.
