@@ -11,8 +11,16 @@ pub struct Context {
     pub nodes: Vec<Value>,
     /// The parameters of the adapter.
     pub parameters: Value,
-    pub(crate) sends: Vec<Value>,
+    pub(crate) sends: Vec<Sent>,
     pub(crate) answers: Vec<Value>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Sent {
+    /// An index into `Context::nodes`.
+    pub receiver: usize,
+    pub message: Value,
+    pub label: String,
 }
 
 impl Context {
@@ -31,8 +39,14 @@ impl Context {
 
     /// The name by which a view refers to a node.
     pub fn name(&self, id: u64) -> &Value {
-        let name = id.checked_sub(1).and_then(|index| self.nodes.get(index as usize));
-        name.unwrap_or_else(|| fail(format!("no node has the id {id}: ids count from 1")))
+        &self.nodes[self.index(id)]
+    }
+
+    fn index(&self, id: u64) -> usize {
+        if id == 0 || id > self.nodes.len() as u64 {
+            fail(format!("no node has the id {id}: ids count from 1"));
+        }
+        id as usize - 1
     }
 
     pub fn peers(&self) -> Vec<u64> {
@@ -41,9 +55,7 @@ impl Context {
 
     /// Traces show the label, or the message if the label is empty.
     pub fn send(&mut self, to: u64, message: Value, label: &str) {
-        let mut send = json!({"to": self.name(to), "label": label});
-        send["message"] = message;
-        self.sends.push(send);
+        self.sends.push(Sent { receiver: self.index(to), message, label: label.into() });
     }
 
     /// Reports the result of an operation that this node has received.

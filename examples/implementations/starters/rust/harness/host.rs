@@ -18,7 +18,7 @@ impl<N: Node> Host<N> {
     }
 
     pub fn node(&self) -> &N {
-        self.node.as_ref().unwrap_or_else(|| fail("the node has not started"))
+        started(self.node.as_ref())
     }
 
     pub fn view(&self) -> Value {
@@ -28,33 +28,36 @@ impl<N: Node> Host<N> {
     pub fn apply(&mut self, input: &Value) {
         self.cx.sends.clear();
         self.cx.answers.clear();
-        match (text(input, "type"), &mut self.node) {
-            ("start", _) => {
-                self.crash();
-                self.node = Some(N::start(&mut self.cx, self.disk.clone()));
-            }
-            ("crash", _) => self.crash(),
-            ("wipe", _) => {
+        match text(input, "type") {
+            "start" => self.start(),
+            "crash" => self.crash(),
+            "wipe" => {
                 self.crash();
                 self.disk = Rc::default();
             }
-            (_, None) => fail("the node has not started"),
-            (kind @ ("timeout" | "request"), Some(node)) => {
-                let event = Event {
-                    name: text(input, "name").into(),
-                    is_request: kind == "request",
-                    target: input.get("target").map_or(0, |name| self.cx.id_of(name)),
-                    operation: input["operation"].clone(),
-                };
-                node.event(&mut self.cx, &event);
-            }
-            ("message", Some(node)) => {
-                let from = self.cx.id_of(&input["from"]);
-                node.receive(&mut self.cx, from, &input["message"]);
-            }
-            (other, _) => fail(format!("unknown input {other}")),
+            kind @ ("timeout" | "request") => self.event(&Event {
+                name: text(input, "name").into(),
+                is_request: kind == "request",
+                target: input.get("target").map_or(0, |name| self.cx.id_of(name)),
+                operation: input["operation"].clone(),
+            }),
+            "message" => self.receive(self.cx.id_of(&input["from"]), &input["message"]),
+            other => fail(format!("unknown input {other}")),
         }
         panics::resume();
+    }
+
+    pub fn start(&mut self) {
+        self.crash();
+        self.node = Some(N::start(&mut self.cx, self.disk.clone()));
+    }
+
+    pub fn event(&mut self, event: &Event) {
+        started(self.node.as_mut()).event(&mut self.cx, event);
+    }
+
+    pub fn receive(&mut self, from: u64, message: &Value) {
+        started(self.node.as_mut()).receive(&mut self.cx, from, message);
     }
 
     fn crash(&mut self) {
@@ -67,4 +70,8 @@ impl<N: Node> Drop for Host<N> {
     fn drop(&mut self) {
         self.crash();
     }
+}
+
+fn started<T>(node: Option<T>) -> T {
+    node.unwrap_or_else(|| fail("the node has not started"))
 }

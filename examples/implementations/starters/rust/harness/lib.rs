@@ -7,6 +7,8 @@ mod host;
 mod json;
 mod node;
 mod panics;
+mod pipe;
+mod plans;
 mod replay;
 mod serve;
 #[cfg(feature = "tokio")]

@@ -121,12 +121,12 @@ impl<N: Node> Cluster<N> {
             self.answers.append(&mut host.cx.answers);
             for send in &host.cx.sends {
                 let input =
-                    json!({"type": "message", "from": current["id"], "message": send["message"]});
-                let next = json!({"id": send["to"], "input": input});
+                    json!({"type": "message", "from": current["id"], "message": send.message});
+                let next = json!({"id": host.cx.nodes[send.receiver], "input": input});
                 self.sent.insert(delivery(&next));
                 // Repaired code recovers with messages that are not in the file.
                 let is_new = self.last_delivery.get(&delivery(&next)) <= Some(&line_index);
-                if is_new && is_recovering && self.core.contains(&send["to"]) {
+                if is_new && is_recovering && self.core.contains(&next["id"]) {
                     queue.push_back(next);
                 }
             }

@@ -102,7 +102,8 @@ impl<N: AsyncNode> Node for Paused<N> {
     }
 
     fn enabled(&self, cx: &Context) -> Vec<&str> {
-        // Outside the runtime, `Instant::now` would read the real clock.
+        // Outside the runtime, `Instant::now` would read the real clock. Unlike `block_on`,
+        // `enter` runs no task and draws no seed, so it does not matter how often a plan observes.
         let _guard = self.executor.runtime.enter();
         self.node.enabled(cx)
     }

@@ -1,5 +1,6 @@
 //! The network and the clients, as the tasks of a node see them.
 
+use crate::context::Sent;
 use crate::{fail, text, Context};
 use serde_json::{json, Value};
 use std::collections::BTreeMap;
@@ -68,7 +69,7 @@ impl Port {
 
     /// In `timeout`, runs the clock until the node sends one of these kinds or the limit has passed.
     pub async fn sleep_until_send(&self, limit: Duration, kinds: &[&str]) {
-        let is_wanted = |send: &Value| kinds.contains(&text(&send["message"], "kind"));
+        let is_wanted = |send: &Sent| kinds.contains(&text(&send.message, "kind"));
         let sent = async {
             while !self.state().cx.sends.iter().any(is_wanted) {
                 self.has_sent.notified().await;
