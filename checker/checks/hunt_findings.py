@@ -166,9 +166,9 @@ def _numbered(first: str, taken: set[str]) -> Iterator[str]:
             yield name
 
 
-def unrepeated_finding(hunter: Hunter, name: str, finding: Finding, objection: str) -> Unrepeated:
-    """Describe a finding of the hunter's latest walk that did not repeat."""
-    system = hunter.testbed(finding.settings).system
+def unrepeated_finding(name: str, finding: Finding, objection: str) -> Unrepeated:
+    """Describe the finding of a walk that did not repeat."""
+    system = finding.testbed.system
     run = finding.run
     if finding.stall:
         run = (*run, *finding.stall.run[1:])

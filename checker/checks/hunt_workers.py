@@ -221,12 +221,12 @@ def _split_by_confirmation(
         try:
             Investigation(hunter, name, finding).confirm()
         except UnrepeatedError as error:
-            unrepeated.append(unrepeated_finding(hunter, name, finding, str(error)))
+            unrepeated.append(unrepeated_finding(name, finding, str(error)))
             continue
         except ModelError:
             # The main process meets the error again, and reports it.
             pass
-        confirmed.append(unrepeated_finding(hunter, name, finding, OTHER_PROCESS))
+        confirmed.append(unrepeated_finding(name, finding, OTHER_PROCESS))
     if unrepeated:
         # Later walks would otherwise reuse the results that did not repeat.
         hunter.renew()

@@ -186,7 +186,7 @@ class _Coordinator:
         names = {prop.name for prop in (*self._wanted, NO_FAILURE)}.difference(self.findings)
         for name, finding in self._hunter.walk(number, names, known=self.findings).items():
             objection = "its walk took other steps when it was repeated"
-            self._pending[number][name] = unrepeated_finding(self._hunter, name, finding, objection)
+            self._pending[number][name] = unrepeated_finding(name, finding, objection)
         self._sightings.update({each.walk: each for each in self._hunter.take_sightings()})
         self._own_walks[self._own_walks.index(number)] += self._stride
         return True
@@ -337,7 +337,7 @@ class _Coordinator:
         except UnrepeatedError as error:
             if not self._is_live_hunt:
                 raise
-            self._count_unrepeated(unrepeated_finding(self._hunter, name, finding, str(error)))
+            self._count_unrepeated(unrepeated_finding(name, finding, str(error)))
             # Later walks would otherwise reuse the results that did not repeat.
             self._hunter.renew()
 

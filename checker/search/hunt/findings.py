@@ -47,7 +47,7 @@ class Investigation:
     """Call `confirm`, then `shorten` and `try_other_walks`. Those two resume where they stopped."""
 
     def __init__(self, hunter: Hunter, name: str, finding: Finding) -> None:
-        """name, finding: an item of the result of the hunter's latest walk."""
+        """name, finding: an item of the result of `Hunter.walk`."""
         self._hunter = hunter
         self.name = name
         self._properties = _properties_named(hunter, name)
@@ -57,7 +57,7 @@ class Investigation:
         self.is_shortened = finding.is_hang
         # The same run as `result`, in the testbed in which shortening takes place.
         self._draft = finding
-        self._testbed = hunter.testbed(finding.settings)
+        self._testbed = finding.testbed
         self._is_live = self._testbed.table.is_live
         self._is_live_hunt = self._is_live and hunter.is_hunt
         # Other findings are confirmed after the search, where nondeterminism is an error.

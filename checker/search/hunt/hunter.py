@@ -149,7 +149,7 @@ class Hunter:
 
     def reason(self, prop: Property, finding: Finding) -> str:
         """The explanation of a violation, as a trace stores it."""
-        system = finding.system or self.testbed(finding.settings).system
+        system = finding.system or finding.testbed.system
         action, state = finding.run[-1]
         before = finding.run[-2][1] if len(finding.run) > 1 else None
         value = Monitor(system, (), system.folds).value(prop, state, before, action)
@@ -160,6 +160,12 @@ class Hunter:
         if not self.baseline.signatures or finding.failure:
             return False
         signature = self.signature(name, finding)
+        if finding.objection:
+            # Its run does not violate the property, and so has no reason.
+            return any(
+                accepted.may_explain(signature._replace(reason=accepted.reason))
+                for accepted in self.baseline.signatures
+            )
         # The symptom of a stall says more than that of a property, and is costly to shorten.
         if strictly and not finding.stall:
             return self.baseline.explains(signature)

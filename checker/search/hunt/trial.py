@@ -13,7 +13,13 @@ from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, endin
 from splitbrain.search.hunt.recovery.phase import Phase, Stall
 from splitbrain.search.hunt.recovery.stalls import first_stall
 from splitbrain.search.hunt.settings import Settings
-from splitbrain.search.hunt.statistics import PHASES, RECOVERED, UNCHECKED, Statistics
+from splitbrain.search.hunt.statistics import (
+    PHASES,
+    RECOVERED,
+    RECOVERY_STEPS,
+    UNCHECKED,
+    Statistics,
+)
 from splitbrain.search.hunt.testbeds import Testbed
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.runs import Run
@@ -36,6 +42,8 @@ class Finding(NamedTuple):
     #: The number of steps before the run was shortened.
     original_length: int
     settings: Settings
+    #: The testbed in which the walk was taken. Its system knows the states of that first run.
+    testbed: Testbed
     failure: Failure | None = None
     #: Whether each repetition of the failure waits for a timeout.
     is_hang: bool = False
@@ -120,13 +128,15 @@ class Trial:
     def finding(self) -> Finding:
         """The run so far."""
         run = tuple(self.walk.run)
-        return Finding(run, len(run) - 1, self._testbed.settings)
+        return Finding(run, len(run) - 1, self._testbed.settings, self._testbed)
 
     def _failure(self, error: CallError) -> Finding:
         state = self.walk.state
         run = (*self.walk.run, (failed_action(error, self._system, state), state))
         failure = Failure(run, error.place, error.what, str(error))
-        return Finding(run, len(run) - 1, self._testbed.settings, failure, error.is_hang)
+        return Finding(
+            run, len(run) - 1, self._testbed.settings, self._testbed, failure, error.is_hang
+        )
 
     def _check_start(self) -> None:
         monitor = self._testbed.watcher.monitor.sharing(self._properties)
@@ -197,6 +207,7 @@ class Trial:
             return
         statistics = self._statistics
         statistics.steps += phase.walk.steps_taken
+        statistics.tallies[RECOVERY_STEPS] += phase.walk.steps_taken
         if stall:
             self.found[stall.group] = self.finding()._replace(stall=stall)
         if stall or phase.has_recovered:

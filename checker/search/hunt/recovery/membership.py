@@ -64,10 +64,9 @@ class Membership:
 
     def is_quorum(self, group: Collection[int]) -> bool:
         """Whether a group has a majority in each configuration of its nodes that matters."""
-        if self._recovery.voters is None:
-            # All nodes have the same configuration.
-            if self.has_majority(group, min(group)):
-                return True
+        # Without `voters`, all nodes have the same configuration.
+        if self._recovery.voters is None and self.has_majority(group, min(group)):
+            return True
         return all(
             self.has_majority(group, node) or self._is_outdated_non_voter(node, group)
             for node in group

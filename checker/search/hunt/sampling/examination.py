@@ -1,6 +1,6 @@
 """Shortens a suspicious walk in the driver, and repeats it step by step in the checker."""
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
 from random import Random
 from typing import Any, NamedTuple
@@ -12,7 +12,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.interpreter import Interpreter
-from splitbrain.search.hunt.plans.ops import LOOK, Sample, Step
+from splitbrain.search.hunt.plans.ops import LOOK, Step
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.recovery.endings import Ending
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery
@@ -35,7 +35,7 @@ from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.recovery import RECOVERS
 
 #: The work after which shortening in the driver ends, in its steps. The checker shortens further.
-MAX_SHORTENING_STEPS = 20_000
+MAX_SHORTENING_STEPS = 12_000
 #: The costs of a step in the checker, a sample, and a new driver, in steps of the driver.
 CHECKER_STEP_COST = 15
 SAMPLE_COST = 10
@@ -55,8 +55,33 @@ class Case(NamedTuple):
     length: int
 
 
+class Evidence(NamedTuple):
+    """A sampled walk, and the part of its trail that raises a suspicion."""
+
+    walk: SampledWalk
+    trail: list[Step]
+    settings: Settings
+
+
+class Repetition(NamedTuple):
+    """A walk that the checker has taken again."""
+
+    trial: Trial
+    interpreter: Interpreter
+
+    def agrees_with(self, sampled: SampledWalk) -> bool:
+        """Whether it has the views and answers of a sampled walk. It may end earlier."""
+        walk = self.trial.walk
+        for id, local in zip(walk.system.ids, walk.state.locals, strict=True):
+            events = [*walk.system.subject.client_events(local)]
+            if events != [event for event in sampled.history if event.node == id][: len(events)]:
+                return False
+        pairs = zip(sampled.samples, self.interpreter.samples, strict=False)
+        return all(all(map(_has_same_fields, one.views, other.views)) for one, other in pairs)
+
+
 class Examination:
-    """Call `run` once."""
+    """A second call of `run` only repeats the walk."""
 
     def __init__(
         self,
@@ -75,27 +100,25 @@ class Examination:
         self._properties = [prop for prop in testbeds.properties if prop.name == suspicion.name]
         self._is_stall = any(prop.kind == RECOVERS.kind for prop in self._properties)
         self._is_fatal = is_panic_group(suspicion.name) or suspicion.name == NO_FAILURE.name
-        #: The shortest trail so far that raises the suspicion, with its settings.
-        self.trail = case.walk.trail[: suspicion.length]
-        self.settings = case.settings
+        self._whole = Evidence(case.walk, case.walk.trail[: suspicion.length], case.settings)
+        #: The simplest evidence so far. After `run`, it is the one that was repeated last.
+        self.evidence = self._whole
+        self._is_shortened = False
         #: The work so far, in steps of the driver.
         self.cost = 0
 
     def run(self, known: Collection[str], baseline: Baseline) -> dict[str, Finding]:
         """The findings of the repetition; none if the suspicion was false. known: see `Phase.run`."""
-        failure = self._case.walk.failure
-        if failure and self._is_fatal and (unrepeated := self._complete_trail()):
-            return unrepeated
-        whole_trail = self.trail
-        # Each repetition of a hang waits for a timeout.
-        if not (failure and failure.is_hang):
-            self._shorten()
-        found: dict[str, Finding] = {}
-        if self.trail is not whole_trail:
-            found, _, _ = self._repeat(self.trail, self.settings, known, baseline)
-        if not found:
-            found = self._repeat_whole(whole_trail, known, baseline)
-        length = len(without_looks(whole_trail))
+        if not self._is_shortened:
+            failure = self._case.walk.failure
+            if failure and self._is_fatal and (unrepeated := self._complete_trail()):
+                return unrepeated
+            # Each repetition of a hang waits for a timeout.
+            if not (failure and failure.is_hang):
+                self._shorten()
+            self._is_shortened = True
+        found = self._confirm(known, baseline)
+        length = len(without_looks(self._whole.trail))
         return {
             name: finding._replace(original_length=max(length, finding.original_length))
             for name, finding in found.items()
@@ -104,20 +127,28 @@ class Examination:
     # -- in the driver ---------------------------------------------------------------------
 
     def _shorten(self) -> None:
-        if not self._attempt(self.trail, self.settings):
+        trail = self._whole.trail
+        settings = self._whole.settings
+        if not (self._attempt(without_looks(trail), settings) or self._attempt(trail, settings)):
             return
-        self._attempt(without_looks(self.trail), self.settings)
-        size = (NO_LIMIT, 0)
-        while (len(self.trail), len(self.settings)) < size:
-            size = (len(self.trail), len(self.settings))
-            # The indexes of events depend on the number of nodes.
-            for dropped in [name for name in self.settings if name != "nodes"]:
-                fewer = {name: value for name, value in self.settings.items() if name != dropped}
-                self._attempt(self.trail, fewer)
-            for code in sorted({step[0] for step in self.trail}, reverse=True):
-                self._attempt([step for step in self.trail if step[0] != code], self.settings)
-            for span in spans_to_remove(lambda: len(self.trail)):
-                self._attempt(self.trail[: span.start] + self.trail[span.stop :], self.settings)
+        length = NO_LIMIT
+        while len(self.evidence.trail) < length:
+            length = len(self.evidence.trail)
+            for trail, settings in self._simplifications():
+                self._attempt(trail, settings)
+
+    def _simplifications(self) -> Iterator[tuple[list[Step], Settings]]:
+        """Each is derived from the evidence at that time."""
+        # The indexes of events depend on the number of nodes.
+        for dropped in [name for name in self.evidence.settings if name != "nodes"]:
+            _, trail, settings = self.evidence
+            yield trail, {name: value for name, value in settings.items() if name != dropped}
+        for code in sorted({step[0] for step in self.evidence.trail}, reverse=True):
+            _, trail, settings = self.evidence
+            yield [step for step in trail if step[0] != code], settings
+        for span in spans_to_remove(lambda: len(self.evidence.trail)):
+            _, trail, settings = self.evidence
+            yield trail[: span.start] + trail[span.stop :], settings
 
     def _attempt(self, trail: list[Step], settings: Settings) -> bool:
         """Keep the possible steps of a trail, if they raise the suspicion too."""
@@ -130,7 +161,7 @@ class Examination:
             walk.run([ops.replay(trail), ops.look()])
             if self._is_stall and case.ending:
                 length = len(walk.trail)
-                stage = QuickRecovery(walk, case.roles, case.ending).missing_stage()
+                stage = QuickRecovery(walk, case.roles, case.ending).missing_stage(is_brief=True)
                 suspicions.append(Suspicion(self._suspicion.name, stage, length))
         suspicions += Screening(walk, self._properties).suspicions
         self.cost += len(walk.trail) + SAMPLE_COST * (len(walk.samples) + 1)
@@ -138,10 +169,11 @@ class Examination:
             self.cost += MAX_SHORTENING_STEPS if walk.failure.is_hang else RESTART_COST
         for suspicion in suspicions:
             if suspicion[:2] == self._suspicion[:2]:
-                self.trail = [*trail] if walk.failure else walk.trail[: suspicion.length]
-                if self.trail and self.trail[-1][0] == LOOK:
-                    self.trail.pop()
-                self.settings = settings
+                taken = [*trail] if walk.failure else walk.trail[: suspicion.length]
+                # Every repetition ends with a look anyway.
+                if taken and taken[-1][0] == LOOK:
+                    taken.pop()
+                self.evidence = Evidence(walk, taken, settings)
                 return True
         return False
 
@@ -154,26 +186,31 @@ class Examination:
             trial, interpreter = interpreted(self._testbeds, case)
             self.cost += CHECKER_STEP_COST * len(interpreter.trail)
             if trial.found:
-                self.trail = interpreter.trail
+                self._whole = self._whole._replace(trail=interpreter.trail)
+                self.evidence = self._whole
                 return {}
             self._testbeds.renew()
         return self._unrepeated(trial)
 
-    def _repeat_whole(
-        self, trail: list[Step], known: Collection[str], baseline: Baseline
-    ) -> dict[str, Finding]:
+    def _confirm(self, known: Collection[str], baseline: Baseline) -> dict[str, Finding]:
         """A suspicion is dismissed only if the checker has seen what the driver has."""
+        is_false = self._is_stall
+        if self.evidence is not self._whole:
+            repetition = self._repeat(known, baseline)
+            if repetition.trial.found:
+                return repetition.trial.found
+            is_false = is_false or self._is_explained(repetition)
+            # Shortening may have replaced a true violation by a misleading sample.
+            self.evidence = self._whole
         for _ in range(TRIES):
-            found, trial, interpreter = self._repeat(trail, self._case.settings, known, baseline)
-            if found or self._is_stall or self._is_explained(trail, trial, interpreter):
-                return found
+            repetition = self._repeat(known, baseline)
+            if repetition.trial.found or is_false or self._is_explained(repetition):
+                return repetition.trial.found
             self._testbeds.renew()
-        return self._unrepeated(trial)
+        return self._unrepeated(repetition.trial)
 
-    def _repeat(
-        self, trail: list[Step], settings: Settings, known: Collection[str], baseline: Baseline
-    ) -> tuple[dict[str, Finding], Trial, Interpreter]:
-        testbed = self._testbeds.get(settings)
+    def _repeat(self, known: Collection[str], baseline: Baseline) -> Repetition:
+        testbed = self._testbeds.get(self.evidence.settings)
         statistics = Statistics()
         names = (self._suspicion.name, NO_FAILURE.name)
         trial = Trial(testbed, self._properties, names, Random(0), statistics)
@@ -181,26 +218,28 @@ class Examination:
 
         def drive(walk: Walk) -> None:
             walk.max_steps = self._max_steps
-            for step in trail:
+            for step in self.evidence.trail:
                 # The watchdog interrupts work that does not poll it.
                 self._must_stop()
                 interpreter.run([ops.replay([step])])
+            if self.evidence is not self._whole:
+                interpreter.run([ops.look()])
 
-        found = trial.run(drive, known, baseline, ending=self._case.ending)
+        trial.run(drive, known, baseline, ending=self._case.ending)
         self.cost += CHECKER_STEP_COST * statistics.steps
-        return found, trial, interpreter
+        return Repetition(trial, interpreter)
 
-    def _is_explained(self, trail: list[Step], trial: Trial, interpreter: Interpreter) -> bool:
+    def _is_explained(self, repetition: Repetition) -> bool:
         """Whether a repetition without a finding has met a bound, or shows the same as the walk."""
         case = self._case
-        if trial.walk.steps_taken >= self._max_steps:
+        if repetition.trial.walk.steps_taken >= self._max_steps:
             return True
-        taken = without_looks(interpreter.trail)
-        if taken != without_looks(trail):
+        taken = without_looks(repetition.interpreter.trail)
+        if taken != without_looks(self.evidence.trail):
             # Only the steps of a recovery phase can exceed the bounds.
             bounded = without_looks(case.walk.trail[: case.length])
             return case.ending is not None and taken[: len(bounded)] == bounded
-        return not self._is_fatal and agrees(case.walk, trial.walk, interpreter.samples)
+        return not self._is_fatal and repetition.agrees_with(self.evidence.walk)
 
     def _unrepeated(self, trial: Trial) -> dict[str, Finding]:
         walk = self._case.walk
@@ -211,24 +250,14 @@ class Examination:
         return {self._suspicion.name: trial.finding()._replace(objection=objection)}
 
 
-def interpreted(testbeds: Testbeds, case: Case) -> tuple[Trial, Interpreter]:
+def interpreted(testbeds: Testbeds, case: Case) -> Repetition:
     """Run the plans of a sampled walk in the checker, until a panic or a failure."""
     testbed = testbeds.get(case.settings)
     trial = Trial(testbed, (), [NO_FAILURE.name], Random(0), Statistics())
     trial.walk.max_steps = NO_LIMIT
     interpreter = Interpreter(trial.walk, testbed.table, Scale(), case.seed, case.max_steps)
     trial.run(lambda walk: interpreter.run(case.walk.plan), (), Baseline())
-    return trial, interpreter
-
-
-def agrees(sampled: SampledWalk, walk: Walk, samples: Sequence[Sample]) -> bool:
-    """Whether a repetition, which may end earlier, has the views and answers of a sampled walk."""
-    for id, local in zip(walk.system.ids, walk.state.locals, strict=True):
-        events = [*walk.system.subject.client_events(local)]
-        if events != [event for event in sampled.history if event.node == id][: len(events)]:
-            return False
-    pairs = zip(sampled.samples, samples, strict=False)
-    return all(all(map(_has_same_fields, one.views, other.views)) for one, other in pairs)
+    return Repetition(trial, interpreter)
 
 
 def _has_same_fields(view: Any, extended: Any) -> bool:

@@ -18,7 +18,9 @@ from splitbrain.search.hunt.view_fields import last_entry, latest_leader, leads,
 from splitbrain.semantics.invoke import call
 
 #: The rounds before each reading of the views. After the last, the cluster is suspect.
-ROUNDS_BEFORE_LOOKS = (1, 1, 1, 1, 2, 2, 3, 3, 4, 4, 6, 6, 8, 8)
+ROUNDS_BEFORE_LOOKS = (1, 1, 1, 1, 1, 2, 2, 3, 4, 6, 8, 12, 16)
+#: A brief phase has this many of those looks.
+BRIEF_LOOKS = 9
 
 
 def draw_ending(walk: SampledWalk, roles: EventRoles, random: Random) -> Ending:
@@ -56,8 +58,9 @@ class QuickRecovery:
         self._history_length = 0
         self._has_read = False
         self._look_count = 0
+        self._campaign_count = 0
 
-    def missing_stage(self) -> str:
+    def missing_stage(self, *, is_brief: bool = False) -> str:
         """Run the phase. Returns "" if the core recovers, or is no quorum. Raises WalkEndedError."""
         plan = self._plan
         core = self._core
@@ -68,7 +71,7 @@ class QuickRecovery:
         plan.exchange(core)
         round = [ops.fire_all(self._roles.periodic, core), plan.delivery(core, core)]
         stage = ""
-        for count in ROUNDS_BEFORE_LOOKS:
+        for count in ROUNDS_BEFORE_LOOKS[: BRIEF_LOOKS if is_brief else None]:
             plan.add(ops.repeat(round, count))
             if not self._membership.is_quorum(core):
                 return ""
@@ -112,10 +115,9 @@ class QuickRecovery:
         views = plan.views()
         leader = latest_leader(views, self._core)
         if leader is None:
-            candidates = plan.random.sample(self._core, len(self._core))
-            if self._look_count % 2:
-                candidates.sort(key=lambda node: last_entry(views[node]), reverse=True)
-            plan.campaign(candidates[0], self._core)
+            candidates = sorted(self._core, key=lambda node: last_entry(views[node]), reverse=True)
+            plan.campaign(candidates[self._campaign_count % len(candidates)], self._core)
+            self._campaign_count += 1
             plan.exchange(self._core)
             return None
         voters = self._membership.voters(leader).intersection(self._core) - {leader}

@@ -12,7 +12,7 @@ from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.ops import DELIVER, DUPLICATE, REBOOT, SEED_BITS, WIPE, Step
 from splitbrain.search.hunt.plans.roles import EventRoles
-from splitbrain.search.hunt.sampling.examination import Case, Examination, agrees, interpreted
+from splitbrain.search.hunt.sampling.examination import Case, Evidence, Examination, interpreted
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
 from splitbrain.search.hunt.sampling.sampled_walk import begin_walk, can_sample, without_looks
 from splitbrain.search.hunt.sampling.suspicions import Screening, Suspicion
@@ -20,6 +20,7 @@ from splitbrain.search.hunt.sampling.triage import Triage
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.hunt.statistics import (
     DISMISSED,
+    RECOVERY_STEPS,
     SAMPLED,
     UNCHECKED,
     UNEXAMINED,
@@ -53,6 +54,8 @@ class Sampler:
         self._testbeds = testbeds
         self._mix = mix
         self._triage = Triage()
+        #: The examinations of the latest counted walk, by its seed. It is repeated if it has findings.
+        self._latest: dict[tuple[int, Suspicion], Examination] = {}
         self._recovery_names = [p.name for p in testbeds.properties if p.kind == RECOVERS.kind]
         #: Returns a true value once the hunt must end.
         self.must_stop: Callable[[], object] = lambda: False
@@ -84,10 +87,15 @@ class Sampler:
     ) -> dict[str, Finding]:
         """See `Hunter.walk`. statistics: None for a repetition, which examines every suspicion."""
         case, stage = self._sample(random, settings)
+        all_names = [prop.name for prop in self._testbeds.properties]
+        if statistics is None and set(names).isdisjoint(all_names):
+            # A panic or a failure may have appeared in the examination of any property.
+            names = all_names
         wanted = [prop for prop in self._testbeds.properties if prop.name in names]
         screening = Screening(case.walk, wanted, case.length)
         suspicions = [each for each in screening.suspicions if each.name not in known]
         if statistics:
+            self._latest.clear()
             self._count(case, screening, statistics)
         found: dict[str, Finding] = {}
         for suspicion in suspicions:
@@ -114,6 +122,8 @@ class Sampler:
         case = Case(walk, roles, settings, seed, max_steps, ending=None, length=len(walk.trail))
         if walk.panic or walk.failure or not self._recovery_names:
             return case, ""
+        if random.random() >= strategy.recovery_probability:
+            return case, ""
         ending = draw_ending(walk, roles, random)
         try:
             stage = QuickRecovery(walk, roles, ending).missing_stage()
@@ -134,15 +144,16 @@ class Sampler:
     ) -> dict[str, Finding]:
         examination = Examination(self._testbeds, case, suspicion, self._mix.depth, self.must_stop)
         if statistics is None:
-            return examination.run(known, baseline)
+            return self._latest.get((case.seed, suspicion), examination).run(known, baseline)
+        self._latest[case.seed, suspicion] = examination
         triage = self._triage
-        is_new = triage.is_new(suspicion, _ingredients(case.roles, examination))
+        is_new = triage.is_new(suspicion, _ingredients(case.roles, examination.evidence))
         if not (is_new or triage.has_credit):
             statistics.tallies[UNEXAMINED] += 1
             return {}
         found = examination.run(known, baseline)
         if is_new:
-            triage.record_new(suspicion, _ingredients(case.roles, examination))
+            triage.record_new(suspicion, _ingredients(case.roles, examination.evidence))
         else:
             triage.record_familiar(examination.cost)
         if not found:
@@ -160,10 +171,10 @@ class Sampler:
             walk.run([ops.repeat(round, COMPARED_STEPS), ops.look()])
         self._testbeds.renew()
         case = Case(walk, roles, {}, 0, COMPARED_STEPS, ending=None, length=len(walk.trail))
-        trial, interpreter = interpreted(self._testbeds, case)
+        repetition = interpreted(self._testbeds, case)
         if walk.panic or walk.failure:
-            return bool(trial.found)
-        return walk.trail == interpreter.trail and agrees(walk, trial.walk, interpreter.samples)
+            return bool(repetition.trial.found)
+        return walk.trail == repetition.interpreter.trail and repetition.agrees_with(walk)
 
     def _count(self, case: Case, screening: Screening, statistics: Statistics) -> None:
         walk = case.walk
@@ -173,6 +184,8 @@ class Sampler:
         statistics.walks += 1
         statistics.tallies[SAMPLED] += 1
         statistics.steps += len(walk.trail) - len(walk.samples)
+        if case.ending:
+            statistics.tallies[RECOVERY_STEPS] += len(without_looks(walk.trail[case.length :]))
         statistics.longest_run = max(statistics.longest_run, len(steps))
         statistics.varied.update(case.settings)
         statistics.coverage.update(_coverage(case.roles, steps))
@@ -201,9 +214,9 @@ def _coverage(roles: EventRoles, steps: Sequence[Step]) -> Counter[str]:
     return coverage
 
 
-def _ingredients(roles: EventRoles, examination: Examination) -> frozenset[str]:
+def _ingredients(roles: EventRoles, evidence: Evidence) -> frozenset[str]:
     """The settings, admin events and faults of a trail."""
-    codes = {step[0] for step in examination.trail}
+    codes = {step[0] for step in evidence.trail}
     families = [roles.table.events[code].family for code in codes.intersection(roles.admin_events)]
     faults = [kind for code in codes for kind in _FAULT_KINDS.get(code, ())]
-    return frozenset((*examination.settings, *families, *faults))
+    return frozenset((*evidence.settings, *families, *faults))

@@ -32,6 +32,8 @@ class PlanStrategy(Strategy):
 
     #: By how much a walk inside a driver may exceed the default length.
     length_factor = 2
+    #: The share of those walks that get a recovery phase, which doubles the cost of a short one.
+    recovery_probability = 1.0
 
     def __init__(self, plan: PlanBuilder) -> None:
         self.plan = plan

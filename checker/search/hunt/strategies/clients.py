@@ -28,6 +28,8 @@ MAX_ELECTION_ROUNDS = 3
 class Clients(PlanStrategy):
     """Runs operations, and then reads at a node whose data is likely to be stale."""
 
+    recovery_probability = 0.4
+
     @staticmethod
     def weight(table: EventTable) -> float:
         if not table.operations:

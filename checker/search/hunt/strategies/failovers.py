@@ -12,23 +12,24 @@ from splitbrain.search.hunt.strategies.base import PlanStrategy
 from splitbrain.search.hunt.strategies.upsets import split_vote
 from splitbrain.search.hunt.view_fields import has_diverged, last_entry, latest_leader, leads
 
-#: The probability that the candidate is a former leader, which may have entries that no other has.
-RETURN_PROBABILITY = 0.75
-#: The probability that the voters are chosen for their old logs. Others test the election restriction.
-WILLING_VOTERS_PROBABILITY = 0.8
+#: The probabilities that the candidate is a former leader, whose log may differ from all others.
+RETURN_PROBABILITIES = (0.6, 1, 1)
+#: The probabilities that voters are chosen for their old logs. Others test the election restriction.
+WILLING_VOTERS_PROBABILITIES = (0.5, 1, 1)
 #: The probability that the last leader finally sends heartbeats to all nodes.
 REUNION_PROBABILITY = 0.4
 #: How far a leader replicates its log, and the weights of these in the first two terms and later.
 REACHES = ("minority", "first commit", "quorum", "all")
-EARLY_WEIGHTS = (9, 1, 1, 2)
-LATER_WEIGHTS = (2, 4, 1, 3)
+EARLY_WEIGHTS = ((1, 0, 0, 0), (4, 1, 1, 2))
+LATER_WEIGHTS = (2, 5, 1, 2)
 
 
 class Failovers(PlanStrategy):
     """Elects one leader after another, each of which replicates its log only in part."""
 
     #: A walk draws one of these as its number of elections with a single candidate.
-    election_counts: tuple[int, ...] = (0, 2, 2, 3, 4, 4, 5, 6)
+    election_counts: tuple[int, ...] = (0, 2, 2, 3, 4, 4, 4, 4, 5, 6)
+    recovery_probability = 0.5
 
     @staticmethod
     def weight(table: EventTable) -> float:
@@ -41,6 +42,10 @@ class Failovers(PlanStrategy):
         self._quorum_size = self.roles.table.quorum_size
         self._former_leaders: list[int] = []
         self._writes = plan.on_own_key(self.roles.writes)
+        # A bug of several terms needs the same choice in each, so some walks always make it.
+        self._return_probability = choice(RETURN_PROBABILITIES)
+        self._willing_probability = choice(WILLING_VOTERS_PROBABILITIES)
+        self._early_weights = choice(EARLY_WEIGHTS)
         self._write_counts = choice(((0,), (0, 0, 1), (0, 1, 1, 2)))
         self._reboot_probability = choice((0, 0, 0.7))
         self._admin_probability = choice((0, 0, 0.5))
@@ -84,7 +89,7 @@ class Failovers(PlanStrategy):
     def _choose_candidate(self, leader: int | None) -> int:
         candidates = self.plan.others(leader) or self.plan.nodes
         former = [node for node in candidates if node in self._former_leaders]
-        if former and self.plan.chance(RETURN_PROBABILITY):
+        if former and self.plan.chance(self._return_probability):
             return self.random.choice(former)
         return self.random.choice(candidates)
 
@@ -94,7 +99,7 @@ class Failovers(PlanStrategy):
         others = self.plan.others(candidate)
         self.random.shuffle(others)
         others.sort(key=lambda node: leads(views[node]))
-        if self.plan.chance(WILLING_VOTERS_PROBABILITY):
+        if self.plan.chance(self._willing_probability):
             others.sort(key=lambda node: last_entry(views[node]) > last_entry(views[candidate]))
         return [candidate, *others[: self._quorum_size - 1]]
 
@@ -103,7 +108,7 @@ class Failovers(PlanStrategy):
         self._submit_requests(leader)
         # Logs diverge only if the first terms commit little.
         is_early = len(self._former_leaders) < 2
-        (reach,) = self.random.choices(REACHES, EARLY_WEIGHTS if is_early else LATER_WEIGHTS)
+        (reach,) = self.random.choices(REACHES, self._early_weights if is_early else LATER_WEIGHTS)
         if reach == "minority":
             plan.exchange(self._choose_minority(leader))
         elif reach == "first commit":
@@ -134,7 +139,8 @@ class Failovers(PlanStrategy):
 class LateReplies(Failovers):
     """A leader's last messages, or the replies to them, arrive when it leads again."""
 
-    election_counts = (3, 3, 5)
+    election_counts = (3, 3, 3, 5)
+    recovery_probability = 0.25
 
     @staticmethod
     def weight(table: EventTable) -> float:
