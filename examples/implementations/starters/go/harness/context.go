@@ -79,6 +79,9 @@ func (cx *Context) Refuse(id string) {
 
 // Decode reads a message or the parameters.
 func Decode[T any](data json.RawMessage) (value T) {
+	if target, isBinary := any(&value).(*[]byte); isBinary && decodeBinary(data, target) {
+		return value
+	}
 	if data != nil {
 		check(json.Unmarshal(data, &value))
 	}
@@ -86,6 +89,9 @@ func Decode[T any](data json.RawMessage) (value T) {
 }
 
 func encode(value any) []byte {
+	if data, isBinary := value.([]byte); isBinary && data != nil {
+		return encodeBinary(data)
+	}
 	data, err := json.Marshal(value)
 	check(err)
 	return data

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 )
@@ -11,7 +10,8 @@ const slowAge = 1000
 
 // envelope is a message in flight. A host sets the first three fields.
 type envelope struct {
-	payload  payload
+	payload payload
+	// The first word of label is the type of the message.
 	label    string
 	receiver int
 	sender   int
@@ -53,7 +53,7 @@ func (n *network) add(messages []envelope, sender, origin int) {
 		if index > 0 && messages[index-1].receiver == m.receiver {
 			m.ordinal = messages[index-1].ordinal + 1
 		}
-		if n.isSlow(m.typeName()) {
+		if n.isSlow(firstWord(m.label)) {
 			m.age = slowAge
 		}
 		n.inFlight = append(n.inFlight, m)
@@ -106,22 +106,6 @@ func (n *network) duplicate(m *envelope, age int) {
 	duplicate := *m
 	duplicate.age = age
 	n.inFlight = slices.Insert(n.inFlight, slices.Index(n.inFlight, m)+1, &duplicate)
-}
-
-func (m *envelope) typeName() string {
-	if m.label != "" {
-		return firstWord(m.label)
-	}
-	text := encode(m.payload)
-	var members map[string]any
-	if json.Unmarshal(text, &members) == nil {
-		for _, tag := range []string{"type", "kind"} {
-			if name, isString := members[tag].(string); isString {
-				return firstWord(name)
-			}
-		}
-	}
-	return firstWord(string(text))
 }
 
 func firstWord(text string) string {

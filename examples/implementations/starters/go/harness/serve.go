@@ -7,7 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
+	"sync"
 )
 
 type request struct {
@@ -48,7 +50,14 @@ func Main[Disk any](start func(*Context, *Disk) Node) {
 	}
 }
 
+// tuneRuntime suits plans, which make much garbage on a small heap. Other cores belong to other workers.
+var tuneRuntime = sync.OnceFunc(func() {
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(400)
+})
+
 func servePlan(plans *session, r request) {
+	tuneRuntime()
 	defer func() {
 		if cause := recover(); cause != nil {
 			text := fmt.Sprintf("%s: %v", panicSite(), cause)

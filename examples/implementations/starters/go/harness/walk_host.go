@@ -3,6 +3,7 @@ package harness
 // This file makes a host a walkHost.
 
 import (
+	"bytes"
 	"encoding/json"
 	"slices"
 )
@@ -25,9 +26,29 @@ func (h *host) receive(sender int, message payload) {
 func (h *host) output() ([]envelope, []object) {
 	messages := make([]envelope, len(h.cx.sends))
 	for index, s := range h.cx.sends {
-		messages[index] = envelope{payload: s.Message, label: s.Label, receiver: h.cx.IDOf(s.To) - 1}
+		messages[index] = envelope{payload: s.Message, label: labelOf(s), receiver: h.cx.IDOf(s.To) - 1}
 	}
 	return messages, h.cx.answers
+}
+
+// labelOf returns a text with the same first word as the label that a trace shows.
+func labelOf(s send) string {
+	if s.Label != "" {
+		return s.Label
+	}
+	// The usual message begins with its type, and needs no decoding.
+	if rest, hasType := bytes.CutPrefix(s.Message, []byte(`{"type":"`)); hasType {
+		return string(rest)
+	}
+	var members object
+	if s.Message[0] == '{' && json.Unmarshal(s.Message, &members) == nil {
+		for _, tag := range []string{"type", "kind"} {
+			if name, isString := members[tag].(string); isString {
+				return name
+			}
+		}
+	}
+	return string(s.Message)
 }
 
 func (h *host) enabled() []string { return h.running().Enabled() }

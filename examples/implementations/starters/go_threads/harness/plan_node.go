@@ -2,8 +2,10 @@ package harness
 
 import (
 	"encoding/json"
+	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // walkHost is a node and its disk, as a walk needs them.
@@ -78,20 +80,38 @@ func (n *walkNode) viewJSON() []byte {
 
 func (n *walkNode) status() status {
 	if !n.observed.hasStatus {
-		leads, version := n.statusJSON()
-		n.observed.status.leads = string(leads) == "true"
+		n.observed.status.leads = n.viewMember("leads") == "true"
 		// Anything but an integer counts as 0.
-		n.observed.status.version, _ = strconv.Atoi(string(version))
+		n.observed.status.version, _ = strconv.Atoi(n.viewMember("version"))
 		n.observed.hasStatus = true
 	}
 	return n.observed.status
 }
 
-func (n *walkNode) statusJSON() (leads, version []byte) {
+// viewMember returns one member as JSON. If possible, it does not encode the others, such as a log.
+func (n *walkNode) viewMember(name string) string {
 	if members, isMap := n.view().(map[string]any); isMap {
-		return encode(members["leads"]), encode(members["version"])
+		return string(encode(members[name]))
+	}
+	if value, isKnown := taggedField(n.view(), name); isKnown {
+		return string(encode(value))
 	}
 	var members map[string]json.RawMessage
 	check(json.Unmarshal(n.viewJSON(), &members))
-	return members["leads"], members["version"]
+	return string(members[name])
+}
+
+// taggedField reads a struct's own field by its name in JSON.
+func taggedField(view any, name string) (value any, isKnown bool) {
+	fields := reflect.Indirect(reflect.ValueOf(view))
+	if _, isCustom := view.(json.Marshaler); isCustom || fields.Kind() != reflect.Struct {
+		return nil, false
+	}
+	for index := 0; index < fields.NumField(); index++ {
+		field := fields.Type().Field(index)
+		if field.IsExported() && strings.TrimSuffix(field.Tag.Get("json"), ",omitempty") == name {
+			return fields.Field(index).Interface(), true
+		}
+	}
+	return nil, false
 }

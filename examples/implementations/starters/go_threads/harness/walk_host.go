@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"encoding/json"
 	"runtime"
 	"slices"
@@ -42,7 +43,7 @@ func (s supervisedHost) output() ([]envelope, []answer) {
 		if receiver < 0 {
 			Fail("%s sends to the unknown node %q", s.host.id, sent.To)
 		}
-		messages[index] = envelope{payload: sent.Message, label: sent.Label, receiver: receiver}
+		messages[index] = envelope{payload: sent.Message, label: cmp.Or(sent.Label, sent.Message.Kind), receiver: receiver}
 	}
 	return messages, answers
 }
