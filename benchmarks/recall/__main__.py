@@ -2,19 +2,24 @@
 
 Real code needs Go and, for the set-aside faults, Cargo. Never tune the hunt on the set-aside part:
 only its totals are printed.
+
+`tuning code --library etcd --simulator --seconds 10` compares the hunt with a plain simulator.
 """
 
 import argparse
 import json
 import subprocess
 import sys
+from itertools import product
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from benchmarks.recall.drivers import build
+from benchmarks.recall.drivers import FOLDERS, build, build_simulator
 from benchmarks.recall.faults import read_faults
+from benchmarks.recall.launcher import launch
 from benchmarks.recall.rows import rows_of
+from benchmarks.recall.simulator import SIMULATED_LIBRARY, simulate_fault
 from benchmarks.tools import ROOT
 
 DEFAULT_SECONDS = {"code": 60.0, "models": 10.0}
@@ -28,6 +33,8 @@ def parse_arguments() -> argparse.Namespace:
     add("set", choices=["tuning", "set-aside"])
     add("kind", choices=[*DEFAULT_SECONDS])
     add("faults", nargs="*", help="names; the default is all")
+    add("--library", choices=[*FOLDERS], help="only the faults of this library")
+    add("--simulator", action="store_true", help="also run the plain simulator on each fault")
     add("--seeds", type=int, nargs="+", default=[0, 1, 2])
     add("--seconds", type=float, help="CPU seconds of checker and driver: 60, or 10 for models")
     add("--python", default=sys.executable, help="the interpreter of the installation to measure")
@@ -36,6 +43,10 @@ def parse_arguments() -> argparse.Namespace:
     add("--results", type=Path, help="append each run to this file, and skip those that it has")
     add("--list", action="store_true", help="only build the drivers and list the faults")
     args = parser.parse_args()
+    if args.library and args.kind != "code":
+        parser.error("--library selects faults of real code; use it with the kind `code`")
+    if args.simulator and args.library != SIMULATED_LIBRARY:
+        parser.error(f"the simulator drives one library; use --library {SIMULATED_LIBRARY}")
     if args.seconds is None:
         args.seconds = DEFAULT_SECONDS[args.kind]
     return args
@@ -53,7 +64,8 @@ def prepare_jobs(args: argparse.Namespace) -> list[dict[str, Any]]:
     if args.kind == "models":
         return [{"name": row} for row in selected([*rows_of(args.set)], args.faults)]
     faults = read_faults(args.set)
-    names = selected([fault.name for fault in faults], args.faults)
+    known = [fault.name for fault in faults if args.library in (None, fault.library)]
+    names = selected(known, args.faults)
     chosen = [fault for fault in faults if fault.name in names]
     folders = {
         library: build(library, faults, args.checkout.resolve(), args.builds.resolve())
@@ -73,9 +85,8 @@ def result_of(job: dict[str, Any], python: str, results: Path | None) -> dict[st
             stored: dict[str, Any] = json.loads(line)
             if key.items() <= stored.items():
                 return stored
-    command = [python, "-m", "benchmarks.recall.launcher", json.dumps(job)]
-    ran = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True)
-    result = {**key, **json.loads(ran.stdout)}
+    outcome = simulate_fault(**job) if "simulator" in job else launch(job, python)
+    result = key | outcome
     if results:
         with results.open("a") as file:
             file.write(json.dumps(result) + "\n")
@@ -100,16 +111,21 @@ def main() -> None:
         for job in jobs:
             print(*job.values())
         return
-    totals = dict.fromkeys(args.seeds, 0)
-    for seed in totals:
-        for job in jobs:
-            attempt = job | {"seed": seed, "seconds": args.seconds}
-            result = result_of(attempt, args.python, args.results)
-            if result["found"]:
-                totals[seed] += 1
-            if args.set == "tuning":
-                print(describe(result), flush=True)
-    print(f"found {median(totals.values()):g} of {len(jobs)}; by seed: {totals}")
+    jobs_by_tool = {"hunt": jobs}
+    if args.simulator:
+        simulator = str(build_simulator(read_faults(args.set), args.builds.resolve()))
+        jobs_by_tool["simulator"] = [{"name": job["name"], "simulator": simulator} for job in jobs]
+    totals = {tool: dict.fromkeys(args.seeds, 0) for tool in jobs_by_tool}
+    # The tools take turns, so that a change of load affects both.
+    for seed, index, tool in product(totals["hunt"], range(len(jobs)), jobs_by_tool):
+        attempt = jobs_by_tool[tool][index] | {"seed": seed, "seconds": args.seconds}
+        result = result_of(attempt, args.python, args.results)
+        if result["found"]:
+            totals[tool][seed] += 1
+        if args.set == "tuning":
+            print(f"{tool}: {describe(result)}", flush=True)
+    for tool, by_seed in totals.items():
+        print(f"{tool}: found {median(by_seed.values()):g} of {len(jobs)}; by seed: {by_seed}")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Hunts one fault with one seed, and replays each finding without the fault."""
 
 import os
-from time import monotonic
+from time import monotonic, sleep
 from typing import Any
 from unittest.mock import patch
 
@@ -9,6 +9,7 @@ import attrs
 
 from benchmarks.recall.faults import VARIABLE
 from benchmarks.recall.known_bugs import resembles_known_bug
+from benchmarks.recall.launcher import REFRESH_SECONDS
 from benchmarks.recall.rows import NODES, plan_of
 from splitbrain.checks import planner
 from splitbrain.checks.check import check
@@ -47,8 +48,7 @@ def hunt_fault(name: str, seed: int, seconds: float, library: str, adapter: str)
 
     def attempt(limit_seconds: float, **options: Any) -> dict[str, Any]:
         with patch.dict(os.environ, {VARIABLE: name}):
-            request = SearchRequest(search="hunt")
-            plan = planner.requested_plan(model, model.build({}), request, {}, (), False, {})
+            plan = _default_plan(model)
             cost, traces = _hunt(plan.searched(**options), seed, limit_seconds)
         return _result(cost, traces, [without_fault(trace, model, library) for trace in traces])
 
@@ -57,6 +57,12 @@ def hunt_fault(name: str, seed: int, seconds: float, library: str, adapter: str)
         if not result["found"] and result["cpu_seconds"] < limit_seconds:
             result = attempt(limit_seconds)
     return result
+
+
+def hunt_unmodified(seed: int, seconds: float, adapter: str) -> dict[str, Any]:
+    """The cost of one default hunt with no fault, and the properties that it finds violated."""
+    cost, traces = _hunt(_default_plan(find(adapter)), seed, seconds)
+    return cost | {"violated": [trace.property for trace in traces]}
 
 
 def without_fault(trace: Trace, control: Model, library: str = "") -> str:
@@ -76,11 +82,20 @@ def without_fault(trace: Trace, control: Model, library: str = "") -> str:
     return "diverges"
 
 
+def _default_plan(model: Model) -> Plan:
+    request = SearchRequest(search="hunt")
+    return planner.requested_plan(model, model.build({}), request, {}, (), False, {})
+
+
 def _hunt(plan: Plan, seed: int, seconds: float) -> tuple[dict[str, Any], list[Trace]]:
     begun = monotonic()
     limits = Limits(seconds=seconds, walks=ENDLESS)
     report = check(plan.searched(search="hunt", workers=1, seed=seed, limits=limits), begun=begun)
-    cost = {"cpu_seconds": round(monotonic() - begun, 1), "walks": report.exploration.counts.walks}
+    # Until its next refresh, the clock lacks the driver's latest CPU time.
+    sleep(REFRESH_SECONDS)
+    cpu_seconds = round(monotonic() - begun, 1)
+    counts = report.exploration.counts
+    cost = {"cpu_seconds": cpu_seconds, "walks": counts.walks, "steps": counts.transitions}
     return cost, [record(report, result) for result in report.decisive if result.run]
 
 

@@ -1,4 +1,4 @@
-"""Builds the shipped drivers against copies of their libraries that contain the faults."""
+"""Builds the shipped drivers and the simulator against copies of their libraries with the faults."""
 
 import json
 import re
@@ -8,6 +8,8 @@ from hashlib import sha256
 from pathlib import Path
 
 from benchmarks.recall.faults import VARIABLE, Fault
+from benchmarks.recall.simulator import SIMULATED_LIBRARY
+from benchmarks.tools import ROOT
 
 #: The folder of each library's adapters, below examples/implementations.
 FOLDERS = {"etcd": "etcd_raft/store", "hashicorp": "hashicorp_raft", "raft-rs": "raft_rs"}
@@ -28,18 +30,30 @@ def build(library: str, faults: list[Fault], checkout: Path, builds: Path) -> Pa
         source = checkout / "examples/implementations" / name
         shutil.copytree(source, examples / name, ignore=ignored, dirs_exist_ok=True)
     folder = examples / FOLDERS[library]
-    faults = [fault for fault in faults if fault.library == library]
-    copy = builds / f"{library}-{_digest(faults)}"
-    if library in GO_MODULES:
-        _build_go(GO_MODULES[library], faults, copy, folder)
-    else:
-        _build_rust(faults, copy, folder)
+    _compile(library, faults, folder, builds)
     # The declared build lacks the faults, and `cargo run` would add time at each start of the driver.
     for adapter in folder.glob("*.py"):
         text = re.sub(r" +build_command = .*\n", "", adapter.read_text("utf-8"))
         text = re.sub(r"command = \(.*\)", 'command = ("./driver",)', text)
         adapter.write_text(text, "utf-8")
     return folder
+
+
+def build_simulator(faults: list[Fault], builds: Path) -> Path:
+    """The simulator's executable. It uses the same copy of the library as the driver."""
+    folder = builds / "simulator"
+    shutil.copytree(ROOT / "benchmarks/peers/etcd_simulator", folder, dirs_exist_ok=True)
+    _compile(SIMULATED_LIBRARY, faults, folder, builds)
+    return folder / "driver"
+
+
+def _compile(library: str, faults: list[Fault], folder: Path, builds: Path) -> None:
+    faults = [fault for fault in faults if fault.library == library]
+    copy = builds / f"{library}-{_digest(faults)}"
+    if library in GO_MODULES:
+        _build_go(GO_MODULES[library], faults, copy, folder)
+    else:
+        _build_rust(faults, copy, folder)
 
 
 def _build_go(module: str, faults: list[Fault], copy: Path, folder: Path) -> None:

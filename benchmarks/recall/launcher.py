@@ -6,14 +6,18 @@ The argument and the output are JSON. The interpreter may be that of another ins
 import gc
 import json
 import os
+import subprocess
 import sys
 import time
 from contextlib import suppress
 from importlib import import_module
 from time import monotonic as wall_clock
 from time import process_time
+from typing import Any
 
 import psutil
+
+from benchmarks.tools import ROOT
 
 #: Listing the child processes is too slow for each reading of the clock.
 REFRESH_SECONDS = 0.5
@@ -45,6 +49,14 @@ class CpuClock:
         return self._seconds
 
 
+def launch(job: dict[str, Any], python: str) -> dict[str, Any]:
+    """The result of an attempt in a new process."""
+    command = [python, "-m", "benchmarks.recall.launcher", json.dumps(job)]
+    ran = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True)
+    result: dict[str, Any] = json.loads(ran.stdout)
+    return result
+
+
 def main() -> None:
     """Replace the clock before the checker imports it, and run the attempt."""
     time.monotonic = CpuClock()
@@ -52,11 +64,16 @@ def main() -> None:
     vars(import_module("splitbrain.implementation.driver"))["monotonic"] = wall_clock
     # The command `splitbrain` has the same thresholds.
     gc.set_threshold(100_000, 20, 100)
-    from benchmarks.recall.attempts import hunt_fault, hunt_row
+    from benchmarks.recall.attempts import hunt_fault, hunt_row, hunt_unmodified
 
     job = json.loads(sys.argv[1])
-    hunt = hunt_fault if "adapter" in job else hunt_row
-    print(json.dumps(hunt(**job)))
+    if "adapter" not in job:
+        result = hunt_row(**job)
+    elif "name" in job:
+        result = hunt_fault(**job)
+    else:
+        result = hunt_unmodified(**job)
+    print(json.dumps(result))
 
 
 if __name__ == "__main__":
