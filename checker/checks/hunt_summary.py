@@ -6,12 +6,18 @@ import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import ENDLESS
+from splitbrain.search.hunt.sampling.suspicions import needs_every_step
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import (
     ACCEPTED,
+    DISMISSED,
     OPERATIONS,
     PHASES,
     RECOVERED,
+    RECOVERY_STEPS,
+    SAMPLED,
+    UNCHECKED,
+    UNEXAMINED,
     UNREPEATED,
     Statistics,
 )
@@ -20,7 +26,7 @@ from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
 from splitbrain.spec.knobs import value_text
-from splitbrain.traces.scope import amount
+from splitbrain.traces.scope import amount, listed
 
 #: The note that follows the count of findings that did not repeat.
 CAUSES = (
@@ -103,6 +109,8 @@ class HuntSummary:
             yield "no operation of a client was answered"
         elif statistics.read_outcomes and "done" not in statistics.read_outcomes:
             yield "no read of a client was answered"
+        if 2 * statistics.tallies[UNCHECKED] > statistics.walks:
+            yield "most histories were too long for the linearizability test"
         if self.self_test.is_stuck:
             yield "a cluster without faults made no progress"
         if self.self_test.mostly_diverges:
@@ -126,6 +134,8 @@ class HuntSummary:
             yield "shortening ended early: it gets a fifth of --time-limit"
         if self.is_live_hunt:
             yield from self._notes_on_settings(findings)
+        if tallies[SAMPLED]:
+            yield from self._notes_on_samples()
         if tallies[PHASES]:
             yield f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
         if self.plan.subject.clients:
@@ -133,10 +143,33 @@ class HuntSummary:
             refused = tallies[OPERATIONS["refused"]]
             unknown = tallies[OPERATIONS["called"]] - answered - refused
             yield f"client operations: {answered:,} answered, {refused:,} refused, {unknown:,} unknown"
+        if tallies[UNCHECKED]:
+            yield (
+                f"unchecked histories, which were too long for the linearizability test:"
+                f" {tallies[UNCHECKED]:,}; --requests shortens them"
+            )
         if tallies[UNREPEATED]:
             note = f"{amount(tallies[UNREPEATED], 'findings')} did not repeat on fresh nodes"
             yield f"{note}, such as {self.unrepeated[0].description}"
             yield CAUSES
+
+    def _notes_on_samples(self) -> Iterator[str]:
+        statistics = self.statistics
+        tallies = statistics.tallies
+        note = f"the driver ran {tallies[SAMPLED]:,} of the walks, whose states were only sampled"
+        if tallies[RECOVERY_STEPS]:
+            note += f"; recovery phases took {tallies[RECOVERY_STEPS]:,} further steps"
+        yield note
+        properties = [p for p in self.plan.properties if p.kind in ("invariant", "step")]
+        unsampled = [prop.name for prop in properties if needs_every_step(prop)]
+        seen = listed([*unsampled, "a violation that ends between two samples"])
+        stepwise_walks = statistics.walks - tallies[SAMPLED]
+        yield f"the other {stepwise_walks:,} were checked after every step; only they can see {seen}"
+        if tallies[DISMISSED]:
+            names = ", ".join(sorted({name.partition(" ")[0] for name in statistics.misled}))
+            yield f"suspicious walks that passed when repeated: {tallies[DISMISSED]:,} ({names})"
+        if tallies[UNEXAMINED]:
+            yield f"suspicious walks that only resembled a repeated one: {tallies[UNEXAMINED]:,}"
 
     def _notes_on_settings(self, findings: Mapping[str, Finding]) -> Iterator[str]:
         for name, finding in findings.items():

@@ -136,6 +136,7 @@ class _Coordinator:
         """Hunt, and return the reason for stopping."""
         if self._is_live_hunt:
             self._self_test.run_without_faults(self._hunter.testbed({}).system)
+            self._hunter.sampler.warn = partial(self._self_test.warn, "plans")
             self._hunter.after_walk = self._examine_walk
         # The whole baseline is needed to decide whether another failure is new.
         others = [saved for saved in self._plan.saved_runs if not self._adds_to_baseline(saved)]

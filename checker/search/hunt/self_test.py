@@ -71,7 +71,7 @@ class SelfTest:
         if stall:
             self.is_stuck = True
             advice = _ADVICE.get(stall.stage, stall.text.partition("\n")[0])
-            self._warn("stuck", f"a cluster without faults did not {stall.stage}: {advice}")
+            self.warn("stuck", f"a cluster without faults did not {stall.stage}: {advice}")
         self._seconds += monotonic() - begun
 
     def examine_walk(self, system: System, run: Run, new_system: Callable[[], System]) -> None:
@@ -89,7 +89,7 @@ class SelfTest:
             self._diverged_walks += 1
         except ModelError as error:
             self._diverged_walks += 1
-            self._warn(
+            self.warn(
                 "divergence",
                 f"{error}. A finding in such a run cannot be confirmed: look for a clock, a random"
                 " id, the order of a map or a global variable",
@@ -103,9 +103,10 @@ class SelfTest:
                 distinct[id(view)] = (node, view)
         for node, view in distinct.values():
             for field, mistake in view_mistakes(view, node, system.ids):
-                self._warn(f"field {field}", mistake)
+                self.warn(f"field {field}", mistake)
 
-    def _warn(self, topic: str, text: str) -> None:
+    def warn(self, topic: str, text: str) -> None:
+        """Print a warning, and keep it for the report, unless its topic has one."""
         if topic not in self.warnings:
             self.warnings[topic] = f"self-test: {text}"
             # The report follows only when the hunt ends.

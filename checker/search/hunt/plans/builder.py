@@ -1,6 +1,6 @@
 """Collects the ops of a strategy, and has the compound ones that several strategies need."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from random import Random
 from typing import Any, Protocol
 
@@ -78,6 +78,14 @@ class PlanBuilder:
         self._unsent += new
         self._has_current_views = False
 
+    def as_one_op(self, add_ops: Callable[[], None]) -> Op:
+        """The ops that a function would add. It must not read the views."""
+        start = len(self._unsent)
+        add_ops()
+        added = self._unsent[start:]
+        del self._unsent[start:]
+        return ops.repeat(added)
+
     def views(self) -> Sequence[Any]:
         """Run the plan so far, and return the views after it."""
         if not self._has_current_views:
@@ -102,7 +110,8 @@ class PlanBuilder:
     ) -> Op:
         """`ops.deliver` in this walk's network. Without `count`, it ends when no message is left."""
         count = options.pop("count", MAX_DELIVERIES_PER_NODE * max(len(senders), len(receivers)))
-        return ops.deliver(senders, receivers, count, until, **self.network | options)
+        given = {name: value for name, value in (self.network | options).items() if value}
+        return ops.deliver(senders, receivers, count, until, **given)
 
     def exchange(self, group: Nodes, until: Until | None = None, **options: int) -> None:
         """Deliver the messages within a group, and the replies to them."""

@@ -59,8 +59,8 @@ class Sampler:
         self._recovery_names = [p.name for p in testbeds.properties if p.kind == RECOVERS.kind]
         #: Returns a true value once the hunt must end.
         self.must_stop: Callable[[], object] = lambda: False
-        #: Why the plans of the driver are not used, if it has them and they fail.
-        self.warning = ""
+        #: Called with a warning if the driver's plans cannot be used.
+        self.warn: Callable[[str], None] = lambda text: None
 
     @cached_property
     def is_available(self) -> bool:
@@ -70,9 +70,10 @@ class Sampler:
         # Threaded code may diverge now and then.
         if any(self._agrees_with_interpreter() for _ in range(TRIES)):
             return True
-        self.warning = (
-            "the nodes behave differently when the driver runs a whole walk, so the hunt took each"
-            " step itself, which is slower: reading a view or the enabled events must not change a node"
+        self.warn(
+            "the nodes behave differently when the driver runs a whole walk, so the hunt takes each"
+            " step itself, which is slower: reading a view or the enabled events must not change a"
+            " node, and nodes must share no state"
         )
         return False
 

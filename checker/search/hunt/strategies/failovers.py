@@ -33,8 +33,7 @@ class Failovers(PlanStrategy):
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        # A larger cluster has more ways in which logs can diverge.
-        return min(table.quorum_size + 1, 4) if table.can_be_steered else 0
+        return 4 if table.can_be_steered else 0
 
     def __init__(self, plan: PlanBuilder) -> None:
         super().__init__(plan)
@@ -144,7 +143,7 @@ class LateReplies(Failovers):
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        # Among three nodes, whatever has a reply is on a majority, and is never overwritten.
+        # Among three nodes, an entry with a reply is on a majority, and is rarely overwritten.
         return (table.quorum_size - 1) ** 2 if table.can_be_steered else 0
 
     def _run_term(self, leader: int, voters: list[int]) -> None:

@@ -10,7 +10,9 @@ from splitbrain.search.hunt.plans.ops import Nodes, Op
 from splitbrain.search.hunt.strategies.base import PlanStrategy
 
 #: A walk draws one of these as its number of segments, in each of which the links are constant.
-SEGMENT_COUNTS = (2, 5, 10, 20, 30)
+SEGMENT_COUNTS = (2, 5, 10, 20, 40, 60)
+#: It draws those from this many. The same partitions then recur, and the plan stays short.
+DISTINCT_SEGMENTS = 5
 #: A segment draws one of these as its number of random ops.
 SEGMENT_LENGTHS = (5, 15, 40, 80)
 #: The weights from which each kind of op draws its own.
@@ -24,13 +26,13 @@ SLOWNESS_PROBABILITIES = (0, 0.2, 0.5)
 class LongWalk(PlanStrategy):
     """Mixes all events and deliveries. It needs no field of the views."""
 
-    length_factor = 6
+    length_factor = 8
 
     @staticmethod
     def weight(table: EventTable) -> float:
         if not table.is_live:
             return 0
-        return 3 if table.can_be_steered else 1
+        return 2.5 if table.can_be_steered else 1
 
     def __init__(self, plan: PlanBuilder) -> None:
         super().__init__(plan)
@@ -54,8 +56,9 @@ class LongWalk(PlanStrategy):
         if choice((True, False, False, False)):
             plan.exchange(plan.nodes)
             plan.add(ops.slow_types(50))
-        for _ in range(choice(SEGMENT_COUNTS)):
-            self._run_segment()
+        count = choice(SEGMENT_COUNTS)
+        segments = [plan.as_one_op(self._add_segment) for _ in range(min(count, DISTINCT_SEGMENTS))]
+        plan.add(ops.mix([(segment, 1) for segment in segments], count))
 
     def _draw_events(self) -> list[tuple[Op, int]]:
         plan = self.plan
@@ -70,13 +73,13 @@ class LongWalk(PlanStrategy):
         ]
         for family in roles.by_family(roles.periodic):
             weighted.append((ops.fire(family, nodes), choice(COMMON)))
-        for family in roles.by_family({*roles.writes, *roles.updates, *roles.reads}):
+        for family in roles.by_family(sorted({*roles.writes, *roles.updates, *roles.reads})):
             weighted.append((ops.fire(plan.on_own_key(family), nodes), choice((0, 3, 3, 10))))
         for family in roles.by_family(roles.admin_events):
             weighted.append((ops.fire(family, nodes), choice(OCCASIONAL)))
         return weighted
 
-    def _run_segment(self) -> None:
+    def _add_segment(self) -> None:
         plan = self.plan
         choice = self.random.choice
         links = self._draw_links()

@@ -36,7 +36,7 @@ SLOW_TYPE_PERCENTAGES = (0, 0, 70)
 #: The most slow messages that arrive between two episodes.
 MAX_SLOW_DELIVERIES = 6
 #: The writes that a straggler misses at first. Flow control and compaction need a backlog.
-MISSED_WRITE_COUNTS = (0, 0, 1, 2, 2, 3)
+MISSED_WRITE_COUNTS = (0, 0, 1, 2, 3, 4)
 
 
 class Straggler(PlanStrategy):
@@ -66,7 +66,7 @@ class Straggler(PlanStrategy):
         self._slow_type_percentage = choice(SLOW_TYPE_PERCENTAGES)
         # A bug needs few kinds of admin events, and each further kind can undo their effect.
         families = self.roles.by_family(self.roles.admin_events)
-        family_count = min(choice((1, 2, 2, 3, 3, 4)), len(families))
+        family_count = min(choice((1, 1, 2, 2, 3, 4)), len(families))
         self._families = self.random.sample(families, family_count)
         self._weights = {
             self._write: choice((0, 1, 4)),
