@@ -38,7 +38,7 @@ HUNT_CLIENT_REQUESTS = 60
 #: By how much a hunt raises each `bound`. Only long walks come near these limits.
 HUNT_HEADROOM = 30
 #: The cluster sizes that a hunt draws from. Most bugs need only three nodes, whose walks are shorter.
-HUNT_NODE_COUNTS = (3, 3, 3, 4, 5, 5)
+HUNT_NODE_COUNTS = (3, 3, 5)
 
 
 class RealCode(Subject):

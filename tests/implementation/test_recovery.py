@@ -120,8 +120,8 @@ def test_a_report_names_a_property_that_was_never_evaluated():
 def test_a_hunt_keeps_the_budgets_that_are_set_and_names_the_others():
     diskless = declaring(environment=Environment(budget=Budget(crashes=0, requests=1)))
     report = hunt(diskless, walks=1).report
-    assert report.plan.environment.budget == Budget(requests=1, drops=100)
-    assert "scope to resends=4, drops=100;" in report.notes[0]
+    assert report.plan.environment.budget == Budget(requests=1, drops=1000)
+    assert "scope to resends=30, drops=1000;" in report.notes[0]
     assert hunt(restarts=1, walks=1).report.plan.environment.budget.restarts == 1
     with pytest.raises(UsageError, match="no effect"):
         hunt(restarts=1, crashes=0)

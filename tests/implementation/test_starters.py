@@ -4,14 +4,18 @@ Cargo and Maven download a JSON library. A test is skipped if that fails, or its
 """
 
 import json
+import os
 import re
 import shutil
 import sys
+from unittest.mock import patch
 
 import pytest
 import yaml
 
+from splitbrain.loading.registry import find
 from tests.support.places import ROOT
+from tests.support.plans import compare_interpreters
 from tests.support.toolchains import ENVIRONMENT, require, run
 
 #: `needs` never compiles the driver, so that a mistake in it fails the tests instead of skipping them.
@@ -166,6 +170,44 @@ def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, m
     result = starter.driver("run.jsonl")
     assert result.returncode == 0
     assert "skipped step" in result.stdout + result.stderr
+
+
+#: A write also gets the value that its client expects, and the edited drivers answer with that.
+ECHO_ADAPTER = """
+import store
+from splitbrain.properties.objects import KeyValue
+
+class Echoes(KeyValue):
+    results = {}
+
+    def put(self, state, expected, value):
+        return value, expected
+
+class Echoing(store.Store):
+    clients = Echoes()
+"""
+ECHO_EDITS = {
+    "go": {"Answer(operation.ID, true)": "Answer(operation.ID, operation.Expected)"},
+    "rust": {"else { json!(true) }": 'else { operation["expected"].clone() }'},
+}
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("kind", ["rust", "tokio", "go", "go-threads"])
+def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, starter):
+    adapter = starter.folder / "adapter.py"
+    parameters = {"terms": 12}
+    if kind in ECHO_EDITS:
+        starter.edit(ECHO_EDITS[kind])
+        adapter = starter.folder / "echoing.py"
+        adapter.write_text(ECHO_ADAPTER)
+        parameters["beats"] = 3
+    with patch.dict(os.environ, ENVIRONMENT, clear=True):
+        model = find(str(adapter)).build({}).__adapter__.adapter.model(**parameters)
+        walks = compare_interpreters(model, walks=4)
+    assert {step[0] for walk in walks for step in walk.trail} >= {-5, -4, -3, -2, -1, 0}
+    if kind in ECHO_EDITS:
+        assert any(event.name == "put" and event.result for walk in walks for event in walk.history)
 
 
 @pytest.mark.parametrize(

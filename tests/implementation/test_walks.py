@@ -78,7 +78,7 @@ def test_a_panic_is_one_shortened_finding_that_replays(adapter, command, tmp_pat
     assert "error in the model" not in printed and "no_panic_2" not in printed
     header, *steps = lines(files[2])
     assert (header["version"], header["property"]) == (1, "no_panic")
-    assert header["parameters"] == {"nodes": 3, "fault": "panic", "pings": 6}
+    assert header["parameters"] == {"nodes": 3, "fault": "panic", "pings": 32}
     assert [line["step"] for line in steps] == [0, 0, 0, 1, 2, 3, 4, 5, 6]
     assert steps[-1]["input"]["message"] == {"type": "ping"} and "log.rs:7" in steps[-1]["panic"]
     assert command("replay", files[1], "--model", adapter) == 0
@@ -154,9 +154,12 @@ def test_a_hunt_raises_only_bounds_and_budgets_that_are_not_given():
         spent = {name: n for name, n in plan.environment.budget.plain().items() if n}
         return plan.protocol.beats, spent
 
-    assert scope(Failing.model(), search="hunt") == (5, {"crashes": 3, "restarts": 3, "drops": 100})
+    assert scope(Failing.model(), search="hunt") == (
+        31,
+        {"crashes": 12, "restarts": 12, "drops": 1000},
+    )
     assert scope(Failing.model(beats=1), search="hunt", crashes=0, drops=1) == (1, {"drops": 1})
-    assert scope(Failing.model(), search="hunt", crashes=0, network="set") == (5, {})
+    assert scope(Failing.model(), search="hunt", crashes=0, network="set") == (31, {})
     assert scope(Failing.model(), search="random") == (1, {})
 
 

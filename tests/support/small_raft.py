@@ -10,6 +10,9 @@ from splitbrain.properties.objects import Register
 from splitbrain.properties.standard import RAFT
 from splitbrain.properties.views.logs import LogView
 from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.plans.builder import PlanBuilder
+from splitbrain.search.hunt.plans.interpreter import Interpreter
+from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.walk import Walk
@@ -164,3 +167,15 @@ def new_scheduler(model, seed=0, **rules):
     system = hunt_plan(model, **rules).system()
     walk = Walk(system, next(system.initial_states()), Random(seed), 1000, lambda *step: None)
     return Scheduler(walk, EventTable(system), Scale())
+
+
+def builder_for(scheduler):
+    """A plan builder that takes over the messages of a new scheduler's walk."""
+    walk = scheduler.walk
+    interpreter = Interpreter(walk, scheduler.table, Scale(), seed=0)
+    return PlanBuilder(interpreter, EventRoles(walk.system, scheduler.table), walk.random)
+
+
+def elects(plan, candidate, group):
+    plan.elect(candidate, group)
+    return plan.view(candidate).leads

@@ -75,7 +75,7 @@ class EventTable:
         self.writes = self._find_writes(system)
         #: The other timeouts and requests, such as snapshots, transfers and membership changes.
         self.admin_events = self._find_admin_events()
-        #: Whether `Steering` can elect a leader. A model's scope has too few terms for it.
+        #: Whether a plan can elect a leader. A model's scope has too few terms for it.
         self.can_be_steered = self.is_live and bool(self.elections) and _shows_leader(system)
         self.message_types = list(dict.fromkeys(h.message for h in model.of("deliver")))
         #: For each event, how many differ from it only in their argument, itself included.
@@ -112,13 +112,12 @@ class EventTable:
         """The events that no guard or limit rules out in a local state. Budgets are ignored."""
         enabled = self._enabled_by_state_id.get(id(local))
         if enabled is None:
-            enabled = [event for event in self.events if self.is_enabled(event, local)]
+            enabled = [event for event in self.events if self._is_enabled(event, local)]
             self._enabled_by_state_id[id(local)] = enabled
             self._count_as_reached(local)
         return enabled
 
-    def is_enabled(self, event: Event, local: Any) -> bool:
-        """Like `enabled`, for one event."""
+    def _is_enabled(self, event: Event, local: Any) -> bool:
         handler = event.handler
         if handler is None:
             return True

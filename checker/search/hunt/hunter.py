@@ -4,7 +4,7 @@ A walk depends only on the seed and its number, so any process can take it again
 """
 
 from collections.abc import Callable, Collection, Sequence
-from functools import partial
+from functools import cached_property, partial
 from random import Random
 
 from splitbrain.search.hunt.baseline import Baseline, Signature
@@ -31,7 +31,7 @@ RENEWAL_STEPS = 200_000
 FIRST_STEPWISE_WALKS = 5
 #: It also takes this share of the later ones, each of which costs as much as about fifteen others.
 STEPWISE_SHARE = 0.01
-#: That share, if some property cannot be evaluated on samples.
+#: That share, if samples do not suit some property, or most plans do not suit the views.
 HIGH_STEPWISE_SHARE = 0.1
 #: In this many walks, a finding that differs from an accepted one only by further faults is returned,
 #: so that shortening can show whether it needs them.
@@ -69,9 +69,6 @@ class Hunter:
         self._mix = StrategyMix(depth, is_hunt, must_rest)
         self._testbeds = Testbeds(new_system, properties)
         self.sampler = Sampler(self._testbeds, self._mix)
-        self._stepwise_share = STEPWISE_SHARE
-        if any(map(needs_every_step, properties)):
-            self._stepwise_share = HIGH_STEPWISE_SHARE
         self._steps_since_renewal = 0
 
     def renew(self) -> None:
@@ -182,6 +179,14 @@ class Hunter:
         if not self.is_hunt or number < FIRST_STEPWISE_WALKS or not self.sampler.is_available:
             return False
         return random.random() >= self._stepwise_share
+
+    @cached_property
+    def _stepwise_share(self) -> float:
+        for prop in self.properties:
+            # A step property of the user need not hold across several steps.
+            if needs_every_step(prop) or (prop.kind == "step" and not prop.is_shipped):
+                return HIGH_STEPWISE_SHARE
+        return STEPWISE_SHARE if self.testbed({}).table.can_be_steered else HIGH_STEPWISE_SHARE
 
     def _driving(self, testbed: Testbed, scale: Scale) -> Callable[[Walk], None]:
         roles = partial(self._testbeds.roles, testbed.settings)

@@ -1,4 +1,4 @@
-"""The operations from which strategies are built: try an event, choose a group, let it settle."""
+"""The operations of a `StepStrategy`: try an event, choose a group, and let it settle."""
 
 from collections.abc import Collection, Sequence
 from itertools import product
@@ -62,6 +62,9 @@ class Scheduler:
         self.scale = scale
         #: The random parameters of the walk. A strategy may replace them.
         self.swarm = Swarm.draw(walk.random, table, len(walk.nodes))
+        #: How often each event may still be a disturbance, and the node of the latest one.
+        self.remaining_quotas = dict(self.swarm.quotas)
+        self.last_disturbed = 0
         #: The nodes that `settle` runs. A strategy sets it; it begins empty.
         self.group: list[int] = []
         #: The eager events that the current pass over the group has yet to try, with their nodes.
@@ -74,10 +77,6 @@ class Scheduler:
     def enabled(self, node: int) -> list[Event]:
         """The events that no guard or limit rules out at a node."""
         return self.table.enabled(self.walk.state.locals[node])
-
-    def is_enabled(self, event: Event, node: int) -> bool:
-        """Like `enabled`, for one event."""
-        return self.table.is_enabled(event, self.walk.state.locals[node])
 
     def enables_any(self, events: Collection[Event], node: int) -> bool:
         """Whether one of these events is enabled at a node."""
@@ -159,6 +158,45 @@ class Scheduler:
             return False
         links = cuts[walk.random.randrange(len(cuts))]
         return walk.take(system.cut(walk.state, links))
+
+    # -- disturbances: the events that do not occur while a group settles ------------------
+
+    def disturb(self, group: list[int]) -> Event | None:
+        """Take a random event at a node of a group. Returns None if none is possible."""
+        weights = self._available_weights()
+        while weights:
+            (event,) = self.walk.random.choices(list(weights), list(weights.values()))
+            del weights[event]
+            for node in self._nodes_to_try(event, group):
+                if self.attempt(event, node):
+                    self.last_disturbed = node
+                    self.remaining_quotas[event] -= 1
+                    return event
+        return None
+
+    def _available_weights(self) -> dict[Event, float]:
+        swarm = self.swarm
+        budget = self.walk.state.world.budget
+        return {
+            event: weight
+            for event, weight in swarm.weights.items()
+            if weight and self.remaining_quotas[event] and event not in swarm.eager_events
+            if not event.budget or getattr(budget, event.budget)
+        }
+
+    def _nodes_to_try(self, event: Event, group: list[int]) -> list[int]:
+        nodes = [node for node in group if event in self.enabled(node)]
+        self.walk.random.shuffle(nodes)
+        if not event.is_fault:
+            return sorted(nodes, key=lambda node: node not in self.swarm.preferred_nodes)
+        # A fault often matters most at the leader, or at a node that has just acted.
+        favourites = (self.walk.last_actor, self.last_disturbed, self.likely_leader(), None)
+        favourite = self.walk.random.choice(favourites)
+        nodes.sort(key=lambda node: node != favourite)
+        if event.kind in ("cut", "heal", "heartbeats"):
+            # An event of the whole network that fails for one node fails for all.
+            return nodes[:1]
+        return nodes
 
     # -- groups ----------------------------------------------------------------------------
 

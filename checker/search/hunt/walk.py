@@ -176,7 +176,7 @@ class Walk:
         moves = self.system.moves_of(self.state, kind, "", message.envelope)
         if not moves:
             return False
-        # Stop before the message is untracked, because another strategy may continue the walk.
+        # Stop before the message is untracked, so that `in_flight` still agrees with the state.
         if self._is_at_limit():
             _, after = moves[0]
             if self._network != "set" or after != self.state:

@@ -14,7 +14,6 @@ from splitbrain.properties.replication import log_matching
 from splitbrain.properties.views.logs import LogView
 from splitbrain.runs.rerun import rerun
 from splitbrain.search.hunt import findings, self_test
-from splitbrain.search.hunt.steering import Steering
 from splitbrain.search.hunt.view_types import view_mistakes
 from splitbrain.search.hunt.watching import Watcher
 from splitbrain.traces.schedule import dump, load, read
@@ -22,7 +21,7 @@ from tests.implementation import stores
 from tests.search.hunt import ballots
 from tests.support.clock import Clock
 from tests.support.output_schema import VALIDATOR
-from tests.support.small_raft import SmallRaft, new_scheduler
+from tests.support.small_raft import SmallRaft, builder_for, elects, new_scheduler
 
 
 @pytest.fixture
@@ -226,7 +225,7 @@ def test_the_self_test_repeats_no_walk_after_its_time_is_spent(monkeypatch):
 def test_a_property_is_evaluated_during_a_partition():
     scheduler = new_scheduler(SmallRaft.model(), partitions=1)
     walk = scheduler.walk
-    assert Steering(scheduler).elect(0, [0, 1])
+    assert elects(builder_for(scheduler), 0, [0, 1])
     before = walk.state
     assert scheduler.attempt_any(scheduler.table.faults("cut"), 0)
     watcher = Watcher(walk.system, [log_matching])

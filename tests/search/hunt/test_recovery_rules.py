@@ -12,8 +12,7 @@ from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending, endings, surviving_messages
 from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.recovery.phase import SYMPTOM_ROUNDS, Phase
-from splitbrain.search.hunt.steering import Steering
-from tests.support.small_raft import SmallRaft, new_scheduler
+from tests.support.small_raft import SmallRaft, builder_for, elects, new_scheduler
 
 ALL = (0, 1, 2)
 
@@ -25,9 +24,10 @@ def declaring(adapter=SmallRaft, **changes):
 def with_leader(adapter=SmallRaft, **rules):
     """n1 leads and has committed its first entry. n3 has received nothing."""
     scheduler = new_scheduler(adapter.model(), **rules)
-    steering = Steering(scheduler)
-    assert steering.elect(0, [0, 1])
-    steering.exchange([0, 1])
+    plan = builder_for(scheduler)
+    assert elects(plan, 0, [0, 1])
+    plan.exchange([0, 1])
+    plan.views()
     return scheduler
 
 

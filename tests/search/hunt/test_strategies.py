@@ -14,22 +14,24 @@ from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.recovery.background import BackgroundWork
 from splitbrain.search.hunt.scale import EARLY_WALKS, Scale
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
-from splitbrain.search.hunt.steering import Steering
 from splitbrain.search.hunt.strategies import mix
+from splitbrain.search.hunt.strategies.base import PlanStrategy
 from splitbrain.search.hunt.strategies.clients import Clients
 from splitbrain.search.hunt.strategies.factions import Factions
-from splitbrain.search.hunt.strategies.failovers import Failovers
+from splitbrain.search.hunt.strategies.failovers import Failovers, LateReplies
+from splitbrain.search.hunt.strategies.long_walk import LongWalk
 from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
+from splitbrain.search.hunt.strategies.upsets import split_vote
+from splitbrain.search.hunt.view_fields import has_diverged, last_entry
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
-from tests.support.small_raft import SmallRaft, hunt_plan, new_scheduler
+from tests.support.small_raft import SmallRaft, builder_for, elects, hunt_plan, new_scheduler
 
 
 @pytest.fixture
 def finds(monkeypatch):
     def finds(strategy, plan, walks):
         monkeypatch.setattr(mix, "HUNT_STRATEGIES", (strategy,))
-        monkeypatch.setattr(mix, "CLIENTS_PROBABILITY", 0)
         names = [prop.name for prop in plan.properties if prop.name != "recovers"]
         hunter = Hunter(plan.system, plan.properties, seed=0)
         return any(hunter.walk(number, names) for number in range(walks))
@@ -61,7 +63,7 @@ def test_failovers_find_a_bug_that_needs_four_terms(finds):
     assert not finds(Failovers, hunt_plan(SmallRaft.model()), 10)
 
 
-@pytest.mark.parametrize("strategy", [Straggler, Absence])
+@pytest.mark.parametrize("strategy", [Straggler, Absence, LongWalk])
 def test_a_straggler_misses_writes_and_an_admin_event(finds, strategy):
     assert finds(strategy, hunt_plan(Compacting.model()), 60)
 
@@ -86,13 +88,16 @@ def test_factions_find_the_mistake_of_one_node_among_seven(finds, row):
 @pytest.mark.parametrize("nodes", [1, 2, 4])
 @pytest.mark.parametrize("network", ["bag", "fifo", "set"])
 def test_every_step_of_every_strategy_is_one_of_the_system(nodes, network):
-    for strategy in (*mix.HUNT_STRATEGIES, Clients):
+    for strategy in mix.HUNT_STRATEGIES:
         scheduler = new_scheduler(SmallRaft.model(nodes=nodes), nodes, network=network)
         walk = scheduler.walk
         walk.max_steps = 25
         if strategy.weight(scheduler.table):
             with suppress(WalkEndedError):
-                strategy(scheduler).run()
+                if issubclass(strategy, PlanStrategy):
+                    strategy.drive(builder_for(scheduler))
+                else:
+                    strategy(scheduler).run()
         for (_, before), (action, _) in zip(walk.run, walk.run[1:], strict=False):
             if action.envelope:
                 assert action.envelope in walk.system.network.deliverable(before.flight)
@@ -102,9 +107,10 @@ def test_a_paused_leader_gets_a_read_after_its_successor_has_written():
     stale_reads = 0
     for seed in range(8):
         scheduler = new_scheduler(SmallRaft.model(), seed, crashes=0)
-        clients = Clients(scheduler)
+        clients = Clients(builder_for(scheduler))
         clients.complete_write()
         clients.read_at_paused_node()
+        clients.plan.views()
         walk = scheduler.walk
         for action, state in walk.run[1:]:
             versions = {view.id: view.version for view in walk.system.views(state)}
@@ -131,7 +137,7 @@ def test_a_hunt_passes_small_scopes_to_its_strategies(finds):
             lengths.add((self.walk.max_steps, bool(self.scheduler.scale.max_headroom)))
 
     finds(Recording, hunt_plan(SmallRaft.model()), 40)
-    assert lengths == {(50, True), (100, True), (150, True), (200, False)}
+    assert lengths == {(50, True), (100, True), (150, True), (200, True)}
 
 
 @pytest.mark.parametrize(("field", "campaigns"), [("max_headroom", 3), ("max_occurrences", 2)])
@@ -172,15 +178,15 @@ def test_an_extent_limits_settling(extent, deliveries):
 
 
 @pytest.mark.parametrize("network", ["bag", "fifo"])
-def test_steering_elects_rivals_without_replicating_their_entries(network):
-    steering = Steering(new_scheduler(SmallRaft.model(), network=network, crashes=0))
-    assert steering.elect(0, [0, 2])
-    assert steering.elect(1, [1, 2])
-    assert steering.leader() == 1
-    assert [steering.last_entry(node) for node in range(3)] == [(1, 1), (2, 1), (0, 0)]
-    assert steering.has_diverged(0, leader=1)
-    assert not steering.has_diverged(2, leader=1)
-    assert not steering.elect(2, [2, 1])
+def test_a_plan_elects_rivals_without_replicating_their_entries(network):
+    plan = builder_for(new_scheduler(SmallRaft.model(), network=network, crashes=0))
+    assert elects(plan, 0, [0, 2])
+    assert elects(plan, 1, [1, 2])
+    assert plan.leader() == 1
+    assert [last_entry(plan.view(node)) for node in range(3)] == [(1, 1), (2, 1), (0, 0)]
+    assert has_diverged(plan.view(0), plan.view(1))
+    assert not has_diverged(plan.view(2), plan.view(1))
+    assert not elects(plan, 2, [2, 1])
 
 
 class Flushing(SmallRaft):
@@ -196,19 +202,47 @@ class Flushing(SmallRaft):
         pass
 
 
-def test_background_work_is_prompt_unless_withheld_and_excludes_clocks():
-    scheduler = new_scheduler(Flushing.model())
-    background = BackgroundWork(scheduler.walk, probability=1)
+def test_background_work_of_a_recovery_phase_excludes_clocks():
+    background = BackgroundWork(new_scheduler(Flushing.model()).walk)
     background.finish(0)
     assert [timer.name for timer in background.timers] == ["flush"]
-    background.slow_down(0)
+
+
+def test_background_work_is_prompt_unless_withheld_and_excludes_clocks(monkeypatch):
+    scheduler = new_scheduler(Flushing.model(nodes=2))
+    monkeypatch.setattr(scheduler.walk.random, "random", lambda: 0)
+    monkeypatch.setattr(scheduler.walk.random, "choice", min)
+    plan = builder_for(scheduler)
+    plan.work_promptly()
+    plan.slow_down(0)
     for _ in range(2):
-        scheduler.attempt_any(scheduler.table.elections, 0)
-        background.finish(0)
+        plan.fire(plan.roles.elections, 0)
+    plan.views()
     assert scheduler.walk.count("flush") == 0
-    background.end_slowness()
-    background.finish(0)
+    plan.work_promptly()
+    plan.views()
     assert scheduler.walk.count("flush") == 2
+    assert scheduler.walk.count("tick") == 5
+
+
+class CountsLateReplies(SmallRaft):
+    def receive(self, src, message):
+        kind, term, *_ = message
+        if self.leads() and kind not in ("append", "request_vote", "vote") and term < self.term - 1:
+            raise RuntimeError("a reply from two terms ago")
+        super().receive(src, message)
+
+
+def test_a_reply_reaches_its_leader_two_terms_later(finds):
+    assert finds(LateReplies, hunt_plan(CountsLateReplies.model()), 10)
+
+
+def test_in_a_split_vote_no_message_precedes_the_second_timeout():
+    scheduler = new_scheduler(SmallRaft.model())
+    plan = builder_for(scheduler)
+    split_vote(plan)
+    assert {view.term for view in plan.views()} <= {0, 1}
+    assert [action.name for action, _ in scheduler.walk.run[1:3]] == ["campaign"] * 2
 
 
 @pytest.mark.parametrize("row", ["raft/old-leader-overwrites-log", "raft/heartbeat-clears-vote"])
@@ -247,7 +281,7 @@ def test_the_leader_is_sometimes_the_pivot_of_the_factions():
     pivots = set()
     for seed in range(20):
         scheduler = new_scheduler(SmallRaft.model(), seed)
-        assert Steering(scheduler).elect(0, [0, 1])
+        assert elects(builder_for(scheduler), 0, [0, 1])
         pivots.add(Factions(scheduler)._pivot)
     assert {0} < pivots
 
@@ -256,7 +290,8 @@ def test_the_leader_is_sometimes_the_pivot_of_the_factions():
 def test_a_read_waits_for_the_election_of_a_new_leader(scenario):
     for seed in range(4):
         scheduler = new_scheduler(SmallRaft.model(), seed)
-        clients = Clients(scheduler)
+        clients = Clients(builder_for(scheduler))
         clients.complete_write()
         scenario(clients)
+        clients.plan.views()
         assert scheduler.walk.count("read") == 1

@@ -194,9 +194,23 @@ class Sampler:
         statistics.count_operations(system.subject.clients, walk.history)
         if screening.has_unchecked_history:
             statistics.tallies[UNCHECKED] += 1
-        if not statistics.has_seen_leader:
-            views = [v for each in walk.samples if each.length <= case.length for v in each.views]
-            statistics.has_seen_leader = any(map(leads, views))
+        if not (walk.panic or walk.failure):
+            _record_activity(case, statistics)
+
+
+def _record_activity(case: Case, statistics: Statistics) -> None:
+    """Record the signs that the hunt has exercised the code."""
+    if statistics.has_seen_leader and statistics.has_seen_change and statistics.has_seen_delivery:
+        return
+    steps = without_looks(case.walk.trail[: case.length])
+    samples = [sample.views for sample in case.walk.samples if sample.length <= case.length]
+    statistics.has_seen_leader |= any(leads(view) for views in samples for view in views)
+    if not any(step[0] in (REBOOT, WIPE) for step in steps):
+        statistics.has_seen_change |= samples[0] != samples[-1]
+    actors = {number: node for _, node, _, _, number in steps}
+    for code, node, origin, _, _ in steps:
+        if code == DELIVER and actors.get(origin, origin) != node:
+            statistics.has_seen_delivery = True
 
 
 def _coverage(roles: EventRoles, steps: Sequence[Step]) -> Counter[str]:

@@ -4,6 +4,7 @@ from abc import ABC, abstractmethod
 from itertools import product
 
 from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.scheduler import Scheduler
 from splitbrain.search.hunt.strategies.upsets import upset
@@ -47,6 +48,8 @@ class PlanStrategy(Strategy):
         plan.work_promptly()
         cls(plan).run()
         if plan.chance(UPSET_PROBABILITY):
+            # A reboot may erase a violation.
+            plan.add(ops.look())
             upset(plan)
         plan.views()
 

@@ -7,7 +7,6 @@ its *head* promptly, so only the events of the two heads and the pivot are left 
 
 import attrs
 
-from splitbrain.search.hunt.disturbances import Disturber
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
 from splitbrain.search.hunt.strategies.base import StepStrategy
@@ -40,11 +39,10 @@ class Factions(StepStrategy):
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)
         self._adjust_swarm()
-        self._disturber = Disturber(scheduler)
         self._reboots = bool(self.table.faults("restart")) and self.walk.chance(REBOOT_PROBABILITY)
         if self._reboots:
             for event in self.table.faults("crash", "restart"):
-                self._disturber.remaining_quotas[event] = 0
+                self.scheduler.remaining_quotas[event] = 0
 
         leader = scheduler.likely_leader()
         servers = [node for node in scheduler.likely_candidates() if node in self.table.servers]
@@ -95,10 +93,10 @@ class Factions(StepStrategy):
         nodes = self._principals
         if not self.walk.chance(self._pivot_probability):
             nodes = [node for node in nodes if node != self._pivot]
-        event = self._disturber.disturb(nodes)
+        event = self.scheduler.disturb(nodes)
         if event is None:
             return
-        node = self._disturber.last_node
+        node = self.scheduler.last_disturbed
         if self.walk.chance(self._prompt_probability):
             is_recent_only = self.walk.chance(self.scheduler.swarm.skip_old_messages_probability)
             self._settle(

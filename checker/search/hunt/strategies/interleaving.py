@@ -2,7 +2,6 @@
 
 import attrs
 
-from splitbrain.search.hunt.disturbances import Disturber
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.strategies.base import StepStrategy
 
@@ -27,13 +26,12 @@ class Interleaving(StepStrategy):
         nodes = self.walk.nodes
         self._adjust_swarm()
         delivery_probability = self.random.choice(DELIVERY_PROBABILITIES)
-        disturber = Disturber(scheduler)
         for _ in range(MAX_ATTEMPTS):
             scheduler.maybe_redeliver(nodes)
             prefers_delivery = self.walk.chance(delivery_probability)
             if prefers_delivery and scheduler.deliver_one(nodes):
                 continue
-            if disturber.disturb(nodes):
+            if scheduler.disturb(nodes):
                 continue
             if not scheduler.deliver_one(nodes):
                 break

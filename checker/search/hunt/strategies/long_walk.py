@@ -15,6 +15,8 @@ SEGMENT_COUNTS = (2, 5, 10, 20, 40, 60)
 DISTINCT_SEGMENTS = 5
 #: A segment draws one of these as its number of random ops.
 SEGMENT_LENGTHS = (5, 15, 40, 80)
+#: The average number of segments that end with a sample.
+LOOKS_PER_WALK = 2
 #: The weights from which each kind of op draws its own.
 RARE = (0, 0, 1, 3)
 OCCASIONAL = (0, 0, 1, 3, 10)
@@ -46,6 +48,7 @@ class LongWalk(PlanStrategy):
         self._election_probability = choice((0, 0.3, 0.8))
         self._loss_probability = choice((0, 0.5, 1))
         self._slowness_probability = choice(SLOWNESS_PROBABILITIES)
+        self._segment_count = choice(SEGMENT_COUNTS)
         self._events = self._draw_events()
 
     def run(self) -> None:
@@ -56,7 +59,7 @@ class LongWalk(PlanStrategy):
         if choice((True, False, False, False)):
             plan.exchange(plan.nodes)
             plan.add(ops.slow_types(50))
-        count = choice(SEGMENT_COUNTS)
+        count = self._segment_count
         segments = [plan.as_one_op(self._add_segment) for _ in range(min(count, DISTINCT_SEGMENTS))]
         plan.add(ops.mix([(segment, 1) for segment in segments], count))
 
@@ -95,6 +98,8 @@ class LongWalk(PlanStrategy):
             op = plan.delivery(senders, receivers, count=self._burst, delay=self._delay_percentage)
             weighted.append((op, self._delivery_weight))
         plan.add(ops.mix(weighted, choice(SEGMENT_LENGTHS)))
+        if plan.chance(LOOKS_PER_WALK / self._segment_count):
+            plan.add(ops.look())
         if plan.chance(self._loss_probability):
             plan.hold_all()
 

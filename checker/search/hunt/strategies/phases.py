@@ -5,7 +5,6 @@ with a timeout, request or fault, forms a group around it, usually a bare quorum
 settle (Drăgoi et al., OOPSLA 2020).
 """
 
-from splitbrain.search.hunt.disturbances import Disturber
 from splitbrain.search.hunt.events import Event
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
 from splitbrain.search.hunt.strategies.base import StepStrategy
@@ -32,27 +31,26 @@ class Phases(StepStrategy):
 
     def __init__(self, scheduler: Scheduler) -> None:
         super().__init__(scheduler)
-        self._disturber = Disturber(scheduler)
         if scheduler.swarm.reboot_probability == 1:
             # The reboots between phases need the whole budget.
             for event in self.table.faults("crash", "restart"):
-                self._disturber.remaining_quotas[event] = 0
+                self.scheduler.remaining_quotas[event] = 0
 
     def run(self) -> None:
         walk = self.walk
-        disturber = self._disturber
+        scheduler = self.scheduler
         idle_phases = 0.0
         rollbacks = 0
         while idle_phases < MAX_IDLE_PHASES:
             savepoint = walk.savepoint()
             steps_before = walk.steps_taken
             group_before = self.scheduler.group
-            node_before = disturber.last_node
-            quotas_before = dict(disturber.remaining_quotas)
+            node_before = scheduler.last_disturbed
+            quotas_before = dict(scheduler.remaining_quotas)
 
             was_useful = self._run_phase()
 
-            if disturber.remaining_quotas != quotas_before:
+            if scheduler.remaining_quotas != quotas_before:
                 idle_phases = 0
             elif walk.steps_taken > steps_before:
                 idle_phases += 0.5
@@ -64,8 +62,8 @@ class Phases(StepStrategy):
             if may_roll_back and walk.chance(self.scheduler.swarm.rollback_probability):
                 walk.roll_back(savepoint)
                 self.scheduler.group = group_before
-                disturber.last_node = node_before
-                disturber.remaining_quotas = quotas_before
+                scheduler.last_disturbed = node_before
+                scheduler.remaining_quotas = quotas_before
                 rollbacks += 1
             else:
                 rollbacks = 0
@@ -78,7 +76,7 @@ class Phases(StepStrategy):
         since_step = walk.next_step if walk.chance(swarm.skip_old_messages_probability) else 0
         event = None
         if walk.chance(DISTURBANCE_PROBABILITY):
-            event = self._disturber.disturb(walk.nodes)
+            event = self.scheduler.disturb(walk.nodes)
         self._change_group(event)
 
         is_partial = walk.chance(swarm.partial_phase_probability)
@@ -91,7 +89,7 @@ class Phases(StepStrategy):
                 return False
 
         while walk.chance(swarm.further_disturbance_probability):
-            if not self._disturber.disturb(self.scheduler.group):
+            if not self.scheduler.disturb(self.scheduler.group):
                 break
             self.scheduler.settle(extent)
         return True
@@ -99,7 +97,7 @@ class Phases(StepStrategy):
     def _change_group(self, disturbance: Event | None) -> None:
         scheduler = self.scheduler
         previous_group = scheduler.group
-        disturbed = self._disturber.last_node
+        disturbed = self.scheduler.last_disturbed
         if scheduler.swarm.uses_whole_cluster:
             scheduler.group = self.walk.nodes
         else:
@@ -116,7 +114,7 @@ class Phases(StepStrategy):
             return True
         # A candidate whose term was already taken succeeds with its next one.
         if walk.chance(self.scheduler.swarm.retry_probability):
-            if self.scheduler.attempt(event, self._disturber.last_node):
+            if self.scheduler.attempt(event, self.scheduler.last_disturbed):
                 first_step = walk.next_step
             self.scheduler.settle(extent)
         return walk.next_step - first_step >= needed_steps

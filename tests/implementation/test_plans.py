@@ -1,0 +1,104 @@
+"""Hunts whose steps a real driver takes. test_starters.py compares each harness with Python."""
+
+import json
+import re
+import shutil
+
+import pytest
+
+from tests.support.places import ROOT
+from tests.support.toolchains import require, run
+
+STARTERS = ROOT / "examples/implementations/starters"
+BUGS = """
+	if term == 9 {
+		switch harness.Decode[map[string]any](n.cx.Parameters)["bug"] {
+		case "exit":
+			harness.Fail("out of terms")
+		case "panic":
+			panic("out of terms")
+		}
+	}
+	n.disk.voted = voted
+"""
+
+
+def test_both_harnesses_for_go_have_the_same_interpreter():
+    plain, threaded = (
+        {path.name: path.read_bytes() for path in STARTERS.glob(f"{name}/harness/plan_*.go")}
+        for name in ("go", "go_threads")
+    )
+    assert plain
+    assert plain == threaded
+
+
+@pytest.fixture(scope="module")
+def adapter(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("plans") / "go"
+    shutil.copytree(STARTERS / "go", folder, ignore=shutil.ignore_patterns("driver"))
+    require(["go", "list", "slices"], folder)
+    source = folder / "driver.go"
+    source.write_text(source.read_text().replace("n.disk.voted = 0", BUGS))
+    result = run(["go", "build", "-o", "driver", "."], folder)
+    assert result.returncode == 0, result.stderr
+    path = folder / "adapter.py"
+    path.write_text(path.read_text() + '\n    bug: str = ""\n    build_command = ()\n')
+    return path
+
+
+@pytest.fixture
+def hunt(adapter, command, monkeypatch):
+    monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
+
+    def hunt(*options, walks=80, workers=1):
+        limits = f"--walks={walks}", f"--workers={workers}", "--time-limit=3600"
+        code = command("check", adapter, "--search=hunt", "--ci", *limits, *options)
+        return code, " ".join((command.out + command.err).split())
+
+    return hunt
+
+
+@pytest.fixture
+def only_samples(monkeypatch):
+    monkeypatch.setattr("splitbrain.search.hunt.hunter.FIRST_STEPWISE_WALKS", 0)
+    monkeypatch.setattr("splitbrain.search.hunt.hunter.STEPWISE_SHARE", 0)
+
+
+@pytest.mark.extended
+@pytest.mark.usefixtures("only_samples")
+def test_a_driver_that_exits_in_a_plan_is_reported_with_its_inputs(hunt):
+    code, output = hunt("--set=bug=exit")
+    assert code == 75
+    assert "driver: out of terms" in output
+    assert "inputs of n" in output
+    assert hunt("--set=bug=exit", "--set=terms=8")[0] == 0
+
+
+@pytest.mark.extended
+@pytest.mark.usefixtures("only_samples")
+def test_a_panic_in_a_plan_can_be_accepted(hunt, tmp_path):
+    options = "--set=bug=panic", f"--findings={tmp_path}"
+    assert hunt(*options)[0] == 12
+    assert hunt(*options, "--accept")[0] == 0
+    code, output = hunt(*options, "--seed=1")
+    assert code == 0
+    assert "accepted findings that still occur: 1" in output
+
+
+@pytest.mark.extended
+def test_workers_sample_their_walks_too(hunt, command, monkeypatch):
+    monkeypatch.setattr("splitbrain.checks.hunting.ALONE_SECONDS", 0)
+    code, output = hunt(workers=2, walks=200)
+    assert code == 0
+    assert int(re.search(r"the driver ran ([\d,]+) ", output)[1].replace(",", "")) > 180
+
+
+@pytest.mark.extended
+def test_a_driver_offers_plans_only_if_the_checker_asks(hunt, adapter, monkeypatch):
+    request = {"id": "n1", "nodes": ["n1"], "parameters": {}, "inputs": [{"type": "start"}]}
+    reply = json.loads(run(["./driver"], adapter.parent, json.dumps(request)).stdout)
+    assert "view" in reply
+    assert "plans" not in reply
+    assert "the driver ran" in hunt(walks=8)[1]
+    monkeypatch.setenv("SPLITBRAIN_PLANS", "0")
+    assert "the driver ran" not in hunt(walks=8)[1]
