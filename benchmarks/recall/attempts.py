@@ -11,8 +11,9 @@ from benchmarks.recall.faults import VARIABLE
 from benchmarks.recall.known_bugs import resembles_known_bug
 from benchmarks.recall.launcher import REFRESH_SECONDS
 from benchmarks.recall.rows import NODES, plan_of
-from splitbrain.checks import planner
+from splitbrain.checks import hunting, planner
 from splitbrain.checks.check import check
+from splitbrain.checks.hunt_summary import HuntSummary
 from splitbrain.checks.plan import Plan
 from splitbrain.loading.registry import Model, find
 from splitbrain.runs.recording import record
@@ -61,7 +62,10 @@ def hunt_fault(name: str, seed: int, seconds: float, library: str, adapter: str)
 
 def hunt_unmodified(seed: int, seconds: float, adapter: str) -> dict[str, Any]:
     """The cost of one default hunt with no fault, and the properties that it finds violated."""
-    cost, traces = _hunt(_default_plan(find(adapter)), seed, seconds)
+    # The report of release 0.6.0 lacks the steps of recovery phases, which only the hunter has.
+    with patch.object(hunting, "HuntSummary", wraps=HuntSummary) as summary:
+        cost, traces = _hunt(_default_plan(find(adapter)), seed, seconds)
+    cost["steps"] = summary.call_args.kwargs["statistics"].steps
     return cost | {"violated": [trace.property for trace in traces]}
 
 
@@ -95,7 +99,7 @@ def _hunt(plan: Plan, seed: int, seconds: float) -> tuple[dict[str, Any], list[T
     sleep(REFRESH_SECONDS)
     cpu_seconds = round(monotonic() - begun, 1)
     counts = report.exploration.counts
-    cost = {"cpu_seconds": cpu_seconds, "walks": counts.walks, "steps": counts.transitions}
+    cost = {"cpu_seconds": cpu_seconds, "walks": counts.walks}
     return cost, [record(report, result) for result in report.decisive if result.run]
 
 

@@ -189,7 +189,9 @@ class Hunter:
         return STEPWISE_SHARE if self.testbed({}).table.can_be_steered else HIGH_STEPWISE_SHARE
 
     def _driving(self, testbed: Testbed, scale: Scale) -> Callable[[Walk], None]:
-        roles = partial(self._testbeds.roles, testbed.settings)
+        roles = None
+        if self._mix.may_draw_plans(testbed.table):
+            roles = self._testbeds.roles(testbed.settings)
         return partial(self._mix.drive, table=testbed.table, roles=roles, scale=scale)
 
 

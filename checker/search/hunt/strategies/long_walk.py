@@ -41,7 +41,6 @@ class LongWalk(PlanStrategy):
         choice = self.random.choice
         plan.network["reorder"] = choice((0, 0, 10, 100))
         self._delay_percentage = choice((0, 0, 3, 15))
-        self._delivery_weight = choice((30, 100, 200))
         #: The most messages that arrive without another event between them.
         self._burst = choice((1, 1, 3, 20))
         self._partition_probability = choice((0, 0.5, 0.9))
@@ -50,6 +49,8 @@ class LongWalk(PlanStrategy):
         self._slowness_probability = choice(SLOWNESS_PROBABILITIES)
         self._segment_count = choice(SEGMENT_COUNTS)
         self._events = self._draw_events()
+        event_weight = sum(weight for _, weight in self._events)
+        self._delivery_weight = 1 + int(event_weight * choice((0.5, 1, 3)))
 
     def run(self) -> None:
         plan = self.plan

@@ -1,6 +1,6 @@
 """Chooses the strategy of a walk."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from random import Random
 from typing import TypeVar
 
@@ -54,22 +54,25 @@ class StrategyMix:
         must_rest: whether a property needs quiescent states.
         """
         self.depth = depth
-        self._is_hunt = is_hunt
+        self._strategies = HUNT_STRATEGIES if is_hunt else RANDOM_STRATEGIES
+        self._plan_strategies = [s for s in self._strategies if issubclass(s, PlanStrategy)]
         self._must_rest = must_rest
 
-    def drive(
-        self, walk: Walk, table: EventTable, roles: Callable[[], EventRoles], scale: Scale
-    ) -> None:
+    def may_draw_plans(self, table: EventTable) -> bool:
+        """Whether `drive` needs the roles of the events."""
+        return any(strategy.weight(table) for strategy in self._plan_strategies)
+
+    def drive(self, walk: Walk, table: EventTable, roles: EventRoles | None, scale: Scale) -> None:
         """Set the length of a walk, and take all its steps in the checker. Raises WalkEndedError."""
-        strategies = HUNT_STRATEGIES if self._is_hunt else RANDOM_STRATEGIES
-        strategy = _draw(strategies, table, walk.random)
+        strategy = _draw(self._strategies, table, walk.random)
         if issubclass(strategy, PlanStrategy) and not scale.is_binding:
             # A scenario needs many events, and omits the others itself.
             scale = Scale()
         walk.max_steps = self._length(len(walk.nodes), scale.length_fraction)
         if issubclass(strategy, PlanStrategy):
+            assert roles
             interpreter = Interpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
-            strategy.drive(PlanBuilder(interpreter, roles(), walk.random))
+            strategy.drive(PlanBuilder(interpreter, roles, walk.random))
             return
         scheduler = Scheduler(walk, table, scale)
         strategy(scheduler).run()
@@ -78,8 +81,7 @@ class StrategyMix:
 
     def draw_for_driver(self, table: EventTable, random: Random) -> tuple[type[PlanStrategy], int]:
         """The strategy of a walk inside a driver, and its length."""
-        strategies = [each for each in HUNT_STRATEGIES if issubclass(each, PlanStrategy)]
-        strategy = _draw(strategies, table, random)
+        strategy = _draw(self._plan_strategies, table, random)
         return strategy, self._length(len(table.servers), strategy.length_factor)
 
     def _length(self, node_count: int, factor: float) -> int:
