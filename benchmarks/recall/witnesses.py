@@ -19,7 +19,7 @@ from splitbrain.loading.registry import Model, find
 from splitbrain.runs.rerun import rerun
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.request import SearchRequest
-from splitbrain.traces.schedule import Schedule, read
+from splitbrain.traces.schedule import Schedule, load
 
 RUNS = Path(__file__).with_name("scripted_runs")
 
@@ -69,7 +69,8 @@ def main() -> None:
     valid_count = 0
     for fault in scripted:
         model = find(str(folders[fault.library] / fault.adapter))
-        problem = objection(fault, read(str(paths[fault.name])), model)
+        schedule = load(paths[fault.name].read_text("utf-8"))
+        problem = objection(fault, schedule, model)
         if not problem:
             valid_count += 1
         if args.set == "tuning":
