@@ -8,6 +8,7 @@ for the set-aside faults.
 import argparse
 import os
 from pathlib import Path
+from typing import Any
 from unittest.mock import patch
 
 from benchmarks.recall.attempts import COUNTED, without_fault
@@ -30,10 +31,15 @@ def outside_scope(schedule: Schedule, model: Model) -> list[str]:
     hunt = requested_plan(model, model.build({}), request, {}, (), all_properties=False)
     defaults = hunt.knobs() | hunt.scope()
     stored = plan_of(schedule, model)
+    bounds, budgets = hunt.subject.hunt_scope(()) or ({}, {})
+    allowed: dict[str, Any] = {
+        name: range(most + 1) for name, most in {**bounds, **budgets}.items()
+    }
+    allowed |= hunt.options
     return [
         name
         for name, value in (stored.knobs() | stored.scope()).items()
-        if value not in hunt.options.get(name, [defaults.get(name)])
+        if value not in allowed.get(name, [defaults.get(name)])
     ]
 
 

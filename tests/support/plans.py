@@ -138,6 +138,7 @@ def sample_python_adapters(monkeypatch):
     monkeypatch.setattr(examination, "begin_walk", InterpretedWalk)
     # The stand-in is no faster than the checker.
     monkeypatch.setattr(examination, "MAX_SHORTENING_STEPS", 400)
+    monkeypatch.setattr(examination, "SHORTENING_FACTOR", 0)
     monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
     for name in ("FIRST_STEPWISE_WALKS", "STEPWISE_SHARE", "HIGH_STEPWISE_SHARE"):
         monkeypatch.setattr(f"splitbrain.search.hunt.hunter.{name}", 0)

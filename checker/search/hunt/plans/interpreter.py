@@ -12,6 +12,7 @@ from splitbrain.search.hunt.plans.ops import (
     DELIVER,
     DUPLICATE,
     LOOK,
+    LOOK_STEP,
     REBOOT,
     SLOW_AGE,
     WIPE,
@@ -183,7 +184,7 @@ class Interpreter:
                 self._run_op(part)
 
     def _look(self) -> None:
-        self.trail.append([LOOK, 0, 0, 0, 0])
+        self.trail.append(LOOK_STEP)
         self.samples.append(Sample(len(self.trail), self._system.views(self._walk.state)))
 
     def _replay(self, step: Step) -> None:

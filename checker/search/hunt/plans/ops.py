@@ -22,6 +22,7 @@ DUPLICATE = -2
 REBOOT = -3
 WIPE = -4
 LOOK = -5
+LOOK_STEP = [LOOK, 0, 0, 0, 0]
 
 #: The age at which a message of a slow type begins.
 SLOW_AGE = 1_000

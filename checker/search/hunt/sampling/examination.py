@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
+from itertools import islice
 from random import Random
 from typing import Any, NamedTuple
 
@@ -12,7 +13,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.interpreter import Interpreter
-from splitbrain.search.hunt.plans.ops import LOOK, Step
+from splitbrain.search.hunt.plans.ops import LOOK, LOOK_STEP, Step
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.recovery.endings import Ending
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery
@@ -35,7 +36,11 @@ from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.recovery import RECOVERS
 
 #: The work after which shortening in the driver ends, in its steps. The checker shortens further.
-MAX_SHORTENING_STEPS = 12_000
+MAX_SHORTENING_STEPS = 8_000
+#: A trail also gets this many times its length.
+SHORTENING_FACTOR = 20
+#: The number of large spans whose removal is tried first, to make the other attempts cheap.
+LARGE_SPANS = 4
 #: The costs of a step in the checker, a sample, and a new driver, in steps of the driver.
 CHECKER_STEP_COST = 15
 SAMPLE_COST = 10
@@ -126,6 +131,10 @@ class Examination:
 
     # -- in the driver ---------------------------------------------------------------------
 
+    @property
+    def _max_cost(self) -> int:
+        return MAX_SHORTENING_STEPS + SHORTENING_FACTOR * len(self._whole.trail)
+
     def _shorten(self) -> None:
         trail = self._whole.trail
         settings = self._whole.settings
@@ -139,6 +148,7 @@ class Examination:
 
     def _simplifications(self) -> Iterator[tuple[list[Step], Settings]]:
         """Each is derived from the evidence at that time."""
+        yield from islice(self._without_spans(), LARGE_SPANS)
         # The indexes of events depend on the number of nodes.
         for dropped in [name for name in self.evidence.settings if name != "nodes"]:
             _, trail, settings = self.evidence
@@ -146,14 +156,20 @@ class Examination:
         for code in sorted({step[0] for step in self.evidence.trail}, reverse=True):
             _, trail, settings = self.evidence
             yield [step for step in trail if step[0] != code], settings
+        yield from self._without_spans()
+
+    def _without_spans(self) -> Iterator[tuple[list[Step], Settings]]:
         for span in spans_to_remove(lambda: len(self.evidence.trail)):
             _, trail, settings = self.evidence
             yield trail[: span.start] + trail[span.stop :], settings
 
     def _attempt(self, trail: list[Step], settings: Settings) -> bool:
         """Keep the possible steps of a trail, if they raise the suspicion too."""
-        if self.cost > MAX_SHORTENING_STEPS or self._must_stop():
+        if self.cost > self._max_cost or self._must_stop():
             return False
+        # History variables begin with the initial views.
+        if trail[:1] != [LOOK_STEP]:
+            trail = [LOOK_STEP, *trail]
         case = self._case
         walk = begin_walk(case.roles, settings, case.seed, self._max_steps)
         suspicions = []
@@ -166,7 +182,7 @@ class Examination:
         suspicions += Screening(walk, self._properties).suspicions
         self.cost += len(walk.trail) + SAMPLE_COST * (len(walk.samples) + 1)
         if walk.failure:
-            self.cost += MAX_SHORTENING_STEPS if walk.failure.is_hang else RESTART_COST
+            self.cost += self._max_cost if walk.failure.is_hang else RESTART_COST
         for suspicion in suspicions:
             if suspicion[:2] == self._suspicion[:2]:
                 taken = [*trail] if walk.failure else walk.trail[: suspicion.length]

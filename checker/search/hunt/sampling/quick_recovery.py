@@ -8,12 +8,11 @@ from typing import Any
 
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
-from splitbrain.search.hunt.plans.ops import REBOOT, WIPE
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, majorities
 from splitbrain.search.hunt.recovery.membership import Membership
-from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk, budgets_of
+from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk, budgets_of, rebooted_nodes
 from splitbrain.search.hunt.view_fields import last_entry, latest_leader, leads, log, term, version
 from splitbrain.semantics.invoke import call
 
@@ -28,7 +27,7 @@ def draw_ending(walk: SampledWalk, roles: EventRoles, random: Random) -> Ending:
     system = roles.system
     nodes = range(len(system.ids))
     crashes: Any = system.environment.budget.crashes
-    crashes_left = crashes - sum(1 for step in walk.trail if step[0] in (REBOOT, WIPE))
+    crashes_left = crashes - len(rebooted_nodes(walk.trail))
     cores = [core for core in majorities(system, nodes) if len(nodes) - len(core) <= crashes_left]
     losses = (False, True) if budgets_of(system)["drops"] else (False,)
     possible = [Ending(core, loses_messages) for core in cores for loses_messages in losses]
@@ -57,11 +56,14 @@ class QuickRecovery:
         self._base_index: int | None = None
         self._history_length = 0
         self._has_read = False
+        #: The last index at the first look, and the sum of the nodes' indexes up to there.
+        self._backlog_index = 0
+        self._replicated = 0
         self._look_count = 0
         self._campaign_count = 0
 
     def missing_stage(self, *, is_brief: bool = False) -> str:
-        """Run the phase. Returns "" if the core recovers, or is no quorum. Raises WalkEndedError."""
+        """Run the phase. Returns "" unless a quorum seems to be stuck. Raises WalkEndedError."""
         plan = self._plan
         core = self._core
         lost = budgets_of(plan.system)["drops"] if self._ending.loses_messages else 0
@@ -77,9 +79,20 @@ class QuickRecovery:
                 return ""
             self._look_count += 1
             stage = self._advance()
-            if not stage:
-                break
+            if not stage or self._is_working_off_backlog(stage):
+                return ""
         return stage
+
+    def _is_working_off_backlog(self, stage: str) -> bool:
+        """Whether a long phase still replicates old entries. Its end would take many more steps."""
+        views = [self._walk.views[node] for node in self._core]
+        if not self._backlog_index:
+            self._backlog_index = max(max(len(log(view)), version(view)) for view in views)
+        indexes = [index for view in views for index in (len(log(view)), version(view))]
+        before = self._replicated
+        self._replicated = sum(min(index, self._backlog_index) for index in indexes)
+        needs_entries = stage in (progress.CATCH_UP, progress.COMMIT, progress.APPLY)
+        return needs_entries and self._look_count >= BRIEF_LOOKS and self._replicated > before
 
     def _advance(self) -> str:
         """Return the first stage that is not reached, and add the ops that may reach it."""

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from splitbrain.errors import CallError
-from splitbrain.search.hunt.plans.ops import LOOK, Op, Sample, Step
+from splitbrain.search.hunt.plans.ops import LOOK, REBOOT, WIPE, Op, Sample, Step
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.semantics.system import System
@@ -81,6 +81,11 @@ def begin_walk(
     events = [event.name for event in roles.table.events if event.handler]
     walk: SampledWalk = system.subject.walk_in_driver(settings, events, rules)
     return walk
+
+
+def rebooted_nodes(trail: Sequence[Step]) -> list[int]:
+    """The node of each reboot."""
+    return [step[1] for step in trail if step[0] in (REBOOT, WIPE)]
 
 
 def without_looks(trail: Sequence[Step]) -> list[Step]:

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from functools import cached_property
+from itertools import pairwise
 from random import Random
 
 from splitbrain.errors import ModelError
@@ -14,7 +15,12 @@ from splitbrain.search.hunt.plans.ops import DELIVER, DUPLICATE, REBOOT, SEED_BI
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.sampling.examination import Case, Evidence, Examination, interpreted
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
-from splitbrain.search.hunt.sampling.sampled_walk import begin_walk, can_sample, without_looks
+from splitbrain.search.hunt.sampling.sampled_walk import (
+    begin_walk,
+    can_sample,
+    rebooted_nodes,
+    without_looks,
+)
 from splitbrain.search.hunt.sampling.suspicions import Screening, Suspicion
 from splitbrain.search.hunt.sampling.triage import Triage
 from splitbrain.search.hunt.settings import Settings
@@ -203,10 +209,13 @@ def _record_activity(case: Case, statistics: Statistics) -> None:
     if statistics.has_seen_leader and statistics.has_seen_change and statistics.has_seen_delivery:
         return
     steps = without_looks(case.walk.trail[: case.length])
-    samples = [sample.views for sample in case.walk.samples if sample.length <= case.length]
-    statistics.has_seen_leader |= any(leads(view) for views in samples for view in views)
-    if not any(step[0] in (REBOOT, WIPE) for step in steps):
-        statistics.has_seen_change |= samples[0] != samples[-1]
+    samples = [sample for sample in case.walk.samples if sample.length <= case.length]
+    statistics.has_seen_leader |= any(leads(view) for sample in samples for view in sample.views)
+    for before, after in pairwise(samples):
+        rebooted = rebooted_nodes(case.walk.trail[before.length : after.length])
+        for node, view in enumerate(after.views):
+            if node not in rebooted and view != before.views[node]:
+                statistics.has_seen_change = True
     actors = {number: node for _, node, _, _, number in steps}
     for code, node, origin, _, _ in steps:
         if code == DELIVER and actors.get(origin, origin) != node:

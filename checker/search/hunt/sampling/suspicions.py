@@ -10,8 +10,8 @@ from typing import Any, NamedTuple
 
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import without_numbers
-from splitbrain.search.hunt.plans.ops import REBOOT, WIPE, Sample
-from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk
+from splitbrain.search.hunt.plans.ops import Sample
+from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk, rebooted_nodes
 from splitbrain.semantics.handlers import marked_down
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.clients import Linearizability, quick_verdict
@@ -80,7 +80,7 @@ class Screening:
         for sample in samples:
             steps = self._walk.trail[self._length : sample.length]
             self._length = sample.length
-            rebooted = {step[1] for step in steps if step[0] in (REBOOT, WIPE)}
+            rebooted = rebooted_nodes(steps)
             if views and rebooted:
                 # A step property may allow a change only in a crash.
                 crashed = [*views]

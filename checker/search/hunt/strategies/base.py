@@ -12,7 +12,7 @@ from splitbrain.search.hunt.strategies.upsets import upset
 #: The probability that a walk ends with all nodes settling, which exposes what separate groups decided.
 REUNION_PROBABILITY = 0.3
 #: The probability that an upset precedes the recovery phase.
-UPSET_PROBABILITY = 0.35
+UPSET_PROBABILITY = 0.25
 
 
 class Strategy(ABC):
@@ -45,6 +45,8 @@ class PlanStrategy(Strategy):
     @classmethod
     def drive(cls, plan: PlanBuilder) -> None:
         """Take a whole walk."""
+        # History variables begin with the initial views.
+        plan.add(ops.look())
         plan.work_promptly()
         cls(plan).run()
         if plan.chance(UPSET_PROBABILITY):

@@ -34,7 +34,7 @@ class Clients(PlanStrategy):
     def weight(table: EventTable) -> float:
         if not table.operations:
             return 0
-        return 2.5 if table.can_be_steered else 1.5
+        return 2 if table.can_be_steered else 1.5
 
     def __init__(self, plan: PlanBuilder) -> None:
         super().__init__(plan)

@@ -11,7 +11,7 @@ from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.ops import SLOW_AGE, Op, Until
 from splitbrain.search.hunt.strategies.base import PlanStrategy
-from splitbrain.search.hunt.strategies.upsets import upset
+from splitbrain.search.hunt.strategies.upsets import elect_stale_node, upset
 from splitbrain.search.hunt.view_fields import last_entry, leads
 
 #: A walk draws one of these as its number of episodes, and an episode as its number of actions.
@@ -37,6 +37,8 @@ SLOW_TYPE_PERCENTAGES = (0, 0, 70)
 MAX_SLOW_DELIVERIES = 6
 #: The writes that a straggler misses at first. Flow control and compaction need a backlog.
 MISSED_WRITE_COUNTS = (0, 0, 1, 2, 3, 4)
+#: An absence draws one of these as the events between it and the recovery phase.
+SEQUELS = ("none", "none", "none", "new leader", "stale candidate", "return", "disturbed return")
 
 
 class Straggler(PlanStrategy):
@@ -274,12 +276,12 @@ class Absence(Straggler):
 
     @staticmethod
     def weight(table: EventTable) -> float:
-        return 6 if table.can_be_steered and table.admin_events else 0
+        return 8 if table.can_be_steered and table.admin_events else 0
 
     def run(self) -> None:
         choice = self.random.choice
         self._overlap_probability = 0
-        self._leader_change_probability = choice((0, 0, 1))
+        self._leader_change_probability = 1
         past = choice(("new", "ordinary", "administered", "administered", "raced"))
         if past == "new":
             self._cut_off()
@@ -295,8 +297,14 @@ class Absence(Straggler):
         actions = [self._administer] * 4
         actions += [self._interrupt_admin_event, self._administer_everywhere]
         self._act(self.random.choices(actions, k=choice((1, 1, 2, 3))))
-        self._maybe_change_leader()
-        if choice((True, False, False)):
+        sequel = choice(SEQUELS)
+        if sequel == "new leader":
+            self._maybe_change_leader()
+        elif sequel == "stale candidate":
+            elect_stale_node(self.plan)
+        elif sequel == "return":
+            self._reconnect()
+        elif sequel == "disturbed return":
             # An event strikes while the straggler catches up.
             self._overlap_probability = 1
             self._reconnect()
