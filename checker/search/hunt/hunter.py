@@ -136,9 +136,9 @@ class Hunter:
             # The text of a panic identifies it.
             return Signature(name, "", frozenset(), frozenset())
         testbed = self.testbed(finding.settings)
-        reason = finding.stall.goal_reason if finding.stall else ""
+        reason = finding.stall.goal_reason if finding.stall else finding.sampled_reason
         for prop in self.properties:
-            if prop.name == name:
+            if prop.name == name and not finding.objection:
                 # The explanation of a history lists its operations, which differ in every run.
                 reason = anomaly_in(testbed.system, prop, finding.run) or self.reason(prop, finding)
         group = finding.stall.group if finding.stall else name
@@ -157,14 +157,8 @@ class Hunter:
         if not self.baseline.signatures or finding.failure:
             return False
         signature = self.signature(name, finding)
-        if finding.objection:
-            # Its run does not violate the property, and so has no reason.
-            return any(
-                accepted.may_explain(signature._replace(reason=accepted.reason))
-                for accepted in self.baseline.signatures
-            )
         # The symptom of a stall says more than that of a property, and is costly to shorten.
-        if strictly and not finding.stall:
+        if strictly and not (finding.stall or finding.objection):
             return self.baseline.explains(signature)
         return self.baseline.may_explain(signature)
 

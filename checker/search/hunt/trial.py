@@ -53,6 +53,8 @@ class Finding(NamedTuple):
     system: System | None = None
     #: If not "", only a sampled walk has shown the finding, and the run is a repetition without it.
     objection: str = ""
+    #: In that case, the reason for its `Signature`.
+    sampled_reason: str = ""
 
 
 class _NodePanickedError(Exception):

@@ -239,6 +239,7 @@ class Interpreter:
     def _take_event(self, index: int, node: int) -> bool:
         walk = self._walk
         event = self._table.events[index]
+        assert event.handler
         local = walk.state.locals[node]
         if self._is_spent() or not self._system.model_cache.guard(event.handler, local):
             return False

@@ -263,7 +263,8 @@ class Examination:
         if self._is_fatal:
             seen = repr(walk.panic or (walk.failure and walk.failure.what))
         objection = f"{seen} occurred inside the driver, but not when its steps were repeated"
-        return {self._suspicion.name: trial.finding()._replace(objection=objection)}
+        name, symptom, _ = self._suspicion
+        return {name: trial.finding()._replace(objection=objection, sampled_reason=symptom)}
 
 
 def interpreted(testbeds: Testbeds, case: Case) -> Repetition:

@@ -231,6 +231,7 @@ def _coverage(roles: EventRoles, steps: Sequence[Step]) -> Counter[str]:
             coverage[names.key(event.kind, event.name)] += count
         elif code == DELIVER:
             (message_type,) = roles.table.message_types
+            assert message_type
             coverage[names.key("deliver", message_type.__name__)] += count
         else:
             for fault in roles.table.faults(*_FAULT_KINDS[code]):

@@ -14,7 +14,7 @@ from splitbrain.search.hunt.plans.ops import Sample
 from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk, rebooted_nodes
 from splitbrain.semantics.handlers import marked_down
 from splitbrain.semantics.watchdog import calls_model
-from splitbrain.spec.clients import Linearizability, quick_verdict
+from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
 from splitbrain.spec.panics import panic_group
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
@@ -123,12 +123,17 @@ class Screening:
     def _check_history(self, prop: Linearizability) -> None:
         history = tuple(self._walk.history)
         self._length = len(self._walk.trail)
-        verdict = _result_of(quick_verdict, prop.service, history, MAX_ORDERS)
-        if verdict is None:
-            self.has_unchecked_history = True
-            return
-        self._histories[prop.folds[0]] = history
-        self._record(prop, verdict)
+        for key in dict.fromkeys(event.key for event in history):
+            events = tuple(event for event in history if event.key == key)
+            verdict = _result_of(quick_verdict, prop.service, events, MAX_ORDERS)
+            if verdict is None:
+                self.has_unchecked_history = True
+            elif verdict is not True:
+                # An accepted finding explains only its own kind of anomaly.
+                self._record(prop, _result_of(anomaly, prop.service, events))
+                return
+        if not self.has_unchecked_history:
+            self._histories[prop.folds[0]] = history
 
     def _value(self, prop: Property, *clusters: Sequence[Any]) -> Any:
         histories = [self._histories.get(fold, fold.initial) for fold in prop.folds]

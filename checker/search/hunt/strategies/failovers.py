@@ -18,6 +18,8 @@ RETURN_PROBABILITIES = (0.6, 1, 1)
 WILLING_VOTERS_PROBABILITIES = (0.5, 1, 1)
 #: The probability that the last leader finally sends heartbeats to all nodes.
 REUNION_PROBABILITY = 0.4
+#: The probability that a leader overwrites the log of its predecessor, whose replies are late.
+OVERWRITE_PROBABILITY = 0.67
 #: How far a leader replicates its log, and the weights of these in the first two terms and later.
 REACHES = ("minority", "first commit", "quorum", "all")
 EARLY_WEIGHTS = ((1, 0, 0, 0), (4, 1, 1, 2))
@@ -156,7 +158,7 @@ class LateReplies(Failovers):
             plan.exchange(choice((minority, minority, [leader])))
             receivers = choice(([leader], [leader], plan.nodes))
             plan.add(plan.delivery(plan.nodes, receivers, age=2), ops.look())
-        elif self._former_leaders and choice((True, True, False)):
+        elif self._former_leaders and plan.chance(OVERWRITE_PROBABILITY):
             # The former leader loses the entries to which its late replies refer.
             audience = [*audience, self._former_leaders[-1]]
             plan.exchange(audience)

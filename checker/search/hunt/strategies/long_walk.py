@@ -21,7 +21,9 @@ LOOKS_PER_WALK = 2
 RARE = (0, 0, 1, 3)
 OCCASIONAL = (0, 0, 1, 3, 10)
 COMMON = (0, 3, 10, 30)
-#: The probability that a node begins or ends to be slow in a segment.
+#: The probability that the minority of a partition can still send, or still receive.
+ONE_WAY_PROBABILITY = 0.4
+#: The probabilities that a segment makes a node slow, or else all nodes fast again.
 SLOWNESS_PROBABILITIES = (0, 0.2, 0.5)
 
 
@@ -114,5 +116,6 @@ class LongWalk(PlanStrategy):
         size = self.random.choice((quorum_size, quorum_size, len(nodes) - 1))
         majority = shuffled[:size]
         minority = shuffled[size:]
-        split: list[tuple[Nodes, Nodes]] = [(majority, majority), (minority, minority)]
-        return self.random.choice((split, split, split, [(majority, nodes)], [(nodes, majority)]))
+        if self.plan.chance(ONE_WAY_PROBABILITY):
+            return [self.random.choice(((majority, nodes), (nodes, majority)))]
+        return [(majority, majority), (minority, minority)]
