@@ -2,6 +2,7 @@
 
 Each process takes the walks whose numbers have one remainder. A finding counts once all earlier walks
 are done, and this process then takes its walk again, so no result depends on the number of workers.
+The exception is a suspicion that resembles an earlier one; see `search/hunt/sampling/triage.py`.
 """
 
 import sys

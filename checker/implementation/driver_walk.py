@@ -1,4 +1,23 @@
-"""Sends plans to a driver, and decodes its replies. docs/authors/drivers.md specifies them."""
+"""Sends plans to a driver, and decodes its replies. This is version 1 of the format.
+
+A request has `plan`, a list of ops (`search/hunt/plans/ops.py`). The first of a walk also has `nodes`,
+`parameters` and `walk`, and discards all earlier nodes. `begin_walk` and `_describe` list the members
+of `walk`. The driver generates operations as `clients.py` does. The type of a message is the first word
+of its label, or else of its member `type` or `kind`, or else of its JSON text.
+
+A reply has what is new since the previous one:
+
+- `trail`: the steps, including one that panics.
+- `looks`: for each look in the trail, the view of each node, or null if that has not changed.
+- `answers`: pairs of the number of a step and an answer, as in an ordinary reply.
+
+It may also have one of these:
+
+- `panic`: the walk has ended.
+- `ask`: a `node` and its `view`. The next request lists the guarded events that are `enabled` in that
+  view, and those that are `limited`. The plan then continues.
+- `paused`: 100 ms or 1 MiB of looks have passed. The plan continues after the request `{}`.
+"""
 
 import json
 from collections import defaultdict

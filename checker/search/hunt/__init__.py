@@ -2,32 +2,28 @@
 
 A walk depends only on the seed and its number. `Hunter.walk` takes it in these steps:
 
-1. For real code, it draws values for the adapter's options (`settings.py`), and the part of the scope
-   that the walk may use (`scale.py`).
-2. `strategies/mix.py` draws a strategy, and the `Scheduler` draws the walk's probabilities, such as the
-   weight of each event (`swarm.py`).
+1. For real code, it draws values for the adapter's options (`settings.py`). If the driver runs plans,
+   it takes most walks, and only the suspicious ones reach step 4 (`sampling/`).
+2. `strategies/mix.py` draws a strategy. A walk of real code may use only a part of the scope
+   (`scale.py`).
 3. The strategy takes steps until it returns, or the `Walk` reaches its length and raises
-   WalkEndedError. If the subject has clients, the strategy `Clients` continues some walks, whose
-   first strategy then gets only a few steps or none.
+   WalkEndedError.
 4. After each step, the `Trial` evaluates the properties that the step can affect (`watching.py`).
 5. If the adapter declares a `Recovery`, the faults end, and the cluster must make progress
    (`recovery/`).
 6. A finding that the user has not accepted (`baseline.py`) is repeated on fresh nodes and shortened
    (`findings.py`). A known symptom is examined again only if it may have another cause (`causes.py`).
 
-To add a strategy, subclass `Strategy` in a new module of `strategies/`, and list it in HUNT_STRATEGIES
-in `mix.py`. A node is an index into `System.ids`, and the events are in the `EventTable`. Take steps
-with one of these:
+To add a strategy, write a class in a new module of `strategies/`, and list it in HUNT_STRATEGIES in
+`mix.py`. A node is an index into `System.ids`. There are two base classes:
 
-- `Scheduler` tries single events, and lets a group of nodes settle. It works for every model.
-- `Disturber` takes a random timeout, request or fault.
-- `Steering` elects a chosen node in real code, and delivers messages until a condition holds.
-- `Rounds` runs real code fairly, with the timers of its `Recovery`.
+- A `PlanStrategy` is for real code. It adds ops to a `PlanBuilder` (`plans/`), and the same code then
+  runs in a driver or in the checker.
+- A `StepStrategy` suits every model, and runs only in the checker. Its `Scheduler` has what no driver
+  can do: it undoes steps, and takes polls, partitions and the reports of failure detectors.
 
-Override `weight` to say where a strategy applies: `Steering` needs `table.can_be_steered`. Set
-`uses_small_scopes` to False if it needs many events. A step beyond the scope is skipped without an
-error, and real code has only three restarts by default (`implementation/subject.py`). `Steering` runs a
-node's late flushes itself; otherwise use `BackgroundWork`.
+Override `weight` to say where a strategy applies: electing a chosen node needs
+`table.can_be_steered`. A step beyond the scope is skipped without an error.
 
 `tests/search/hunt/test_strategies.py` shows how to run one strategy alone. A new strategy changes the
 walks of every seed; keep it only if `python -m benchmarks.recall tuning` then finds more.

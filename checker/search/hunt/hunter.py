@@ -33,8 +33,8 @@ FIRST_STEPWISE_WALKS = 5
 STEPWISE_SHARE = 0.01
 #: That share, if samples do not suit some property, or most plans do not suit the views.
 HIGH_STEPWISE_SHARE = 0.1
-#: In this many walks, a finding that differs from an accepted one only by further faults is returned,
-#: so that shortening can show whether it needs them.
+#: In this many walks, and in all sampled ones, a finding that differs from an accepted one only by
+#: further faults is returned, so that shortening can show whether it needs them.
 SCRUTINISED_WALKS = 300
 
 
@@ -77,7 +77,7 @@ class Hunter:
         self._steps_since_renewal = 0
 
     def testbed(self, settings: Settings) -> Testbed:
-        """The testbed for these settings. Directly after a walk, it is the one that has its run."""
+        """The testbed for these settings."""
         return self._testbeds.get(settings)
 
     def walk(
