@@ -155,7 +155,7 @@ def _print_bugs(console: Console, selected: Selection, table: FaultTable) -> Non
 def _print_limits(console: Console, selected: Selection, table: FaultTable) -> None:
     limits: dict[str, dict[str, Cell]] = defaultdict(dict)
     for row, _, cell in table.graded(Grade.LIMIT):
-        limits[row.fault.remedy].setdefault(row.fault.name, cell)
+        limits[cell.remedy].setdefault(row.fault.name, cell)
     for remedy, cells in limits.items():
         console.print(Text.assemble((f"\nlimit ({', '.join(cells)}): ", "bold yellow"), remedy))
         cell = next(iter(cells.values()))
@@ -224,7 +224,7 @@ def _facts(
             cells[name] = {
                 "grade": cell.grade,
                 "reason": cell.reason,
-                "remedy": row.fault.remedy if cell.grade is Grade.LIMIT else "",
+                "remedy": cell.remedy,
                 "command": _command(selected, cell) if cell.trace else "",
                 "files": pictures.files.get(f"{fault} {name}", []),
             }

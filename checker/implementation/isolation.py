@@ -376,6 +376,9 @@ def _replaced(value: object) -> object:
 
 def _replacement_method(owner: type, name: str, substitute: Callable[..., Any]) -> Any:
     real = inspect.getattr_static(owner, name)
+    is_class_method = isinstance(real, ClassMethodDescriptorType | classmethod)
+    if isinstance(real, classmethod):
+        real = real.__func__
 
     def method(*args: Any, **keywords: Any) -> Any:
         isolation = _current.isolation
@@ -383,7 +386,7 @@ def _replacement_method(owner: type, name: str, substitute: Callable[..., Any]) 
             return real(*args, **keywords)
         return substitute(isolation, *args, **keywords)
 
-    return classmethod(method) if isinstance(real, ClassMethodDescriptorType) else method
+    return classmethod(method) if is_class_method else method
 
 
 def _set_method(owner: type, name: str, method: Any) -> None:
@@ -391,8 +394,7 @@ def _set_method(owner: type, name: str, method: Any) -> None:
     if method is None:
         delattr(owner, name)
     elif owner.__flags__ & _IMMUTABLE_TYPE:
-        # Only datetime needs this. Replacing the class instead would break pickle, and libraries
-        # that compare types.
+        # Replacing the class instead would break pickle, and libraries that compare types.
         gc.get_referents(vars(owner))[0][name] = method
         ctypes.pythonapi.PyType_Modified(ctypes.py_object(owner))
     else:

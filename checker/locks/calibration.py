@@ -52,6 +52,7 @@ def calibrate(
     solos = [Trial(program, nodes) for _ in range(nodes)]
     able = [index for index, solo in enumerate(solos) if solo.acquires(index)]
     complaints = tuple(dict.fromkeys(text for solo in solos for text in solo.complaints))
+    is_session_lock = any(solos[index].world.contenders[index].lock_sessions for index in able)
     seen_ms = {ms for index in able for ms in solos[index].leases_ms}
     lease_ms = max(seen_ms, default=None)
     origin = "seen by the store" if seen_ms else ""
@@ -59,7 +60,7 @@ def calibrate(
         lease_ms = to_ms(lease)
         origin = "given"
     # With several durations, some belong to other data than the lock.
-    elif len(seen_ms) != 1 and (measured_ms := _measured_lease_ms(program, nodes, able)):
+    elif len(seen_ms) != 1 and (measured_ms := _measured_lease_ms(program, nodes, able, is_session_lock)):
         lease_ms = measured_ms
         origin = "measured"
 
@@ -78,6 +79,10 @@ def calibrate(
     horizon_ms = together.last_news_ms + takeover_ms + max(takeover_ms, grace_ms) + lease_ms
     if program.rules > 1 and able:
         horizon_ms += _time_to_fail_open_ms(program, nodes, able[-1])
+    notice_ms = 0
+    if grace is None and is_session_lock:
+        notice_ms = max(together.longest_round_ms, longest_sleep_ms)
+        horizon_ms += notice_ms
     if seconds is not None:
         horizon_ms = to_ms(seconds)
     never_held = tuple(
@@ -99,6 +104,7 @@ def calibrate(
             startup_ms={index: solos[index].first_call_ms for index in able},
             polls_rarely=polls_rarely,
             holds_repeatedly=together.holds_again,
+            notice_ms=notice_ms,
         )
     return Calibration(timing, origin, never_held, habits, complaints)
 
@@ -117,6 +123,8 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
         for index in calling if program.rules > 1 else range(nodes):
             longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
         quiet_ms = MAX_TRIAL_LEASES * lease_ms
+        if program.session_stores and lease_ms == NEVER:
+            quiet_ms = QUIET_MS
         if program.rules > 1 and step < MAX_QUIET_STEPS:
             quiet_ms = max(quiet_ms, QUIET_MS)
         if world.now_ms > trial.last_news_ms + quiet_ms and world.flights:
@@ -142,7 +150,7 @@ def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:
     return 0
 
 
-def _measured_lease_ms(program: Program, nodes: int, able: list[int]) -> int | None:
+def _measured_lease_ms(program: Program, nodes: int, able: list[int], is_session_lock: bool) -> int | None:
     """The time for which a crashed holder excludes another contender; None if that is forever."""
     if not able:
         return None
@@ -154,10 +162,13 @@ def _measured_lease_ms(program: Program, nodes: int, able: list[int]) -> int | N
         trial.acquires(holder)
         world = trial.world
         crash_ms = world.now_ms
-        trial.remove(holder)
+        trial.abandon(holder)
         trial.skip(1000 * start_seconds)
         return world.now_ms - crash_ms if trial.acquires(successor, max_steps) else None
 
+    # Most locks of sessions never expire, which one short trial shows.
+    if is_session_lock and succession_ms(MAX_LEASE_SECONDS, MAX_BISECTION_STEPS) is None:
+        return None
     if (waited_ms := succession_ms(0)) is not None:
         return waited_ms
     if succession_ms(MAX_LEASE_SECONDS) is None:

@@ -13,6 +13,7 @@ from splitbrain.locks.runtime.calls import Failure, Input, Observation, Reply
 from splitbrain.locks.steps import CallFault, Steps, is_dropped
 from splitbrain.locks.units import NEVER
 from splitbrain.locks.world import (
+    BLOCKED,
     CRASHED,
     LATE,
     PAUSED,
@@ -77,7 +78,7 @@ class Choices:
         ready = _ready_flights(world)
         if not ready:
             choices = self._time_choices(world, has_pending)
-        elif can_branch:
+        elif can_branch and not self._program.is_preparation(ready[0].call):
             choices = self._call_choices(world, ready)
         else:
             return [Choice(Steps.call, (ready[0],))]
@@ -85,7 +86,22 @@ class Choices:
             is_before_turn = bool(choices) and choices[0].is_turning_point
             if world.is_turning_point or is_before_turn or self._bounds.repeats is None:
                 choices += _interventions(world, starts_in_order=self._limits_starts)
+        if "lost_sessions" in world.budgets:
+            choices += self._session_ends(world, choices[0].kinds if choices else ())
         return choices
+
+    def _session_ends(self, world: World, next_kinds: tuple[int, ...]) -> Iterator[Choice]:
+        """An idle session with a lock can end after an event, and before each new kind of call."""
+        is_new = any(self._is_new(world, kind) for kind in next_kinds)
+        if not (world.is_turning_point or is_new or self._bounds.repeats is None):
+            return
+        busy = [
+            self._program.session_of(each.call) for each in world.flights if each.stage is BLOCKED
+        ]
+        for index, contender in enumerate(world.contenders):
+            for session in self._program.lock_owners(world.data, contender.identity.name):
+                if session not in busy:
+                    yield Choice(Steps.end_session, (index, session))
 
     def take(self, world: World, choice: Choice, steps: Steps | None = None) -> None:
         """Change a world by one of its choices. steps: those to use, if they have a listener."""
@@ -165,7 +181,7 @@ class Choices:
             data = world.data[flight.call.store]
             served = self._program.serve(data, flight.call, world.now_ms)
             reply = served.reply
-            writes = served.data != data
+            writes = self._program.is_write(flight.call.store, data, served.data)
         kind = hash((flight.sender, self._program.call_kind(flight.call), is_served, writes))
         return kind, reply, writes
 
@@ -182,7 +198,7 @@ class Choices:
         fails = isinstance(reply, Failure) or bool(self._steps.outage_reply(world, flight))
         blocks = reply is None
         choices = [Choice(Steps.call, (flight,), kinds, False, writes or fails or blocks)]
-        if not (world.budgets and flight.is_awaited):
+        if not (world.budgets and flight.is_awaited) or self._program.is_preparation(flight.call):
             return choices
         for fault in CallFault:
             if fault.budget not in world.budgets:
@@ -194,8 +210,11 @@ class Choices:
             if not (blocks and fault is CallFault.SLOW_REPLY):
                 choices.append(Choice(Steps.strike, (flight, fault)))
         if "outages" in world.budgets and not fails:
+            # A dropped request is sent again, which must not take a session's lock a second time.
+            is_executed = flight.reply is not None and self._program.session_of(flight.call)
             for failure in self._program.outage_replies(flight.call.store):
-                choices.append(Choice(Steps.disconnect, (flight, failure)))
+                if not (is_executed and failure is Failure.TIMEOUT):
+                    choices.append(Choice(Steps.disconnect, (flight, failure)))
         return choices
 
     def _time_choices(self, world: World, has_pending: bool) -> list[Choice]:

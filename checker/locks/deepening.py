@@ -10,11 +10,18 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
 from splitbrain.errors import ModelError
 from splitbrain.locks.fault_table import Cell, FaultTable, Grade, Row
-from splitbrain.locks.faults import FAULTS, Fault
+from splitbrain.locks.faults import FAULTS, LOST_SESSION, STALLED_SESSION, Fault
 from splitbrain.locks.graph import Graph
 from splitbrain.locks.model import LockModel, least_late_starts
-from splitbrain.locks.properties import exclusive, no_error, strictly_exclusive, taken_over
+from splitbrain.locks.properties import (
+    exclusive,
+    no_error,
+    strictly_exclusive,
+    strictly_taken_over,
+    taken_over,
+)
 from splitbrain.locks.scope import notes, size_text, timing_text
+from splitbrain.locks.world import World
 from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.properties import Property
@@ -38,6 +45,8 @@ _NEEDS = {
     "races": "taking the lock needs several calls",
     "late_starts": "a contender that finds the lock taken does not keep trying",
 }
+#: The column in which the violation of each strict property is a limit.
+_STRICT = {strictly_exclusive.name: exclusive.name, strictly_taken_over.name: taken_over.name}
 
 Level = dict[str, int | None]
 
@@ -171,26 +180,31 @@ class _Deepening:
             for prop in (exclusive, taken_over, no_error)
             if row.cells[prop.name].grade not in final
         ]
-        has_grace = row.fault.remedy and not row.fault.breaks_assumption
-        if has_grace and row.cells[exclusive.name].grade not in (Grade.BUG, Grade.LIMIT):
-            properties.append(strictly_exclusive)
+        strict = [strictly_exclusive] if row.fault.remedy else []
+        if self._model.program.session_stores and row.fault.budgets:
+            strict = [strictly_exclusive, strictly_taken_over]
+        for prop in strict:
+            is_open = row.cells[_STRICT[prop.name]].grade not in (Grade.BUG, Grade.LIMIT)
+            if is_open and not row.fault.breaks_assumption:
+                properties.append(prop)
         return tuple(properties)
 
     def _grade(
         self, row: Row, report: Report, result: Result, parameters: dict[str, int | None]
     ) -> None:
-        is_strict = result.property is strictly_exclusive
-        name = exclusive.name if is_strict else result.property.name
+        is_strict = result.property.name in _STRICT
+        name = _STRICT.get(result.property.name, result.property.name)
         cell = row.cells[name]
         if is_strict:
             # An overlap is only a limit once a search at the row's bounds has found no longer one.
             if result.verdict is Verdict.VIOLATED and cell.grade is Grade.HOLDS:
+                remedy = _remedy(row.fault, report, result)
                 row.cells[name] = Cell(
-                    Grade.LIMIT, result.reason, record(report, result), parameters
+                    Grade.LIMIT, result.reason, record(report, result), parameters, remedy
                 )
         elif result.verdict is Verdict.VIOLATED:
             found = Cell(Grade.BUG, result.reason, record(report, result), parameters)
-            spent = set(row.fault.budgets if _has_fault(report, result) else ())
+            spent = set(row.fault.budgets if _last_world(report, result).has_fault else ())
             if not (spent and row.fault.breaks_assumption):
                 # Each row that allows the faults of this run has the same bug.
                 for other in self._table.rows.values():
@@ -199,6 +213,7 @@ class _Deepening:
                         other.cells[name] = found
                 return
             found.grade = Grade.LIMIT
+            found.remedy = row.fault.remedy
             row.cells[name] = found
         elif result.verdict is Verdict.UNDETERMINED:
             if not row.bounds:
@@ -220,7 +235,13 @@ def _graph(report: Report) -> Graph:
     return model.state_graph
 
 
-def _has_fault(report: Report, result: Result) -> bool:
+def _remedy(fault: Fault, report: Report, result: Result) -> str:
+    if result.property is strictly_taken_over:
+        return STALLED_SESSION
+    return LOST_SESSION if _last_world(report, result).has_lost_session else fault.remedy
+
+
+def _last_world(report: Report, result: Result) -> World:
     assert result.run
     _, last = result.run[-1]
-    return _graph(report).worlds[last.locals[0].key].has_fault
+    return _graph(report).worlds[last.locals[0].key]

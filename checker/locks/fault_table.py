@@ -43,6 +43,8 @@ class Cell:
     trace: Trace | None = None
     #: The parameters of the search that has found the trace.
     parameters: dict[str, int | None] = field(factory=dict)
+    #: For a limit, why correct code has it too, and what helps.
+    remedy: str = ""
 
 
 @define

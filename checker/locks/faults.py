@@ -27,6 +27,14 @@ _LATE_START_OF_WORK = (
     "A slow call uses up the lease before the work starts. Set a client timeout that is shorter than"
     " the lease minus the work, or count the lease from before the request."
 )
+LOST_SESSION = (
+    "A lock ends with its session, before the holder can know. Do the protected writes on the"
+    " connection that has the lock, or let the resource check a fencing token."
+)
+STALLED_SESSION = (
+    "A paused or unreachable contender keeps its session, and so its locks. Set idle_session_timeout"
+    " and idle_in_transaction_session_timeout, and let a holder send queries more often than that."
+)
 FAULTS = (
     Fault("no fault", {}),
     Fault("crash", {"crashes": 1}),
@@ -40,6 +48,12 @@ FAULTS = (
     Fault("lost call", {"lost_calls": 1}),
     Fault("slow call", {"slow_calls": 1}, _LATE_START_OF_WORK),
     Fault("outage", {"outages": 1}, _LATE_START_OF_WORK),
+    Fault(
+        "lost session",
+        {"lost_sessions": 1},
+        LOST_SESSION,
+        applies=lambda program: bool(program.session_stores),
+    ),
     Fault("cancellation", {"cancellations": 1}, applies=lambda program: program.is_async),
     Fault(
         "clock skew",

@@ -129,6 +129,8 @@ class Graph:
             text = "time passes"
         elif choice.step is Steps.fail_over:
             text = f"{subject} fails over"
+        elif choice.step is Steps.end_session:
+            text = f"{names[subject]} loses session {details[0]}"
         elif choice.step in _CONTENDER_STEPS:
             text = f"{names[subject]} {_CONTENDER_STEPS[choice.step]}"
         elif choice.step is Steps.disconnect:

@@ -27,10 +27,13 @@ def learn_habits(
     refused = Trial(program, nodes)
     refused.acquires(holder)
     has_several_calls = refused.call_count > 1
-    refused.remove(holder)
+    refused.abandon(holder)
     replies: list[Reply | None] = [None]
     if len(program.stores) == 1:
         replies += program.outage_replies(*program.stores)
+    if program.session_stores:
+        # A poll changes its session, so it cannot be tried on constant data.
+        replies = []
     sleeps = {reply: polling_paths(program, refused.world, timing, reply) for reply in replies}
     # In the same instant, a renewal would change nothing.
     refused.skip(1)

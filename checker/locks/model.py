@@ -19,6 +19,7 @@ from splitbrain.locks.properties import (
     exclusive,
     no_error,
     strictly_exclusive,
+    strictly_taken_over,
     taken_over,
 )
 from splitbrain.locks.runtime.node import Node
@@ -80,13 +81,22 @@ class LockModel(Protocol[RunState]):
     clock_skews: Count = bound(0)
     #: Failovers in which a store loses its last write.
     failovers: Count = bound(0)
+    #: Sessions with a lock that PostgreSQL ends without telling their contender.
+    lost_sessions: Count = bound(0)
 
     #: The stores, by the names under which `node` offers them.
     stores: ClassVar[Mapping[str, Store]] = {}
     #: Whether the lock is meant to stay taken for ever once the work is done.
     runs_once: ClassVar[bool] = False
-    _auxiliary_fields = ("overlap", "unexcused", "overdue", "never_held", "can_be_overdue")
-    properties = (exclusive, taken_over, no_error, strictly_exclusive)
+    _auxiliary_fields = (
+        "overlap",
+        "unexcused",
+        "overdue",
+        "never_held",
+        "can_be_overdue",
+        "is_stalled",
+    )
+    properties = (exclusive, taken_over, no_error, strictly_exclusive, strictly_taken_over)
 
     def main(self, node: Node) -> Any:
         """Run the program of one contender. It may block, be async and start threads.
@@ -139,6 +149,7 @@ class LockModel(Protocol[RunState]):
             error=symptoms.error,
             never_held=world.never_held,
             can_be_overdue=timing.horizon_ms > timing.takeover_ms,
+            is_stalled=symptoms.is_stalled,
         )
 
     @property

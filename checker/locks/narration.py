@@ -23,6 +23,8 @@ class _Narrator(Listener):
         self._polls: dict[object, int] = {}
         #: The store of each executed call that has no entry yet, by sender and number.
         self._served: dict[tuple[int, int], str] = {}
+        #: The last line about the owners of each store's locks.
+        self._locks: dict[str, str] = {}
 
     def on_serve(self, flight: Flight) -> None:
         self._served[flight.sender, flight.call.number] = flight.call.store
@@ -33,6 +35,8 @@ class _Narrator(Listener):
         text = self._program.call_text(call, flight.reply)
         kind = (lane, self._program.call_kind(call), text.partition(" → ")[2])
         store = self._served.pop((flight.sender, call.number), "")
+        if self._is_routine_preparation(flight):
+            return
         if fault:
             self._polls.clear()
         elif kind in self._polls:
@@ -44,6 +48,19 @@ class _Narrator(Listener):
         else:
             self._polls[kind] = len(self.entries)
         self._add(world, lane, f"{text} {remark}".strip(), fault, str(call.site), store)
+        self._add_owners(world)
+
+    def _is_routine_preparation(self, flight: Flight) -> bool:
+        if not (isinstance(flight.reply, bytes) and self._program.is_preparation(flight.call)):
+            return False
+        return not self._program.stores[flight.call.store].is_rejection(flight.reply)
+
+    def _add_owners(self, world: World) -> None:
+        for name, store in self._program.session_stores.items():
+            text = store.locks_text(world.data[name])
+            if text != self._locks.get(name, ""):
+                self._locks[name] = text
+                self._add(world, name, text or "no session owns a lock", "")
 
     def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
         self._polls.clear()
@@ -51,6 +68,7 @@ class _Narrator(Listener):
             self._add(world, lane, "", text)
         else:
             self._add(world, lane, text, "")
+        self._add_owners(world)
 
     def _add(
         self, world: World, lane: str, text: str, fault: str, source: str = "", store: str = ""

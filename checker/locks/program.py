@@ -7,12 +7,12 @@ from typing import Any
 
 from splitbrain.errors import ModelError
 from splitbrain.implementation.isolation import set_current
-from splitbrain.locks.runtime.calls import Call, Failure, Reply, UnsupportedError
+from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import Histories
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.process import Identity, Process
 from splitbrain.locks.runtime.sites import stable_hash
-from splitbrain.locks.stores.base import Served, Store
+from splitbrain.locks.stores.base import Served, SessionStore, Store
 
 _CACHE_SIZE = 200_000
 
@@ -26,6 +26,11 @@ class Program:
         #: See `Harness.locks`. It is 1 only while a trace of release 0.6.0 is replayed.
         self.rules = rules
         self.stores = stores
+        self.session_stores = {
+            name: store for name, store in stores.items() if isinstance(store, SessionStore)
+        }
+        for store in stores.values():
+            store.start()
         self.is_async = inspect.iscoroutinefunction(main)
         self.histories = Histories(main, stores, rules)
         #: For each library, the first of its own exceptions that was uncaught after a fault.
@@ -56,6 +61,29 @@ class Program:
             return self._served(call.store, data, call.request, now_ms)
         except UnsupportedError as error:
             raise ModelError(f"{call.site.prefix} the code {error}") from None
+
+    def is_write(self, name: str, before: Any, after: Any) -> bool:
+        """Whether a change of a store's data concerns other clients."""
+        store = self.stores[name]
+        return bool(store.shared_part(before) != store.shared_part(after))
+
+    def is_preparation(self, call: Call) -> bool:
+        """See `Store.is_preparation`."""
+        return self.stores[call.store].is_preparation(call.request)
+
+    def session_of(self, call: Call) -> SessionId | None:
+        """None unless its store has sessions."""
+        store = self.session_stores.get(call.store)
+        return store.session_of(call.request) if store else None
+
+    def lock_owners(self, data: Mapping[str, Any], contender: str) -> dict[SessionId, str]:
+        """The sessions of a contender that own a lock, each with its store."""
+        return {
+            session: name
+            for name, store in self.session_stores.items()
+            for session in store.lock_owners(data[name])
+            if session.contender == contender
+        }
 
     def _execute(self, name: str, data: Any, request: Any, now_ms: int) -> Served:
         # A store gets its clock and guards from a process without threads. Its random numbers depend

@@ -24,6 +24,8 @@ class LockView:
     error: str
     never_held: tuple[str, ...]
     can_be_overdue: bool
+    #: Whether the lock is overdue because a paused or unreachable contender keeps its session.
+    is_stalled: bool = False
 
 
 @reachable()
@@ -57,7 +59,16 @@ def strictly_exclusive(views: Sequence[LockView]) -> bool | str:
 @invariant(about=takeover_can_fail)
 def taken_over(views: Sequence[LockView]) -> bool | str:
     """While a healthy contender waits, the lock is unused for at most `takeover` seconds."""
-    overdue = views[0].overdue
+    return views[0].is_stalled or _in_time(views[0].overdue)
+
+
+@invariant(about=takeover_can_fail)
+def strictly_taken_over(views: Sequence[LockView]) -> bool | str:
+    """The lock is also taken over from the session of a paused or unreachable contender."""
+    return _in_time(views[0].overdue)
+
+
+def _in_time(overdue: str) -> bool | str:
     return not overdue or f"a contender has waited for more than {overdue} for an unused lock"
 
 

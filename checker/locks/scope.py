@@ -53,6 +53,8 @@ def timing_text(model: LockModel) -> str:
     if origin:
         lease = f"lease {seconds_text(timing.lease_ms)} ({origin})"
     grace = seconds_text(timing.grace_ms)
+    if notice_ms := model.calibration.habits.notice_ms:
+        grace += f" ({seconds_text(timing.grace_ms + notice_ms)} after a lost session)"
     return f"{lease}, grace {grace}, takeover {seconds_text(timing.takeover_ms)}"
 
 

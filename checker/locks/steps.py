@@ -1,12 +1,13 @@
 """The effect of each step on a `World`. `choices.py` decides which steps the search takes."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from enum import Enum
 from typing import Any
 
 from splitbrain.errors import ModelError
 from splitbrain.locks.program import Program
-from splitbrain.locks.runtime.calls import Call, Failure, Input, Reply
+from splitbrain.locks.runtime.calls import Call, Failure, Input, Reply, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.units import NEVER, seconds_text
 from splitbrain.locks.world import (
@@ -74,6 +75,9 @@ class Listener:
 
     def on_hold(self, world: World, holder: Contender) -> None:
         """A contender has entered `holding`."""
+
+    def on_release(self, world: World) -> None:
+        """A contender has left `holding`."""
 
     def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
         """Something else has happened to a contender or a store."""
@@ -174,7 +178,9 @@ class Steps:
         duration = seconds_text(world.now_ms - contender.fault_ms)
         contender.status = RUNNING
         contender.timer_ms = contender.history.observation.next_timer_ms
-        contender.pause_grace_ms = world.now_ms + self._timing.grace_ms
+        contender.pause_grace_ms = max(
+            contender.pause_grace_ms, world.now_ms + self._timing.grace_ms
+        )
         self._recover(world, index, f"resumes after {duration}")
         for flight in world.flights:
             if flight.sender == index and flight.stage is READY and flight.reply is not None:
@@ -230,6 +236,7 @@ class Steps:
             case CallFault.CANCEL:
                 world.flights.append(flight)
                 self._run(world, flight.sender, Input(world.now_ms, cancels=True))
+        self._close_sessions(world, flight.sender)
 
     def arrive(self, world: World, flight: Flight) -> None:
         """End the delay of a slow request or reply."""
@@ -267,6 +274,22 @@ class Steps:
                 world.flights[position] = Flight(index, flight.call)
                 self._excuse_delay(world, index)
         self._recover(world, index, "the outage ends")
+        self._close_sessions(world, index)
+
+    def end_session(self, world: World, index: int, session: SessionId) -> None:
+        """End a session that owns a lock, without telling its contender."""
+        self._spend(world, "lost_sessions")
+        contender = world.contenders[index]
+        if session in contender.lock_sessions or not contender.holds:
+            self._excuse_lost_session(world, contender)
+        store = self._lock_owners(world, contender)[session]
+        self._event(world, contender, f"loses session {session}, and is not told", is_fault=True)
+        self._end_session(world, store, session)
+
+    def remove(self, world: World, index: int) -> None:
+        """End a contender and its sessions, for a trial."""
+        self._stop(world, index, ENDED)
+        self._close_sessions(world, index)
 
     def fail_over(self, world: World, store: str) -> None:
         """Promote a replica that lacks the last write."""
@@ -293,6 +316,8 @@ class Steps:
         """
         for index, timer_ms in late_timers_ms:
             world.contenders[index].timer_ms = timer_ms
+        if self._program.session_stores:
+            self._update_stall(world)
         if world.is_vacant():
             world.vacant_ms += time_ms - world.now_ms
         else:
@@ -303,9 +328,10 @@ class Steps:
         world.is_turning_point = is_deadline
         for name, store in self._program.stores.items():
             if store.next_expiry_ms(world.data[name]) <= time_ms:
-                world.data[name] = store.expire(world.data[name], time_ms)
+                with self._unblocking(world):
+                    world.data[name] = store.expire(world.data[name], time_ms)
                 _mark_event(world)
-                self._listener.on_event(world, name, "a key expires")
+                self._listener.on_event(world, name, store.expiry_text)
         for contender in world.contenders:
             if contender.holds:
                 self._update_holding(world, contender)
@@ -315,6 +341,8 @@ class Steps:
                 world.contenders[flight.sender].is_waiting = True
             if self.timeout_ms(flight) <= time_ms:
                 self._time_out(world, flight)
+        if self._program.session_stores:
+            self._serve_blocked(world)
 
     def timeout_ms(self, flight: Flight) -> int:
         """The time at which the client or the store gives up on a call."""
@@ -385,20 +413,28 @@ class Steps:
         before = world.data[call.store]
         data, reply, defect = self._program.serve(before, call, world.now_ms)
         if reply is None:
+            if call.store in self._program.session_stores:
+                world.data[call.store] = data
+                self._serve_blocked(world)
             return flight._replace(stage=BLOCKED, since_ms=world.now_ms)
         self._listener.on_serve(flight)
         if defect and not world.error:
             world.error = f"{call.store} raises {defect} ({call.site})"
         if data != before:
             world.data[call.store] = data
-            world.up_to_date = ()
-            if "outages" in world.budgets and self._program.rules > 1:
-                world.contenders[flight.sender].has_written = True
-            if "failovers" in world.budgets and self._program.stores[call.store].loses_writes:
-                world.replicas[call.store] = before
-            self._listener.on_write(world, call, before)
+            if self._program.is_write(call.store, before, data):
+                self._note_write(world, flight, before)
             self._serve_blocked(world)
         return Flight(flight.sender, call, READY, reply, 0, flight.is_awaited)
+
+    def _note_write(self, world: World, flight: Flight, before: Any) -> None:
+        call = flight.call
+        world.up_to_date = ()
+        if "outages" in world.budgets and self._program.rules > 1:
+            world.contenders[flight.sender].has_written = True
+        if "failovers" in world.budgets and self._program.stores[call.store].loses_writes:
+            world.replicas[call.store] = before
+        self._listener.on_write(world, call, before)
 
     def _serve_blocked(self, world: World) -> None:
         """Answer the blocked calls that can now proceed, the oldest first."""
@@ -413,11 +449,18 @@ class Steps:
                 return
 
     def _deliver(self, world: World, flight: Flight) -> None:
+        contender = world.contenders[flight.sender]
         if not flight.is_awaited:
-            return
-        if flight.stage is BLOCKED or world.contenders[flight.sender].status is PAUSED:
+            self._close_sessions(world, flight.sender)
+        elif flight.stage is BLOCKED or contender.status is PAUSED:
             world.flights.append(flight)
         else:
+            if flight.reply is Failure.RESET and contender.holds:
+                session = self._program.session_of(flight.call)
+                if session in contender.lock_sessions and session in self._lock_owners(
+                    world, contender
+                ):
+                    self._excuse_lost_session(world, contender)
             self._run(world, flight.sender, Input(world.now_ms, flight.call.number, flight.reply))
 
     def _run(self, world: World, index: int, given: Input) -> None:
@@ -455,6 +498,74 @@ class Steps:
             is_used = any(each.holds for each in world.contenders)
             if index == world.newcomer and not (is_used or contender.skips_work):
                 self._refuse_newcomer(world)
+        self._close_sessions(world, index)
+
+    def _lock_owners(self, world: World, contender: Contender) -> dict[SessionId, str]:
+        return self._program.lock_owners(world.data, contender.identity.name)
+
+    def _close_sessions(self, world: World, index: int) -> None:
+        """End the sessions whose connections a contender has closed, once their stores can know."""
+        contender = world.contenders[index]
+        if not self._program.session_stores or contender.outage_reply is Failure.TIMEOUT:
+            return
+        # The end of a connection does not overtake its last request.
+        kept = {
+            self._program.session_of(each.call)
+            for each in world.flights
+            if each.reply is None and each.stage is not BLOCKED
+        }
+        if contender.history:
+            kept.update(contender.history.observation.sessions)
+            self._check_references(world, contender, contender.history)
+        for name, store in self._program.session_stores.items():
+            for session in store.sessions(world.data[name]):
+                if session.contender == contender.identity.name and session not in kept:
+                    self._end_session(world, name, session)
+
+    def _check_references(self, world: World, contender: Contender, history: History) -> None:
+        unreachable = self._program.histories.unreachable.get(history)
+        if unreachable and not unreachable.isdisjoint(self._lock_owners(world, contender)):
+            raise ModelError(
+                f"{self._program.histories.sites.start.prefix} {contender.identity.name} holds the"
+                " lock on a connection to which nothing refers, so the garbage collector can release"
+                " it at any time: keep the connection in a variable"
+            )
+
+    def _end_session(self, world: World, name: str, session: SessionId) -> None:
+        store = self._program.session_stores[name]
+        before = world.data[name]
+        with self._unblocking(world):
+            world.data[name] = store.end_session(before, session, world.now_ms)
+        if self._program.is_write(name, before, world.data[name]):
+            _mark_event(world)
+            self._listener.on_event(world, name, f"session {session} ends")
+        self._serve_blocked(world)
+
+    @contextmanager
+    def _unblocking(self, world: World) -> Iterator[None]:
+        """A block in which a store may continue a blocked call, and then refuse it."""
+        try:
+            yield
+        except UnsupportedError as error:
+            sites = (each.call.site for each in world.flights if each.stage is BLOCKED)
+            site = next(sites, self._program.histories.sites.start)
+            raise ModelError(f"{site.prefix} the code {error}") from None
+
+    def _excuse_lost_session(self, world: World, contender: Contender) -> None:
+        """The lock is free at once, so even a careful holder overlaps the next one for a while."""
+        contender.pause_grace_ms = world.now_ms + self._timing.grace_ms + self._habits.notice_ms
+        world.has_lost_session = True
+
+    def _update_stall(self, world: World) -> None:
+        delayed = {each.sender for each in world.flights if each.stage is SLOW}
+        is_stalled = any(
+            self._lock_owners(world, contender)
+            for index, contender in enumerate(world.contenders)
+            if contender.status is PAUSED or contender.outage_reply or index in delayed
+        )
+        if world.is_stalled and not is_stalled:
+            world.vacant_ms = 0
+        world.is_stalled = is_stalled
 
     def _refuse_newcomer(self, world: World) -> None:
         if world.orphaned_ms >= self._timing.takeover_ms:
@@ -484,12 +595,14 @@ class Steps:
             world.never_held = tuple(other for other in world.never_held if other != name)
             world.newcomer = -1
             world.orphaned_ms = 0
+            contender.lock_sessions = tuple(self._lock_owners(world, contender))
             self._listener.on_hold(world, contender)
             if self._habits.holds_repeatedly:
                 world.is_holding_routine = world.last_holder == name and contender.released_ms >= 0
                 world.last_holder = name
         else:
             contender.released_ms = world.now_ms
+            self._listener.on_release(world)
             world.is_work_done = self._habits.runs_once and not self._habits.skipping_turns
         self._holding_event(world, contender)
 

@@ -52,6 +52,14 @@ class Trial(Listener):
         self.first_call_ms = 0
         #: The time of the last call of each kind; see `Program.call_kind`.
         self.last_calls_ms: dict[int, int] = {}
+        #: The longest time after which a holder has first made a call, repeated it, or ended its work.
+        self.longest_round_ms = 0
+        #: For the last holder, the time of its last call of each kind.
+        self._holder_calls_ms: dict[int, int] = {}
+        self._called_ms: dict[str, int] = {}
+        #: The start of the last `holding` block; for a new holder, the time of the call before it.
+        self._work_start_ms = 0
+        self._acquired_ms = 0
 
     def on_step(self, history: History) -> None:
         self.turns.add(turn(history))
@@ -61,7 +69,18 @@ class Trial(Listener):
         if holder.identity.name == self._last_holder and holder.released_ms >= 0:
             self.holds_again = True
             self.longest_break_ms = max(self.longest_break_ms, world.now_ms - holder.released_ms)
+        self._work_start_ms = world.now_ms
+        if holder.identity.name != self._last_holder:
+            self._holder_calls_ms.clear()
+            self._acquired_ms = self._called_ms.get(holder.identity.name, world.now_ms)
+            self._work_start_ms = self._acquired_ms
         self._last_holder = holder.identity.name
+
+    def on_release(self, world: World) -> None:
+        self._note_round(self._work_start_ms)
+
+    def _note_round(self, start_ms: int) -> None:
+        self.longest_round_ms = max(self.longest_round_ms, self.world.now_ms - start_ms)
 
     def on_write(self, world: World, call: Call, before: Any) -> None:
         store = self._program.stores[call.store]
@@ -77,7 +96,13 @@ class Trial(Listener):
         if not self.call_count:
             self.first_call_ms = world.now_ms
         self.call_count += 1
-        self.last_calls_ms[self._program.call_kind(call)] = world.now_ms
+        kind = self._program.call_kind(call)
+        self.last_calls_ms[kind] = world.now_ms
+        sender = world.contenders[flight.sender]
+        self._called_ms[sender.identity.name] = world.now_ms
+        if sender.identity.name == self._last_holder:
+            self._note_round(self._holder_calls_ms.get(kind, self._acquired_ms))
+            self._holder_calls_ms[kind] = world.now_ms
         self._note((flight.sender, flight.call.site))
 
     def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
@@ -107,6 +132,11 @@ class Trial(Listener):
 
     def remove(self, index: int) -> None:
         """Crash the only running contender."""
+        self.world.flights.clear()
+        self.steps.remove(self.world, index)
+
+    def abandon(self, index: int) -> None:
+        """Stop the only running contender, but leave its sessions with their locks."""
         self.world.contenders[index] = Contender(self.world.contenders[index].identity, ENDED)
         self.world.flights.clear()
 

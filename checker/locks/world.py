@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from attrs import define, field, fields_dict
 
-from splitbrain.locks.runtime.calls import Call, Reply
+from splitbrain.locks.runtime.calls import Call, Reply, SessionId
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sites import stable_hash
@@ -48,6 +48,8 @@ class Habits(NamedTuple):
     loses_expiry: bool = False
     #: The paths at which a contender may oversleep, by the reply of its outage or None.
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
+    #: For how long a holder may need to notice that its session has ended, beyond the grace period.
+    notice_ms: int = 0
 
 
 def turn(history: History) -> int:
@@ -115,7 +117,8 @@ class Contender:
     outage_reply: Reply | None = None
     #: The start of its pause or outage.
     fault_ms: int = 0
-    #: The ends of the grace periods after a pause, and after a slow call outside `holding`.
+    #: The ends of the grace periods after a pause or a lost session, and after a slow call outside
+    #: `holding`.
     pause_grace_ms: int = -1
     delay_grace_ms: int = -1
     #: Until when two of its threads or tasks are in `holding`.
@@ -124,6 +127,8 @@ class Contender:
     skips_work: bool = False
     #: Whether it has written before an outage, and since it started or last held the lock.
     has_written: bool = False
+    #: Its sessions that owned a lock when it last entered `holding`.
+    lock_sessions: tuple[SessionId, ...] = ()
 
     @property
     def holds_until_ms(self) -> int:
@@ -140,6 +145,8 @@ class Symptoms(NamedTuple):
     unexcused: tuple[str, ...] = ()
     is_overdue: bool = False
     error: str = ""
+    #: Whether the lock is overdue because of a stalled session.
+    is_stalled: bool = False
 
 
 @define
@@ -186,6 +193,10 @@ class World:
     is_work_done: bool = False
     #: If polls can be skipped, the contenders that have polled since the last write or event.
     up_to_date: tuple[int, ...] = ()
+    #: Whether a paused or unreachable contender had a session with a lock while time last passed.
+    is_stalled: bool = False
+    #: Whether a fault has ended a session on which a holder may rely.
+    has_lost_session: bool = False
 
     def copy(self) -> "World":
         """An independent state."""
@@ -255,6 +266,7 @@ class World:
     def symptoms(self, timing: Timing) -> Symptoms:
         """The input of the properties."""
         is_overdue = self.vacant_ms > timing.takeover_ms
+        is_stalled = is_overdue and self.is_stalled
         # A holder whose timer is due may be about to leave its block. It counts after that step.
         holders = [each for each in self.contenders if each.holds and each.timer_ms > self.now_ms]
         blocks = [(each.identity.name, each) for each in holders]
@@ -262,10 +274,10 @@ class World:
             if each.doubly_holds_until_ms > self.now_ms:
                 blocks.append((f"another thread or task of {each.identity.name}", each))
         if len(blocks) < 2:
-            return Symptoms((), (), is_overdue, self.error)
+            return Symptoms((), (), is_overdue, self.error, is_stalled)
         overlap = tuple(name for name, _ in blocks)
         unexcused = tuple(name for name, each in blocks if not self._is_excused(each))
-        return Symptoms(overlap, unexcused, is_overdue, self.error)
+        return Symptoms(overlap, unexcused, is_overdue, self.error, is_stalled)
 
     def _is_excused(self, holder: Contender) -> bool:
         if holder.status is PAUSED or self.now_ms <= holder.pause_grace_ms:

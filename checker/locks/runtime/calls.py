@@ -24,6 +24,17 @@ class Failure(Enum):
 Reply = bytes | Failure
 
 
+class SessionId(NamedTuple):
+    """A connection to a `SessionStore`. number: it counts those of one process, from 1."""
+
+    contender: str
+    restarts: int
+    number: int
+
+    def __str__(self) -> str:
+        return self.contender + "'" * self.restarts + f".{self.number}"
+
+
 class Call(NamedTuple):
     """One atomic request to a store. number: it counts the calls of one process, from 1."""
 
@@ -69,6 +80,8 @@ class Observation(NamedTuple):
     doubly_holds_until_ms: int = 0
     #: One line for each warning or error that the step has logged.
     logged: tuple[str, ...] = ()
+    #: The connections that are open after the step.
+    sessions: tuple[SessionId, ...] = ()
 
 
 class UnsupportedError(Exception):
@@ -81,5 +94,6 @@ class Session(Protocol):
     def feed(self, data: bytes) -> list[Hashable]:
         """The requests that these bytes complete. Raises UnsupportedError.
 
-        An item of type `bytes` is a reply that needs no store, as in a handshake.
+        An item of type `bytes` is a reply that needs no store, as in a handshake. At a `Failure`,
+        the server closes the connection. The session of a `SessionStore` also has an `id`.
         """

@@ -89,13 +89,19 @@ class EventLoop(asyncio.BaseEventLoop):
     ) -> Any:
         return self._make_socket_transport(sock, protocol, waiter)
 
+    async def start_tls(self, transport: Any, *args: Any, **options: Any) -> Any:
+        return transport
+
     def _make_subprocess_transport(self, *args: Any, **options: Any) -> None:
         self._process.refuse(guards.CHILD_PROCESS)
 
-    def _refuse_socket(self, *args: Any, **options: Any) -> Any:
-        self._process.refuse(f"opens a Unix socket: {sockets.USE_A_STORE}")
-
-    create_unix_connection = _refuse_socket
+    async def create_unix_connection(  # type: ignore[override]
+        self, protocol_factory: Any, path: Any = None, **options: Any
+    ) -> Any:
+        folder, is_postgres, port = str(path).partition("/.s.PGSQL.")
+        if not is_postgres:
+            self._process.refuse(f"opens a Unix socket: {sockets.USE_A_STORE}")
+        return await self.create_connection(protocol_factory, folder, int(port))
 
     def _refuse_descriptor(self, *args: Any, **options: Any) -> Any:
         self._process.refuse(f"waits for a raw socket, pipe or file: {sockets.USE_A_STORE}")
@@ -137,6 +143,9 @@ class _Transport(asyncio.Transport):
             self._socket.send(data)
         except OSError as error:
             self.close(error)
+
+    def set_protocol(self, protocol: Any) -> None:
+        self._protocol = protocol
 
     def is_closing(self) -> bool:
         return self._is_closing

@@ -10,8 +10,9 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.locks.runtime.calls import Input, Observation
+from splitbrain.locks.runtime.calls import Input, Observation, SessionId
 from splitbrain.locks.runtime.event_loop import run_main
+from splitbrain.locks.runtime.garbage import garbage
 from splitbrain.locks.runtime.guards import detecting_real_clocks
 from splitbrain.locks.runtime.machine import boot
 from splitbrain.locks.runtime.modules import Application, Modules
@@ -59,6 +60,8 @@ def close_processes(keep: int = 0) -> None:
     processes = _suspended.processes
     while len(processes) > keep:
         processes.pop(next(iter(processes))).close()
+    if not keep:
+        garbage.collect_all()
 
 
 class Histories:
@@ -76,6 +79,9 @@ class Histories:
         self._routes = Routes(stores)
         self._roots: dict[Identity, History] = {}
         self._audited: set[tuple[str, int, int]] = set()
+        self._has_sessions = any(store.has_sessions for store in stores.values())
+        #: The open sessions that a garbage collection would end, after the steps that were audited.
+        self.unreachable: dict[History, set[SessionId]] = {}
 
     def root(self, identity: Identity) -> History:
         """The history of a process that is about to start."""
@@ -132,7 +138,7 @@ class Histories:
         finally:
             if process is not None:
                 process.close()
-        close_processes(keep=MAX_SUSPENDED)
+        close_processes(keep=0 if garbage.is_due() else MAX_SUSPENDED)
         return child
 
     def _audit(self, parent: History, child: History) -> None:
@@ -140,11 +146,16 @@ class Histories:
         kind = (child.identity.name, parent.observation.path, child.observation.path)
         if kind in self._audited:
             return
+        garbage.hide()
         process = self._start(child.identity)
         try:
             self._repeat(process, parent)
             with detecting_real_clocks():
                 self._repeat_step(process, child)
+            if child.observation.holds_until_ms and child.observation.sessions:
+                garbage.collect_new()
+                remaining = process.sessions.open_ids()
+                self.unreachable[child] = set(child.observation.sessions).difference(remaining)
         finally:
             process.close()
         self._audited.add(kind)
@@ -152,6 +163,8 @@ class Histories:
     def _start(self, identity: Identity) -> Process:
         process = Process(identity, self._stores, self.sites, self._rules)
         process.routes = self._routes
+        if self._has_sessions:
+            garbage.add(process)
         if self._rules > 1:
             process.modules = Modules(self._application, process.overrides)
 

@@ -21,6 +21,7 @@ from splitbrain.locks.runtime.modules import Modules
 from splitbrain.locks.runtime.overrides import Overrides
 from splitbrain.locks.runtime.packages import library_of
 from splitbrain.locks.runtime.routes import Routes
+from splitbrain.locks.runtime.sessions import Sessions
 from splitbrain.locks.runtime.sites import Site, Sites, stable_hash
 from splitbrain.locks.units import NEVER, UNIX_START_SECONDS, to_ms
 
@@ -103,6 +104,7 @@ class Process(Isolation):
         self.main_task: asyncio.Task[Any] | None = None
         #: Data that the sessions of this process share, by store.
         self.session_data: dict[str, dict[Any, Any]] = {}
+        self.sessions = Sessions(identity.name, identity.restarts)
         self.overrides = Overrides()
         #: None if it shares all modules, as a store does.
         self.modules: Modules | None = None
@@ -151,6 +153,7 @@ class Process(Isolation):
             for loop in self.loops:
                 self._unwind(self.spawn(loop.discard_tasks, is_daemon=True), starts=True)
         finally:
+            self.sessions.close_relays()
             self._leave()
 
     def _unwind(self, strand: Strand, starts: bool = False) -> None:
@@ -215,6 +218,7 @@ class Process(Isolation):
             sys.set_asyncgen_hooks(*outer_hooks)
 
     def _observe(self) -> Observation:
+        sessions = self.sessions.open_ids()
         for loop in self.loops:
             loop.report_failed_tasks(self._has_exited)
         next_timer_ms = NEVER
@@ -238,6 +242,7 @@ class Process(Isolation):
             hash(tuple(self._path)),
             doubly_holds_until_ms,
             tuple(self._logged),
+            sessions,
         )
         for output in (self._sent, self._abandoned, self._uncaught, self._path, self._logged):
             output.clear()

@@ -25,6 +25,13 @@ def _celery(overrides: Overrides, module: Any) -> None:
     overrides.set(state, "_tls", local)
 
 
+def _django_databases(overrides: Overrides, module: Any) -> None:
+    """Django keeps its connections in a variable of the real thread, which all processes share."""
+    handler = module.connections
+    overrides.copy_attributes(handler)
+    handler._connections = type(handler._connections)(handler.thread_critical)
+
+
 #: The function that separates each module's state, once the module is imported.
 SEPARATORS: dict[str, Callable[[Overrides, Any], None]] = {
     "celery.app": _celery,
@@ -32,6 +39,7 @@ SEPARATORS: dict[str, Callable[[Overrides, Any], None]] = {
     "django.conf": lambda overrides, module: overrides.copy_attributes(module.settings),
     "django.core.cache": lambda overrides, module: overrides.copy_attributes(module.caches),
     "django.core.cache.backends.locmem": _local_memory_cache,
+    "django.db": _django_databases,
     "django_redis.pool": lambda overrides, module: overrides.set(
         module.ConnectionFactory, "_pools", {}
     ),

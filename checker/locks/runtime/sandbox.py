@@ -32,14 +32,23 @@ from typing import Any
 
 from splitbrain.host.signals import Timer
 from splitbrain.implementation.isolation import Patches
-from splitbrain.locks.runtime import event_loop, guards, logs, machine, pools, sockets, threads
+from splitbrain.locks.runtime import (
+    event_loop,
+    guards,
+    libpq,
+    logs,
+    machine,
+    pools,
+    psycopg_drivers,
+    sockets,
+    threads,
+)
+from splitbrain.locks.runtime.garbage import garbage
 from splitbrain.locks.runtime.hashing import with_repeatable_hash
 from splitbrain.locks.runtime.process import Process
 
 #: The entry points of drivers that open their sockets in C, where no audit event shows them.
 _NATIVE_CLIENTS = {
-    "psycopg2": ("_connect",),
-    "psycopg.waiting": ("wait", "wait_async", "wait_conn", "wait_conn_async"),
     "MySQLdb": ("connect",),
     "pyodbc": ("connect",),
     "pylibmc": ("Client",),
@@ -177,7 +186,7 @@ def _functions() -> dict[Any, Callable[..., Any]]:
                 functions[function] = _refuse_connection
     for real, substitute in newer.items():
         functions[real] = partial(_since_rules_2, real, substitute)
-    return functions
+    return functions | psycopg_drivers.functions()
 
 
 _METHODS: dict[tuple[type, str], Callable[..., Any]] = {
@@ -211,8 +220,15 @@ _STANDARD_MODULES = (
     "platform", "queue", "select", "signal", "socket", "threading", "timeit", "uuid",
 )  # fmt: skip
 _PATCHES = Patches(
-    _functions, lambda: _METHODS | pools.methods(), _STANDARD_MODULES, covers_definitions=True
+    _functions,
+    lambda: _METHODS | pools.methods() | psycopg_drivers.methods(),
+    _STANDARD_MODULES,
+    covers_definitions=True,
 )
+
+
+#: The variables and the callback of libpq's drivers are global, like the patches.
+_ONE_THREAD = threading.RLock()
 
 
 class _Discard(io.TextIOBase):
@@ -230,13 +246,17 @@ def sandbox() -> Iterator[None]:
     gc.disable()
     try:
         with (
+            _ONE_THREAD,
             Timer("wall", guards.StepWatch()) as timer,
             redirect_stdout(output),
             redirect_stderr(output),
+            libpq.barred(),
+            psycopg_drivers.waiting_in_python(),
             _PATCHES.applied(),
         ):
             timer.start(guards.TICK_SECONDS, guards.TICK_SECONDS)
             yield
     finally:
+        garbage.hide()
         if collects:
             gc.enable()

@@ -17,7 +17,8 @@ _PEEK = int(socket.MSG_PEEK)
 USE_A_STORE = "checked code must not reach a real server; use a client of one of its `stores`"
 
 
-def _store_at(process: Process, host: object, port: object = None) -> str:
+def store_at(process: Process, host: object, port: object = None) -> str:
+    """The name of the store to which an address leads."""
     names = process.routes.stores_at(host, port) if process.routes else []
     address = host if port is None else f"{host}:{port}"
     if not names:
@@ -32,7 +33,7 @@ def _store_at(process: Process, host: object, port: object = None) -> str:
 
 def getaddrinfo(process: Process, host: str, port: int, *args: Any, **options: Any) -> list[Any]:
     """`socket.getaddrinfo`."""
-    address = (host_of(_store_at(process, host, port)), port)
+    address = (host_of(store_at(process, host, port)), port)
     return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, "", address)]
 
 
@@ -58,7 +59,7 @@ class Socket:
     def connect(self, address: Any) -> None:
         process = self._process
         parts = address[:2] if isinstance(address, tuple) else (address,)
-        self._store = _store_at(process, *parts)
+        self._store = store_at(process, *parts)
         self._session = process.stores[self._store].session(process, self._store)
 
     def send(self, data: bytes, flags: int = 0) -> int:
@@ -83,6 +84,8 @@ class Socket:
             request, site = self._queue.popleft()
             if isinstance(request, bytes):
                 self._received += request
+            elif isinstance(request, Failure):
+                self._fail(request)
             else:
                 call = OpenCall(self._store, request, site, self.gettimeout, self._on_reply)
                 self._open_call = self._process.send(call)
@@ -92,10 +95,14 @@ class Socket:
     def _on_reply(self, reply: Reply) -> None:
         self._open_call = 0
         if isinstance(reply, Failure):
-            self._failure = reply
+            self._fail(reply)
         else:
             self._received += reply
         self._send_next()
+
+    def _fail(self, failure: Failure) -> None:
+        self._failure = failure
+        self._process.sessions.close(getattr(self._session, "id", None))
 
     def is_readable(self) -> bool:
         """Whether `recv` would not block."""
@@ -124,7 +131,7 @@ class Socket:
 
     def close(self) -> None:
         self._process.abandon(self._open_call)
-        self._failure = Failure.RESET
+        self._fail(Failure.RESET)
 
     def settimeout(self, seconds: float | None) -> None:
         self._timeout = seconds

@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from typing import Any, NamedTuple
 
-from splitbrain.locks.runtime.calls import Failure, Reply, Session
+from splitbrain.locks.runtime.calls import Failure, Reply, Session, SessionId
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.units import NEVER
 
@@ -12,8 +12,8 @@ class Served(NamedTuple):
     """The result of a request."""
 
     data: Any
-    #: None while the request blocks.
-    reply: bytes | None
+    #: None while the request blocks. Only a `SessionStore` may change its data then.
+    reply: Reply | None
     #: The failed assertion or other defect in the store's own code, if any.
     defect: str = ""
 
@@ -33,6 +33,14 @@ class Store(ABC):
     loses_writes = False
     #: The ways in which calls fail during an outage.
     outage_replies: tuple[Reply, ...] = (Failure.RESET,)
+    #: Whether it is a `SessionStore`.
+    has_sessions = False
+    #: What happens at `next_expiry_ms`.
+    expiry_text = "a key expires"
+
+    def start(self) -> None:
+        """Prepare for a check, outside the sandbox. Raises UsageError."""
+        return
 
     @abstractmethod
     def client(self, process: Process, name: str, /) -> Any:
@@ -62,6 +70,14 @@ class Store(ABC):
         """The data of a replica that has become the primary, without those that it never got."""
         return data
 
+    def shared_part(self, data: Any) -> Any:
+        """The part of the data whose change counts as a write."""
+        return data
+
+    def is_preparation(self, request: Any) -> bool:
+        """Whether a driver sends a request by itself, so that it meets no fault and is not shown."""
+        return False
+
     def is_rejection(self, reply: bytes) -> bool:
         """Whether a reply says that the request was invalid, so that repeating it cannot help."""
         return False
@@ -85,6 +101,33 @@ class Store(ABC):
     @abstractmethod
     def data_text(self, data: Any) -> str:
         """The data in one line."""
+
+
+class SessionStore(Store):
+    """A server whose locks belong to connections, and end with them."""
+
+    has_sessions = True
+    expiry_text = "a timeout of the server expires"
+
+    @abstractmethod
+    def session_of(self, request: Any) -> SessionId:
+        """The sender of a request."""
+
+    @abstractmethod
+    def sessions(self, data: Any) -> list[SessionId]:
+        """The sessions that have not ended."""
+
+    @abstractmethod
+    def lock_owners(self, data: Any) -> list[SessionId]:
+        """The sessions for which others may have to wait."""
+
+    @abstractmethod
+    def end_session(self, data: Any, session: SessionId, now_ms: int) -> Any:
+        """The data after the end of a session. Its later requests are reset."""
+
+    @abstractmethod
+    def locks_text(self, data: Any) -> str:
+        """The owner of each lock, in one line."""
 
 
 def abbreviated(text: str, width: int) -> str:
