@@ -60,7 +60,9 @@ def calibrate(
         lease_ms = to_ms(lease)
         origin = "given"
     # With several durations, some belong to other data than the lock.
-    elif len(seen_ms) != 1 and (measured_ms := _measured_lease_ms(program, nodes, able, is_session_lock)):
+    elif len(seen_ms) != 1 and (
+        measured_ms := _measured_lease_ms(program, nodes, able, is_session_lock)
+    ):
         lease_ms = measured_ms
         origin = "measured"
 
@@ -150,7 +152,9 @@ def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:
     return 0
 
 
-def _measured_lease_ms(program: Program, nodes: int, able: list[int], is_session_lock: bool) -> int | None:
+def _measured_lease_ms(
+    program: Program, nodes: int, able: list[int], is_session_lock: bool
+) -> int | None:
     """The time for which a crashed holder excludes another contender; None if that is forever."""
     if not able:
         return None

@@ -1,6 +1,7 @@
 """An asyncio event loop on simulated time and sockets."""
 
 import asyncio
+import warnings
 from contextlib import suppress
 from types import FrameType
 from typing import Any
@@ -64,7 +65,11 @@ class EventLoop(asyncio.BaseEventLoop):
     def discard_tasks(self) -> None:
         """End all coroutines, which the garbage collector would resume outside the sandbox."""
         for task in self._tasks:
-            with suppress(Exception, GreenletExit, asyncio.CancelledError):
+            # Their cleanup creates coroutines that are never awaited.
+            with (
+                suppress(Exception, GreenletExit, asyncio.CancelledError),
+                warnings.catch_warnings(action="ignore"),
+            ):
                 for _ in range(MAX_UNWINDS):
                     task.get_coro().throw(GreenletExit())
 

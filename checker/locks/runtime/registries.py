@@ -3,6 +3,8 @@
 A library is imported only once, because a search starts thousands of processes.
 """
 
+import sys
+import threading
 from collections.abc import Callable
 from typing import Any
 
@@ -29,7 +31,8 @@ def _django_databases(overrides: Overrides, module: Any) -> None:
     """Django keeps its connections in a variable of the real thread, which all processes share."""
     handler = module.connections
     overrides.copy_attributes(handler)
-    handler._connections = type(handler._connections)(handler.thread_critical)
+    # No thread of the process is running yet.
+    handler._connections = sys.modules["django.utils.functional"].SimpleLazyObject(threading.local)
 
 
 #: The function that separates each module's state, once the module is imported.

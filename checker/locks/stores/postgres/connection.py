@@ -7,6 +7,8 @@ from pathlib import Path
 from splitbrain.locks.stores.postgres import wire
 from splitbrain.locks.stores.postgres.wire import Message, Settings
 
+#: It only names the file of the socket.
+PORT = 2
 #: The elapsed time after which a statement counts as endless.
 STATEMENT_SECONDS = 60.0
 
@@ -24,7 +26,7 @@ class Connection:
         #: The replies to the last request so far.
         self.replies: list[Message] = []
         try:
-            self._socket.connect(str(folder / ".s.PGSQL.5432"))
+            self._socket.connect(str(folder / f".s.PGSQL.{PORT}"))
             self.send([wire.startup(settings)])
             self.finish()
         except BaseException:

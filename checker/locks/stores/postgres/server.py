@@ -11,7 +11,7 @@ from pathlib import Path
 
 from splitbrain.errors import UsageError
 from splitbrain.host.services import Service
-from splitbrain.locks.stores.postgres.connection import Connection, ServerError
+from splitbrain.locks.stores.postgres.connection import PORT, Connection, ServerError
 from splitbrain.locks.stores.postgres.statements import TIMEOUTS
 
 DEBIAN_FOLDER = Path("/usr/lib/postgresql")
@@ -82,7 +82,7 @@ class Server:
         self._context = os.open(self.folder / "context", os.O_WRONLY | os.O_CREAT, 0o600)
         self._context_size = 0
         initdb = [str(programs / "initdb"), "-N", "-Upostgres", "-Atrust", "-EUTF8", "data"]
-        postgres = [str(programs / "postgres"), "-Ddata", "-p5432", f"-k{self.folder}"]
+        postgres = [str(programs / "postgres"), "-Ddata", f"-p{PORT}", f"-k{self.folder}"]
         settings = _SETTINGS | {"splitbrain.context": self.folder / "context"}
         postgres += [f"-c{name}={value}" for name, value in settings.items()]
         self._service.start([initdb, postgres])

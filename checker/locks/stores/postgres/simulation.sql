@@ -196,7 +196,8 @@ WHERE (lanname IN ('internal', 'c') OR p.oid < 16384)
         '|pg_(postmaster_start|conf_load)_time|pg_cursor|pg_prepared_|pg_show_all_|pg_timezone_)'));
 
 CREATE PROCEDURE splitbrain.revoke_unrepeatable() LANGUAGE sql AS $$
-    UPDATE pg_proc SET proacl = '{}' WHERE oid IN (SELECT oid FROM splitbrain.unrepeatable)
+    UPDATE pg_proc SET proacl = '{postgres=X/postgres}'
+    WHERE oid IN (SELECT oid FROM splitbrain.unrepeatable)
 $$;
 CALL splitbrain.revoke_unrepeatable();
 

@@ -1,0 +1,286 @@
+"""Unmodified drivers and pools reach the store, and no other server."""
+
+import asyncio
+import gc
+import threading
+import time
+from contextlib import closing, suppress
+
+import pytest
+
+from splitbrain import check
+from splitbrain.errors import ModelError
+from splitbrain.locks.stores.postgres.connection import PORT
+from splitbrain.locks.stores.postgres.server import Server
+from splitbrain.stores import Postgres
+from tests.locks.postgres.support import SCHEMA
+from tests.locks.support import program, run_alone, violations
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
+STORES = {"db": Postgres(SCHEMA)}
+URL = "postgresql://app:secret@db.invalid/app"
+LOCK = "SELECT pg_advisory_lock(1)"
+UNLOCK = "SELECT pg_advisory_unlock(1)"
+
+
+def work(node):
+    with node.holding():
+        time.sleep(2)
+
+
+def psycopg2_pool(node, sql):
+    from psycopg2.pool import ThreadedConnectionPool
+
+    pool = ThreadedConnectionPool(2, 2, URL)
+    with pool.getconn() as connection:
+        connection.cursor().execute(sql)
+    work(node)
+
+
+def psycopg_pool(node, sql):
+    from psycopg_pool import ConnectionPool
+
+    with ConnectionPool(URL, min_size=2) as pool:
+        with pool.connection() as connection:
+            connection.execute(sql, prepare=True)
+        work(node)
+
+
+async def psycopg_async_pool(node, sql):
+    from psycopg_pool import AsyncConnectionPool
+
+    async with AsyncConnectionPool(URL, min_size=2, open=False) as pool:
+        async with pool.connection() as connection:
+            await connection.execute(sql)
+        work(node)
+
+
+async def asyncpg_pool(node, sql):
+    import asyncpg
+
+    async with (
+        asyncpg.create_pool(URL, min_size=2, ssl="require") as pool,
+        pool.acquire() as connection,
+    ):
+        await connection.fetchval(sql)
+        work(node)
+
+
+def sqlalchemy_session(node, sql):
+    from sqlalchemy import Column, Integer, MetaData, Table, create_engine, text
+    from sqlalchemy.orm import Session
+
+    engine = create_engine(URL.replace(":", "+psycopg:", 1), pool_pre_ping=True)
+    Table("lease", MetaData(), Column("id", Integer)).create(engine, checkfirst=True)
+    with Session(engine) as session:
+        session.execute(text(sql))
+        session.commit()
+        work(node)
+
+
+async def sqlalchemy_async(node, sql):
+    from sqlalchemy import text
+    from sqlalchemy.ext.asyncio import create_async_engine
+
+    engine = create_async_engine(URL.replace(":", "+asyncpg:", 1), pool_pre_ping=True)
+    async with engine.begin() as connection:
+        await connection.execute(text(sql))
+    work(node)
+
+
+def django_connection(node, sql):
+    from django.conf import settings
+    from django.db import connection, transaction
+
+    database = {"ENGINE": "django.db.backends.postgresql", "NAME": "app", "HOST": "db.invalid"}
+    settings.configure(DATABASES={"default": database})
+    with transaction.atomic():
+        connection.cursor().execute(sql)
+    work(node)
+
+
+@pytest.mark.parametrize(
+    "run",
+    [
+        psycopg2_pool,
+        psycopg_pool,
+        psycopg_async_pool,
+        asyncpg_pool,
+        sqlalchemy_session,
+        sqlalchemy_async,
+        django_connection,
+    ],
+)
+def test_only_the_lock_of_a_session_outlasts_a_commit(run):
+    correct = program(lambda node: run(node, LOCK), STORES, lost_calls=1)
+    assert check(correct).verdict == "holds"
+    faulty = program(lambda node: run(node, "SELECT pg_advisory_xact_lock(1)"), STORES)
+    assert "exclusive" in violations(faulty)
+
+
+@pytest.mark.parametrize("driver", ["asyncpg", "psycopg"])
+def test_a_client_timeout_cancels_the_wait(driver):
+    module = pytest.importorskip(driver)
+
+    async def connect():
+        if driver == "asyncpg":
+            return await module.connect(URL)
+        return await module.AsyncConnection.connect(URL, autocommit=True)
+
+    async def attempts():
+        holder = await connect()
+        waiter = await connect()
+        await holder.execute(LOCK)
+        start = time.time()
+        with suppress(TimeoutError):
+            await asyncio.wait_for(waiter.execute(LOCK), 3)
+        await waiter.execute("SELECT 1")
+        await holder.execute(f"{UNLOCK}; {LOCK}")
+        return round(time.time() - start)
+
+    assert run_alone(lambda node: asyncio.run(attempts()), STORES) == 3
+
+
+def test_threads_share_a_connection_of_psycopg2():
+    import psycopg2
+
+    def query(node):
+        connection = psycopg2.connect(URL, options="-c lock_timeout=3s")
+        threading.Thread(target=connection.commit).start()
+        cursor = connection.cursor()
+        cursor.execute("SELECT current_setting('lock_timeout'), repeat(%s, 2)", [300_000 * "x"])
+        return cursor.fetchone()
+
+    assert run_alone(query, STORES) == ("3s", 600_000 * "x")
+
+
+def test_a_dropped_connection_releases_its_lock():
+    def main(node):
+        node.db().execute(LOCK)
+        work(node)
+
+    assert "exclusive" in violations(program(main, STORES))
+
+
+def test_a_lock_that_depends_on_the_garbage_collector_is_an_error():
+    def main(node):
+        cycle = [node.db().execute(LOCK)]
+        cycle.append(cycle)
+        del cycle
+        work(node)
+
+    with pytest.raises(ModelError, match="garbage collector"):
+        violations(program(main, STORES))
+
+
+@pytest.mark.parametrize("sql", ["LISTEN jobs", "SELECT pg_sleep(1)"])
+@pytest.mark.parametrize("run", [psycopg2_pool, psycopg_pool, sqlalchemy_async])
+def test_the_code_cannot_catch_a_refusal(run, sql):
+    def main(node):
+        with suppress(Exception):
+            asyncio.run(run(node, sql))
+
+    with pytest.raises(ModelError, match=r"test_drivers.py:\d+: .*(LISTEN|pg_sleep)"):
+        violations(program(main, STORES))
+
+
+@pytest.mark.parametrize(("timeout", "grade"), [(0, "limit"), (3000, "holds")])
+def test_a_server_timeout_frees_the_lock_of_a_paused_holder(timeout, grade):
+    def main(node):
+        with node.db(autocommit=True, options=f"-c idle_session_timeout={timeout}") as connection:
+            connection.execute(LOCK)
+            work(node)
+
+    table = program(main, STORES).check_faults(repeats=1)
+    table.assert_holds()
+    assert table.rows["pause"].cells["taken_over"].grade == grade
+
+
+@pytest.fixture(scope="module")
+def second_server():
+    with closing(Server()) as server:
+        yield server
+
+
+@pytest.fixture
+def elsewhere(second_server, monkeypatch):
+    """The socket folder of a second server, to which the test must not connect."""
+
+    def session_count():
+        # A session is counted when it ends, at the latest.
+        return second_server.admin.query(
+            "SELECT sessions + numbackends FROM pg_stat_database WHERE datname = 'template1'"
+        )
+
+    monkeypatch.setenv("PGPORT", str(PORT))
+    before = session_count()
+    yield str(second_server.folder)
+    gc.collect()
+    assert session_count() == before
+
+
+@pytest.mark.parametrize("driver", ["asyncpg", "psycopg", "psycopg2"])
+@pytest.mark.parametrize("source", ["url", "variables", "service"])
+def test_no_address_leads_to_another_server(driver, source, elsewhere, monkeypatch, tmp_path):
+    module = pytest.importorskip(driver)
+    services = tmp_path / "services"
+    services.write_text(f"[other]\nhost={elsewhere}\n", encoding="utf-8")
+    monkeypatch.setenv("PGSERVICEFILE", str(services))
+    monkeypatch.setenv("PGHOST", elsewhere)
+    suffix = {
+        "url": f"?host={elsewhere}&port={PORT}",
+        "variables": "",
+        "service": "?service=other",
+    }[source]
+    url = f"postgresql://postgres@/template1{suffix}"
+    sql = "SELECT count(*) FROM lease"
+
+    async def count():
+        if driver == "asyncpg":
+            return await (await module.connect(url)).fetchval(sql)
+        cursor = module.connect(url).cursor()
+        cursor.execute(sql)
+        return cursor.fetchone()[0]
+
+    assert run_alone(lambda node: asyncio.run(count()), STORES) == 2
+
+
+def test_libpq_itself_reaches_no_other_server(elsewhere):
+    import psycopg
+    import psycopg2
+
+    address = f"host={elsewhere} port={PORT} user=postgres dbname=template1"
+    failure = violations(program(lambda node: psycopg2.extensions.connection(address), STORES))
+    assert "splitbrain allows" in failure["no_error"]
+    with pytest.raises(ModelError, match=r"PGconn\.connect"):
+        violations(program(lambda node: psycopg.pq.PGconn.connect(address.encode()), STORES))
+    with pytest.raises(ModelError, match="real connection"):
+        violations(program(lambda node: psycopg.connect(address)))
+
+
+def test_a_finaliser_reaches_no_other_server(elsewhere):
+    import psycopg
+
+    class Guard:
+        def __del__(self):
+            psycopg.connect(host=elsewhere, port=PORT, user="postgres", dbname="template1")
+
+    def main(node):
+        guard = Guard()
+        guard.cycle = guard
+        work(node)
+
+    assert "exclusive" in violations(program(main, STORES))
+
+
+@pytest.mark.parametrize("driver", ["psycopg", "psycopg2"])
+def test_an_earlier_connection_is_refused_and_works_after_the_check(driver, second_server):
+    module = pytest.importorskip(driver)
+    with closing(
+        module.connect(host=str(second_server.folder), port=PORT, user="postgres")
+    ) as connection:
+        cursor = connection.cursor()
+        with pytest.raises(ModelError, match="real connection"):
+            violations(program(lambda node: cursor.execute(LOCK), STORES))
+        cursor.execute(UNLOCK)
+        assert cursor.fetchone() == (False,)
