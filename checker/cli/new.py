@@ -15,7 +15,7 @@ from splitbrain.cli.projects import (
     installed_harness,
     project_files,
 )
-from splitbrain.cli.starters import ADAPTERS, MODEL_STARTER
+from splitbrain.cli.starters import ADAPTERS, LOCKS, MODEL_STARTER, Starter
 from splitbrain.errors import UsageError
 
 
@@ -27,23 +27,30 @@ from splitbrain.errors import UsageError
     help="Write an adapter for this kind of real code, instead of a model.",
 )
 @click.option(
+    "--store", type=click.Choice(list(LOCKS)), help="The store of a lock; by default redis."
+)
+@click.option(
     "--refresh",
     is_flag=True,
     help="Replace the folder `harness` of the project NAME with that of this release.",
 )
-def new(name: str, adapter: str | None, refresh: bool) -> int:
+def new(name: str, adapter: str | None, store: str | None, refresh: bool) -> int:
     """Write a small model or adapter, and its test.
 
     Both run as generated, as a starting point for your own. A model or a lock is the file NAME.py.
     The adapter for a library is the folder NAME, with a toy library and a CI workflow.
     """
+    if store and adapter != "lock":
+        raise UsageError("only a lock has a store: add --adapter lock")
     try:
         if refresh:
             _refresh(Path(name), adapter)
         elif adapter in PROJECTS:
             _new_project(name, adapter)
+        elif adapter:
+            _new_module(name, LOCKS[store] if store else ADAPTERS[adapter])
         else:
-            _new_module(name, adapter)
+            _new_module(name, MODEL_STARTER)
     except OSError as error:
         raise UsageError(f"{error.filename or name}: {error.strerror or error}") from error
     return 0
@@ -72,14 +79,13 @@ def _refresh(folder: Path, given_kind: str | None) -> None:
         raise UsageError(f"{folder} has no folder {HARNESS}: add --adapter to write one")
 
 
-def _new_module(name: str, adapter: str | None) -> None:
+def _new_module(name: str, starter: Starter) -> None:
     name = name.removesuffix(".py").replace("-", "_")
     if not re.fullmatch("[a-z][a-z0-9_]*", name) or keyword.iskeyword(name):
         raise UsageError(f"{name!r} is not a valid module name: use a name such as my_election")
-    if adapter and (name in sys.stdlib_module_names or name in ADAPTERS[adapter].imports):
+    if starter.imports and (name in sys.stdlib_module_names or name in starter.imports):
         raise UsageError(f"{name}.py would hide the module {name}: use a name such as my_{name}")
     title = "".join(part.capitalize() for part in name.split("_"))
-    starter = ADAPTERS[adapter] if adapter else MODEL_STARTER
     texts = {
         Path(file.format(name=name)): text.format(name=name, title=title)
         for file, text in starter.files.items()

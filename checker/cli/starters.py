@@ -127,6 +127,35 @@ class {title}(Contenders):
         r.eval(RELEASE, 1, "job", node.name)
 '''
 
+POSTGRES_LOCK = '''\
+"""{title}: a job that runs on one machine at a time. Replace the body of main with your lock.
+
+sudo apt install postgresql
+pip install 'splitbrain[locks]' 'psycopg[binary]'
+splitbrain check {name}.py
+"""
+
+import time
+
+import psycopg
+
+from splitbrain import Contenders
+from splitbrain.stores import Postgres
+
+
+class {title}(Contenders):
+    # If your lock needs tables, write Postgres("CREATE TABLE ...").
+    stores = {{"db": Postgres()}}
+
+    def main(self, node):
+        # Every address leads to a private server. The lock ends with this connection.
+        with psycopg.connect("postgresql://app@db.invalid/app", autocommit=True) as connection:
+            connection.execute("SELECT pg_advisory_lock(hashtext('job'))")
+            # In this block the process relies on being the only one. The sleep stands for the work.
+            with node.holding():
+                time.sleep(2)
+'''
+
 LOCK_TEST = '''\
 """No single fault shows a bug in {title}."""
 
@@ -138,7 +167,12 @@ def test_each_fault():
 '''
 
 MODEL_STARTER = Starter({"{name}.py": MODEL, "test_{name}.py": MODEL_TEST})
-#: The starter for each value of `--adapter` that is not a project.
-ADAPTERS = {
-    "lock": Starter({"{name}.py": LOCK, "test_{name}.py": LOCK_TEST}, imports=("redis",)),
+#: The starter of a lock for each value of `--store`.
+LOCKS = {
+    "postgres": Starter(
+        {"{name}.py": POSTGRES_LOCK, "test_{name}.py": LOCK_TEST}, imports=("psycopg",)
+    ),
+    "redis": Starter({"{name}.py": LOCK, "test_{name}.py": LOCK_TEST}, imports=("redis",)),
 }
+#: The starter for each value of `--adapter` that is not a project.
+ADAPTERS = {"lock": LOCKS["redis"]}

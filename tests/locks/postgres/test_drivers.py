@@ -17,6 +17,8 @@ from tests.locks.postgres.support import SCHEMA
 from tests.locks.support import program, run_alone, violations
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
+pytest.importorskip("psycopg2")
+pytest.importorskip("sqlalchemy")
 STORES = {"db": Postgres(SCHEMA)}
 URL = "postgresql://app:secret@db.invalid/app"
 LOCK = "SELECT pg_advisory_lock(1)"
@@ -89,11 +91,13 @@ async def sqlalchemy_async(node, sql):
 
 
 def django_connection(node, sql):
+    import django
     from django.conf import settings
     from django.db import connection, transaction
 
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": "app", "HOST": "db.invalid"}
     settings.configure(DATABASES={"default": database})
+    django.setup()
     with transaction.atomic():
         connection.cursor().execute(sql)
     work(node)

@@ -1,0 +1,174 @@
+"""When a session ends, and which of its consequences are only limits. The store needs no server."""
+
+import socket
+import threading
+import time
+from contextlib import suppress
+from typing import NamedTuple
+
+import pytest
+
+from splitbrain.errors import ModelError
+from splitbrain.locks.faults import LOST_SESSION, STALLED_SESSION
+from splitbrain.locks.runtime.calls import Failure, SessionId
+from splitbrain.locks.stores.base import Served, SessionStore
+from tests.locks.support import program, violations
+
+
+class Requests(NamedTuple):
+    id: SessionId
+
+    def feed(self, data):
+        return [(self.id, data)]
+
+
+class Mutex(SessionStore):
+    """Its data are the sessions and the owner."""
+
+    initial = ((), None)
+    client = None
+    operation = staticmethod(lambda request: request[1].decode())
+    request_text = reply_text = data_text = locks_text = staticmethod(str)
+
+    def session(self, process, name):
+        return Requests(process.sessions.new_id())
+
+    def serve(self, data, request, now_ms):
+        sessions, owner = data
+        session, command = request
+        if command == b"open":
+            return Served(((*sessions, session), owner), b"k")
+        if session not in sessions:
+            return Served(data, Failure.RESET)
+        if command == b"lock":
+            return Served(data, None) if owner else Served((sessions, session), b"k")
+        return Served((sessions, None) if command == b"free" else data, b"k")
+
+    def session_of(self, request):
+        return request[0]
+
+    def sessions(self, data):
+        return list(data[0])
+
+    def lock_owners(self, data):
+        return [data[1]] if data[1] else []
+
+    def end_session(self, data, session, now_ms):
+        sessions, owner = data
+        return tuple(
+            each for each in sessions if each != session
+        ), None if owner == session else owner
+
+
+class Client:
+    def __init__(self, node, *commands):
+        self.socket = socket.create_connection((node.db.host, 1))
+        for command in (b"open", *commands):
+            self(command)
+
+    def __call__(self, command):
+        self.socket.send(command)
+        self.socket.recv(1)
+
+
+def violated(main, **faults):
+    return set(violations(program(main, {"db": Mutex()}, **faults)))
+
+
+def work(node):
+    with node.holding():
+        time.sleep(5)
+
+
+def test_a_correct_job_has_only_the_limits_of_sessions():
+    def main(node):
+        Client(node, b"lock")
+        work(node)
+
+    table = program(main, {"db": Mutex()}).check_faults(repeats=1)
+    table.assert_holds()
+    assert table.rows["crash"].cells["taken_over"].grade == "holds"
+    assert table.rows["pause"].cells["taken_over"].remedy == STALLED_SESSION
+    assert table.rows["lost session"].cells["exclusive"].remedy == LOST_SESSION
+
+
+def test_closing_the_connection_ends_the_lock_without_an_excuse():
+    def main(node):
+        Client(node, b"lock").socket.close()
+        work(node)
+
+    assert violated(main) == {"exclusive"}
+
+
+@pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
+@pytest.mark.parametrize(("ignored", "expected"), [((), set()), ((OSError,), {"exclusive"})])
+def test_a_leader_is_excused_only_until_its_next_check(fault, ignored, expected):
+    def main(node):
+        client = Client(node, b"lock")
+        with node.holding():
+            while True:
+                time.sleep(600)
+                with suppress(*ignored):
+                    client(b"ping")
+
+    assert violated(main, **{fault: 1}) == expected
+
+
+def test_a_leader_that_never_checks_its_session_has_a_bug():
+    def main(node):
+        Client(node, b"lock")
+        with node.holding():
+            threading.Event().wait()
+
+    assert violated(main, lost_sessions=1) == {"exclusive"}
+
+
+def test_a_reset_before_the_work_is_no_excuse():
+    def main(node):
+        client = Client(node, b"lock")
+        with suppress(OSError):
+            client(b"ping")
+        work(node)
+
+    assert violated(main, lost_calls=1) == {"exclusive"}
+
+
+def test_the_reset_of_another_session_is_no_excuse():
+    def main(node):
+        client = Client(node, b"lock")
+        with node.holding():
+            try:
+                Client(node)
+            except OSError:
+                client(b"free")
+            time.sleep(5)
+
+    assert violated(main, lost_calls=1) == {"exclusive"}
+
+
+def test_a_lock_that_leaks_after_a_pause_is_no_limit():
+    def main(node):
+        client = Client(node, b"lock")
+        start = time.time()
+        work(node)
+        if time.time() - start < 6:
+            client(b"free")
+        threading.Event().wait()
+
+    assert violated(main) == set()
+    assert violated(main, pauses=1) == {"taken_over"}
+
+
+def test_a_lock_that_the_garbage_collector_can_end_is_an_error():
+    class Closing(Client):
+        def __del__(self):
+            self.socket.close()
+
+    def main(node):
+        client = Closing(node, b"lock")
+        client.cycle = client
+        del client
+        work(node)
+
+    with pytest.raises(ModelError, match="garbage collector"):
+        violated(main)
