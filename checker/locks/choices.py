@@ -78,7 +78,7 @@ class Choices:
         ready = _ready_flights(world)
         if not ready:
             choices = self._time_choices(world, has_pending)
-        elif can_branch and not self._program.is_preparation(ready[0].call):
+        elif can_branch:
             choices = self._call_choices(world, ready)
         else:
             return [Choice(Steps.call, (ready[0],))]
@@ -96,7 +96,9 @@ class Choices:
         if not (world.is_turning_point or is_new or self._bounds.repeats is None):
             return
         busy = [
-            self._program.session_of(each.call) for each in world.flights if each.stage is BLOCKED
+            self._program.session_of(each.call)
+            for each in world.flights
+            if each.stage is BLOCKED or each.is_committing
         ]
         for index, contender in enumerate(world.contenders):
             for session in self._program.lock_owners(world.data, contender.identity.name):
@@ -164,13 +166,23 @@ class Choices:
     def _call_choices(self, world: World, ready: list[Flight]) -> list[Choice]:
         first, *others = ready
         choices = self._outcomes(world, first)
-        if world.races == 0 or not others:
+        if world.races == 0 or not others or self._program.is_preparation(first.call):
             return choices
         kinds = [*choices[0].kinds, *(self._request_kind(world, other)[0] for other in others)]
         if any(self._is_new(world, kind) for kind in kinds):
             for other in others:
                 choices += [each._replace(is_race=True) for each in self._outcomes(world, other)]
+            choices += self._overlaps(world, first, others)
         return choices
+
+    def _overlaps(self, world: World, first: Flight, others: list[Flight]) -> Iterator[Choice]:
+        """One statement is not atomic: two of them can both see that the lock is free."""
+        if first.reply is not None or self._steps.outage_reply(world, first):
+            return
+        data = world.data[first.call.store]
+        if self._program.before_commit(data, first.call, world.now_ms) is not None:
+            for rival in dict.fromkeys(each.sender for each in others):
+                yield Choice(Steps.overlap, (first, rival), is_race=True)
 
     def _request_kind(self, world: World, flight: Flight) -> tuple[int, Reply | None, bool]:
         """The kind of a call as its store sees it, the reply, and whether it writes."""
@@ -198,7 +210,9 @@ class Choices:
         fails = isinstance(reply, Failure) or bool(self._steps.outage_reply(world, flight))
         blocks = reply is None
         choices = [Choice(Steps.call, (flight,), kinds, False, writes or fails or blocks)]
-        if not (world.budgets and flight.is_awaited) or self._program.is_preparation(flight.call):
+        if not (world.budgets and flight.is_awaited):
+            return choices
+        if flight.is_committing or self._program.is_preparation(flight.call):
             return choices
         for fault in CallFault:
             if fault.budget not in world.budgets:
@@ -332,7 +346,9 @@ def _ready_flights(world: World) -> list[Flight]:
         if flight.stage is READY and world.contenders[flight.sender].status is not PAUSED
     ]
     if len(ready) > 1:
-        ready.sort(key=lambda flight: (flight.sender != world.active, flight.sender))
+        ready.sort(
+            key=lambda flight: (flight.is_committing, flight.sender != world.active, flight.sender)
+        )
     return ready
 
 

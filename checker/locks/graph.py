@@ -140,6 +140,8 @@ class Graph:
             text = f"{names[subject.sender]} {self._program.call_text(subject.call)}"
             if choice.step is Steps.strike:
                 text += f", {details[0].text}"
+            elif choice.step is Steps.overlap:
+                text += f", {names[details[0]]} continues before it commits"
             elif choice.step is Steps.arrive:
                 text += ", arrives late"
         return f"at {seconds_text(world.now_ms)} {text}"

@@ -62,6 +62,14 @@ class Program:
         except UnsupportedError as error:
             raise ModelError(f"{call.site.prefix} the code {error}") from None
 
+    def before_commit(self, data: Any, call: Call, now_ms: int) -> Any:
+        """See `SessionStore.before_commit`. Raises ModelError."""
+        store = self.session_stores.get(call.store)
+        try:
+            return store.before_commit(data, call.request, now_ms) if store else None
+        except UnsupportedError as error:
+            raise ModelError(f"{call.site.prefix} the code {error}") from None
+
     def is_write(self, name: str, before: Any, after: Any) -> bool:
         """Whether a change of a store's data concerns other clients."""
         store = self.stores[name]

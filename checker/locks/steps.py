@@ -206,6 +206,17 @@ class Steps:
             self._listener.on_call(world, flight, remark)
         self._deliver(world, flight)
 
+    def overlap(self, world: World, flight: Flight, rival: int) -> None:
+        """Execute a call, but let another contender continue before the call commits."""
+        call = flight.call
+        world.data[call.store] = self._program.before_commit(
+            world.data[call.store], call, world.now_ms
+        )
+        world.flights[world.flights.index(flight)] = flight._replace(is_committing=True)
+        world.active = rival
+        self._listener.on_call(world, flight, "runs, but has not committed yet")
+        self._serve_blocked(world)
+
     def outage_reply(self, world: World, flight: Flight) -> Reply | None:
         """The reply to a request that an outage keeps from its store."""
         reply = world.contenders[flight.sender].outage_reply
@@ -577,6 +588,10 @@ class Steps:
         world.vacant_ms = 0
 
     def _note_attempt(self, contender: Contender, call: Call) -> None:
+        if contender.released_ms >= 0 and not self._program.stores[call.store].may_acquire(
+            call.request
+        ):
+            return
         operation = self._program.operation(call.store, call.request)
         if contender.released_ms < 0 and operation not in contender.acquisition:
             contender.acquisition += (operation,)

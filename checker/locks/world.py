@@ -95,6 +95,8 @@ class Flight(NamedTuple):
     #: The time at which it became blocked or slow.
     since_ms: int = 0
     is_awaited: bool = True
+    #: Whether the store has executed it, and is about to commit it.
+    is_committing: bool = False
 
 
 @define

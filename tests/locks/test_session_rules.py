@@ -1,5 +1,6 @@
 """When a session ends, and which of its consequences are only limits. The store needs no server."""
 
+import gc
 import socket
 import threading
 import time
@@ -13,6 +14,15 @@ from splitbrain.locks.faults import LOST_SESSION, STALLED_SESSION
 from splitbrain.locks.runtime.calls import Failure, SessionId
 from splitbrain.locks.stores.base import Served, SessionStore
 from tests.locks.support import program, violations
+
+
+@pytest.fixture(autouse=True)
+def small_collections(monkeypatch):
+    """A full collection after each check would scan the objects of all other tests."""
+    unfreeze = gc.unfreeze
+    monkeypatch.setattr(gc, "unfreeze", lambda: None)
+    yield
+    unfreeze()
 
 
 class Requests(NamedTuple):
@@ -172,3 +182,24 @@ def test_a_lock_that_the_garbage_collector_can_end_is_an_error():
 
     with pytest.raises(ModelError, match="garbage collector"):
         violated(main)
+
+
+def test_a_rival_can_run_before_a_statement_commits():
+    class Uncommitted(Mutex):
+        """A request that has found the lock free takes it, whatever has happened since."""
+
+        def before_commit(self, data, request, now_ms):
+            session, command = request
+            return ((*data[0], session), None) if command == b"lock" and not data[1] else None
+
+        def serve(self, data, request, now_ms):
+            if data[0].count(request[0]) > 1:
+                return Served((data[0], request[0]), b"k")
+            return super().serve(data, request, now_ms)
+
+    def main(node):
+        Client(node, b"lock")
+        work(node)
+
+    assert violated(main, races=1) == set()
+    assert "exclusive" in violations(program(main, {"db": Uncommitted()}, races=1))

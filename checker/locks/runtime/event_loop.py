@@ -67,8 +67,8 @@ class EventLoop(asyncio.BaseEventLoop):
         for task in self._tasks:
             # Their cleanup creates coroutines that are never awaited.
             with (
-                suppress(Exception, GreenletExit, asyncio.CancelledError),
                 warnings.catch_warnings(action="ignore"),
+                suppress(Exception, GreenletExit, asyncio.CancelledError),
             ):
                 for _ in range(MAX_UNWINDS):
                     task.get_coro().throw(GreenletExit())

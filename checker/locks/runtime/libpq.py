@@ -87,6 +87,8 @@ class Bridge:
         self._folder = process.stores[self._store].socket_folder()
         self._driver: real_socket | None = None
         self.socket = self._new_socket()
+        timeout = given.get("connect_timeout") or os.environ.get("PGCONNECT_TIMEOUT") or 0
+        self.socket.settimeout(max(0, float(timeout)) or None)
         #: Whether a thread is inside a call of the driver.
         self.is_busy = False
         #: The options with which the driver must connect.
@@ -137,6 +139,8 @@ class Bridge:
         """Wait for a reply, and give it to the driver."""
         try:
             data = self.socket.recv(_CHUNK_BYTES)
+            # Only the first reply has a timeout.
+            self.socket.settimeout(None)
             if self._driver:
                 self._driver.sendall(data)
         except OSError:

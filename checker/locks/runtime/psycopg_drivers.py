@@ -56,6 +56,9 @@ def methods() -> dict[tuple[type, str], Callable[..., Any]]:
     substitutes: dict[tuple[type, str], Callable[..., Any]] = {}
     if extensions := sys.modules.get("psycopg2.extensions"):
         substitutes[extensions.connection, "cancel"] = _cancel
+        substitutes[extensions.connection, "lobject"] = partial(_refuse_blocking, "lobject")
+        for name in ("copy_expert", "copy_from", "copy_to"):
+            substitutes[extensions.cursor, name] = partial(_refuse_blocking, name)
         for class_name, names in _EXCLUSIVE_METHODS.items():
             cls = getattr(extensions, class_name)
             for name in names:
@@ -67,7 +70,7 @@ def methods() -> dict[tuple[type, str], Callable[..., Any]]:
         substitutes[psycopg.Connection, "cancel_safe"] = _cancel
         substitutes[psycopg.AsyncConnection, "cancel_safe"] = _cancel_async
         for name in _BLOCKING_METHODS:
-            substitutes[pgconn, name] = partial(_refuse_blocking, name)
+            substitutes[pgconn, name] = partial(_refuse_blocking, f"PGconn.{name}")
     # Older versions lack some of them.
     return {key: substitute for key, substitute in substitutes.items() if hasattr(*key)}
 
@@ -93,16 +96,13 @@ def _connect_psycopg2(real: Any, process: Process, /, dsn: str = "", **options: 
             "uses the async mode of psycopg2, which is not simulated: use psycopg or asyncpg"
         )
     extensions = sys.modules["psycopg2.extensions"]
-    given = extensions.parse_dsn(dsn)
-    bridge = Bridge(process, given)
-    bridge.socket.settimeout(float(given.get("connect_timeout", 0)) or None)
+    bridge = Bridge(process, extensions.parse_dsn(dsn))
     extensions.set_wait_callback(_wait_psycopg2)
     bridge.expect()
     _expecting.append(bridge)
     try:
         return real(extensions.make_dsn(**bridge.options), **options)
     finally:
-        bridge.socket.settimeout(None)
         if _expecting:
             _expecting.pop().accept(-1)
 
@@ -215,4 +215,4 @@ async def _cancel_async(process: Process, connection: Any, *, timeout: float = 3
 
 
 def _refuse_blocking(name: str, process: Process, /, *args: Any, **options: Any) -> None:
-    process.refuse(f"calls PGconn.{name}, which is not simulated: use psycopg.connect and execute")
+    process.refuse(f"calls {name}, which is not simulated: use connect() and execute()")

@@ -78,6 +78,10 @@ class Store(ABC):
         """Whether a driver sends a request by itself, so that it meets no fault and is not shown."""
         return False
 
+    def may_acquire(self, request: Any) -> bool:
+        """False for a request that surrounds all kinds of work, and so shows no wish for the lock."""
+        return True
+
     def is_rejection(self, reply: bytes) -> bool:
         """Whether a reply says that the request was invalid, so that repeating it cannot help."""
         return False
@@ -124,6 +128,10 @@ class SessionStore(Store):
     @abstractmethod
     def end_session(self, data: Any, session: SessionId, now_ms: int) -> Any:
         """The data after the end of a session. Its later requests are reset."""
+
+    def before_commit(self, data: Any, request: Any, now_ms: int) -> Any:
+        """The data once a request has written, which `serve` then commits; None if it is atomic."""
+        return None
 
     @abstractmethod
     def locks_text(self, data: Any) -> str:

@@ -10,7 +10,8 @@ SCHEMA = """
 CREATE TABLE lease (id int PRIMARY KEY, n int);
 INSERT INTO lease VALUES (1, 0), (2, 0);
 CREATE TABLE log (id serial, at timestamptz DEFAULT now(), day timestamp DEFAULT CURRENT_TIMESTAMP);
-CREATE FUNCTION bump() RETURNS int LANGUAGE sql AS 'UPDATE lease SET n = n + 1 WHERE id = 1 RETURNING 0';
+CREATE FUNCTION bump() RETURNS int LANGUAGE sql
+AS 'UPDATE lease SET n = n + 1 WHERE id = 1 RETURNING 0';
 CREATE FUNCTION grab() RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN PERFORM pg_try_advisory_lock(1); RETURN false; END $$;
 """

@@ -158,6 +158,36 @@ def test_threads_share_a_connection_of_psycopg2():
     assert run_alone(query, STORES) == ("3s", 600_000 * "x")
 
 
+@pytest.mark.parametrize(
+    ("sql", "expected"),
+    [
+        ("INSERT INTO log SELECT 1 WHERE NOT EXISTS (TABLE log)", {"exclusive"}),
+        ("UPDATE lease SET n = 1 WHERE id IN (SELECT id FROM lease WHERE n = 0)", {"exclusive"}),
+        ("UPDATE lease SET n = 1 WHERE n = 0", set()),
+        ("INSERT INTO lease VALUES (3) ON CONFLICT DO NOTHING", set()),
+    ],
+)
+def test_two_single_statements_can_overlap(sql, expected):
+    def main(node):
+        if node.db(autocommit=True).execute(sql).rowcount:
+            work(node)
+
+    assert set(violations(program(main, STORES, races=1))) == expected
+
+
+def test_later_transactions_are_no_attempts_to_get_the_lock():
+    def main(node):
+        with node.db() as connection:
+            connection.execute(LOCK)
+            work(node)
+        time.sleep(1)
+        with node.db() as connection:
+            connection.execute("TABLE lease")
+        threading.Event().wait()
+
+    assert violations(program(main, STORES)) == {}
+
+
 def test_a_dropped_connection_releases_its_lock():
     def main(node):
         node.db().execute(LOCK)

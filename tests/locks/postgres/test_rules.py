@@ -8,7 +8,7 @@ from splitbrain.locks.runtime.calls import SessionId, UnsupportedError
 from splitbrain.locks.stores.postgres import replies, wire
 from splitbrain.locks.stores.postgres.database import Inspection
 from splitbrain.locks.stores.postgres.frontend import Frontend
-from splitbrain.locks.stores.postgres.statements import translate_request
+from splitbrain.locks.stores.postgres.statements import is_routine, translate_request
 from splitbrain.locks.stores.postgres.states import (
     Action,
     Activity,
@@ -187,3 +187,9 @@ def test_only_a_request_that_executes_nothing_is_spared_faults():
     ]
     assert connect.options == (("splitbrain.lock_timeout", "1"),)
     assert [each.is_preparation for each in queries] == [True, False, False]
+
+
+def test_a_request_with_any_other_statement_is_not_routine():
+    assert is_routine("BEGIN; SELECT pg_advisory_unlock_all(); select 1")
+    assert not is_routine("BEGIN; SELECT 1 FROM lease FOR UPDATE")
+    assert not is_routine("SELECT set_config('a', 'b', true), pg_advisory_lock(1)")

@@ -1,6 +1,6 @@
 """Redirects or refuses the parts of SQL that are syntax, which `simulation.sql` cannot replace.
 
-Nothing here decides what a statement does, or whether it has an effect. The server reports that.
+Nothing here decides whether a statement has an effect. The server reports that.
 """
 
 import re
@@ -46,6 +46,10 @@ _PHYSICAL = (
 )  # fmt: skip
 _RELATIVE_TIME = re.compile(
     r"(?i)[\W\d]*(now|today|tomorrow|yesterday)([\W\d]|utc|[ap]m|infinity|allballs)*"
+)
+_ROUTINE = re.compile(
+    r"(begin|close|commit|deallocate|discard|release|reset|rollback|savepoint|set|show|start|unlisten)"
+    r"( .*)?|select (1|(pg_advisory_unlock_all|set_config) \([^()]*\))"
 )
 _TOKEN = regex.compile(
     r"""(?xs)
@@ -108,6 +112,14 @@ def translate_request(sql: str) -> str:
         if tokens[0].word not in _COMMANDS:
             _refuse(f"the command {tokens[0].word.upper()}")
     return translate(sql)
+
+
+@lru_cache(10_000)
+def is_routine(sql: str) -> bool:
+    """Whether statements only manage a transaction, or test or reset a pooled connection."""
+    return all(
+        _ROUTINE.fullmatch(" ".join(each.word for each in tokens)) for tokens in _statements(sql)
+    )
 
 
 def translate(sql: str, *, is_body: bool = False) -> str:

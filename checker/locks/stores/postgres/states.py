@@ -212,7 +212,7 @@ class State:
     content: that of the last state without a parent.
     """
 
-    __slots__ = ("_digest", "backends", "content", "origin")
+    __slots__ = ("_digest", "backends", "commit_count", "content", "origin")
 
     def __init__(
         self,
@@ -224,6 +224,13 @@ class State:
         self.backends = backends
         #: The parent and the step from it, unless the other attributes suffice to rebuild it.
         self.origin = origin
+        #: How many steps may have changed the content since.
+        self.commit_count: int = 0
+        if origin:
+            parent, step = origin
+            self.commit_count = parent.commit_count
+            if not (step.is_described or all(each.is_in_transaction for each in step.answers)):
+                self.commit_count += 1
         self._digest = stable_hash(origin or (content, backends))
 
     def __repr__(self) -> str:

@@ -14,6 +14,7 @@ from splitbrain.locks.stores.base import Served, SessionStore
 from splitbrain.locks.stores.postgres import narration, wire
 from splitbrain.locks.stores.postgres.frontend import Cancel, Connect, Frontend, Query, Request
 from splitbrain.locks.stores.postgres.replay import replayer
+from splitbrain.locks.stores.postgres.statements import is_routine
 from splitbrain.locks.stores.postgres.states import (
     Action,
     Answer,
@@ -25,6 +26,8 @@ from splitbrain.locks.stores.postgres.states import (
 from splitbrain.locks.stores.postgres.wire import Message, Settings
 from splitbrain.locks.units import NEVER
 
+_BEGIN = (Message(wire.QUERY, b"BEGIN\0"),)
+_COMMIT = (Message(wire.QUERY, b"COMMIT\0"),)
 _VALUE = re.compile(r"'[^']*'|\d+")
 
 
@@ -43,6 +46,8 @@ class Client(NamedTuple):
     reply: bytes | None = None
     #: The server notices a closed connection only after the running statement.
     is_closed: bool = False
+    #: Whether its statement has run in a transaction of ours, which stands for the implicit one.
+    is_committing: bool = False
 
 
 class Data(NamedTuple):
@@ -108,12 +113,47 @@ class Postgres(SessionStore):
             return Served(data, Failure.RESET)
         # The search repeats a blocked request to ask for its reply.
         if client.statement_ms is None and client.reply is None:
-            data = data.updated(client._replace(statement_ms=now_ms))
-            event = Event(Action.EXECUTE, client.session, client.options, request.messages)
-            data = self._apply(data, event, now_ms)
-            client = data.client(request.session)
-            assert client
+            data, client = self._execute(data, client, request.messages, now_ms)
+        elif client.is_committing:
+            data, client = self._commit(data, client, now_ms)
         return Served(data.updated(client._replace(reply=None)), client.reply)
+
+    def _execute(
+        self, data: Data, client: Client, messages: tuple[Message, ...], now_ms: int
+    ) -> tuple[Data, Client]:
+        data = data.updated(client._replace(statement_ms=now_ms, reply=None))
+        data = self._apply(
+            data, Event(Action.EXECUTE, client.session, client.options, messages), now_ms
+        )
+        after = data.client(client.session)
+        assert after
+        return data, after
+
+    def before_commit(self, data: Data, request: Request, now_ms: int) -> Data | None:
+        client = data.client(request.session)
+        if not (isinstance(request, Query) and client and client.transaction_ms is None):
+            return None
+        after, done = self._execute(data, client, request.messages, now_ms)
+        if done.reply is None or done.transaction_ms is not None or after.state == data.state:
+            return None
+        data, client = self._execute(data, client, _BEGIN, now_ms)
+        data, client = self._execute(data, client, request.messages, now_ms)
+        own = [each for each in data.state.backends if each.session == client.session]
+        if all(lock.is_weak for backend in own for lock in backend.transaction_locks):
+            return None
+        return data.updated(client._replace(is_committing=True))
+
+    def _commit(self, data: Data, client: Client, now_ms: int) -> tuple[Data, Client]:
+        assert client.reply
+        *results, _ = wire.unpack(client.reply)[0]
+        data, client = self._execute(data, client._replace(is_committing=False), _COMMIT, now_ms)
+        if client.reply is None:
+            raise UnsupportedError(
+                "waits for a deferred constraint outside a transaction, which is not simulated: use"
+                " BEGIN and COMMIT"
+            )
+        results += [each for each in wire.unpack(client.reply)[0] if each.kind != wire.COMPLETE]
+        return data, client._replace(reply=wire.pack(results))
 
     def _connect(self, data: Data, request: Connect, now_ms: int) -> Served:
         if data.database not in ("", request.database):
@@ -173,8 +213,13 @@ class Postgres(SessionStore):
     def is_preparation(self, request: Request) -> bool:
         return isinstance(request, Query) and request.is_preparation
 
+    def may_acquire(self, request: Request) -> bool:
+        return isinstance(request, Query) and not (
+            request.is_preparation or is_routine(request.sql)
+        )
+
     def shared_part(self, data: Data) -> Hashable:
-        return data.state.content.tables, narration.locks_text(data.state)
+        return data.state.content.tables, data.state.commit_count, narration.locks_text(data.state)
 
     def next_expiry_ms(self, data: Data) -> int:
         return min((each.deadline_ms for each in data.clients), default=NEVER)
