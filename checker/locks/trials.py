@@ -100,6 +100,13 @@ class Trial(Listener):
         self.last_calls_ms[kind] = world.now_ms
         sender = world.contenders[flight.sender]
         self._called_ms[sender.identity.name] = world.now_ms
+        # Drivers and pools renew statements and connections on timers that do not concern the lock.
+        if self._program.is_preparation(call):
+            return
+        is_on_lock = self._program.session_of(call) in sender.lock_sessions
+        if not (is_on_lock or self._program.stores[call.store].may_acquire(call.request)):
+            self._note((flight.sender, self._program.operation(call.store, call.request)))
+            return
         if sender.identity.name == self._last_holder:
             self._note_round(self._holder_calls_ms.get(kind, self._acquired_ms))
             self._holder_calls_ms[kind] = world.now_ms

@@ -12,7 +12,7 @@ from splitbrain.loading.source_import import is_library
 #: The modules that only carry a request. Their lines say nothing about the lock.
 TRANSPORT = re.compile(
     r"(splitbrain|urllib3|requests|aiohttp|httpx|httpcore|pydantic|kubernetes\w*(\.aio)?\.client"
-    r"|asyncpg|psycopg(2|_pool)?|sqlalchemy|django\.(db|utils)"
+    r"|asyncpg|psycopg(2|_binary|_c|_pool)?|sqlalchemy|django\.(db|utils)"
     r"|(redis|valkey)(?!.*\.lock$))(\.|$)"
 )
 
