@@ -94,6 +94,9 @@ class Program:
         }
 
     def _execute(self, name: str, data: Any, request: Any, now_ms: int) -> Served:
+        if name in self.session_stores:
+            # It runs no code that reads a clock.
+            return self.stores[name].serve(data, request, now_ms)
         # A store gets its clock and guards from a process without threads. Its random numbers depend
         # on all arguments, so that two requests do not draw the same token.
         seed = stable_hash((data, request, now_ms))

@@ -279,7 +279,12 @@ class Steps:
 
     def reconnect(self, world: World, index: int) -> None:
         """End an outage. TCP sends the dropped requests again, unless they have timed out."""
-        world.contenders[index].outage_reply = None
+        contender = world.contenders[index]
+        contender.outage_reply = None
+        # A pool doubles its delay after each failure, so a long outage causes one long sleep.
+        is_back_off = contender.timer_ms - world.now_ms <= 2 * (world.now_ms - contender.fault_ms)
+        if is_back_off and self._program.session_stores:
+            contender.backs_off_until_ms = contender.timer_ms
         for position, flight in enumerate(world.flights):
             if flight.sender == index and is_dropped(flight):
                 world.flights[position] = Flight(index, flight.call)

@@ -131,6 +131,8 @@ class Contender:
     has_written: bool = False
     #: Its sessions that owned a lock when it last entered `holding`.
     lock_sessions: tuple[SessionId, ...] = ()
+    #: Until when it sleeps between attempts to connect, although its outage has ended.
+    backs_off_until_ms: int = 0
 
     @property
     def holds_until_ms(self) -> int:
@@ -224,6 +226,8 @@ class World:
                 contender.pause_grace_ms = -1
             if contender.delay_grace_ms < self.now_ms:
                 contender.delay_grace_ms = -1
+            if contender.backs_off_until_ms <= self.now_ms:
+                contender.backs_off_until_ms = 0
 
     def digest(self) -> str:
         """A key that covers every field."""
@@ -254,7 +258,8 @@ class World:
         delayed = [each.sender for each in self.flights if each.stage is SLOW and each.is_awaited]
         for index, contender in enumerate(self.contenders):
             is_healthy = contender.status is RUNNING and not contender.outage_reply
-            if is_healthy and contender.is_waiting and index not in delayed:
+            is_awake = contender.backs_off_until_ms <= self.now_ms
+            if is_healthy and is_awake and contender.is_waiting and index not in delayed:
                 return True
         return False
 

@@ -203,3 +203,16 @@ def test_a_rival_can_run_before_a_statement_commits():
 
     assert violated(main, races=1) == set()
     assert "exclusive" in violations(program(main, {"db": Uncommitted()}, races=1))
+
+
+@pytest.mark.parametrize(("first_delay", "expected"), [(1, set()), (1000, {"taken_over"})])
+def test_a_waiter_may_back_off_only_in_proportion_to_its_outage(first_delay, expected):
+    def main(node):
+        for attempt in range(20):
+            with suppress(OSError):
+                Client(node, b"lock")
+                work(node)
+                return
+            time.sleep(first_delay * 2**attempt)
+
+    assert violated(main, outages=1, takeover=2, seconds=20) == expected

@@ -91,6 +91,12 @@ def test_a_finished_transaction_can_have_an_effect(sign):
     assert before._replace(**sign).may_have_changed(before)
 
 
+def test_the_end_of_an_older_writer_is_an_effect():
+    before = Inspection({1: [Lock("virtualxid", "3/1", "ExclusiveLock"), WRITE]}, {}, [], (), "7")
+    assert not before.may_have_changed(before)
+    assert before._replace(locks={}).may_have_changed(before)
+
+
 def test_only_a_loop_of_described_steps_is_dropped():
     described = Step(Event(Action.EXECUTE, SESSION), Clocks(), (), is_described=True)
     hidden = described._replace(is_described=False)

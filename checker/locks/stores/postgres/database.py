@@ -36,7 +36,11 @@ class Inspection(NamedTuple):
         return [each for each in self.locks.get(pid, ()) if each.kind == "virtualxid"]
 
     def may_have_changed(self, before: "Inspection") -> bool:
-        """Whether a transaction that has already ended may have left an effect."""
+        """Whether a transaction may have committed, or left another effect that no rollback undoes."""
+        for pid, locks in before.locks.items():
+            has_written = any(each.kind == "transactionid" for each in locks)
+            if has_written and self.transaction(pid) != before.transaction(pid):
+                return True
         # Even a finished read can make a serializable transaction fail.
         if any(lock.mode == "SIReadLock" for locks in self.locks.values() for lock in locks):
             return True

@@ -88,6 +88,9 @@ class Executor:
         """Rebuild a state in which no session is opaque."""
         if content == self._content and backends == self.backends():
             return
+        if any(each.is_opaque for each in self.backends()):
+            # A rollback leaves dead rows, and a cancelled function may continue.
+            self._content = None
         with self._one_at_a_time():
             for name in self._queue:
                 services.interrupt(self._sessions[name].connection.pid)
@@ -171,15 +174,20 @@ class Executor:
                 resumption = Event(Action.EXECUTE, unblocked.backend.session)
                 answers.append(self._continue(unblocked, resumption, clocks))
         _check_deadlock(self._inspection.blockers)
-        is_described = self._is_described and not self._inspection.may_have_changed(before)
-        if not is_described:
+        may_have_committed = self._inspection.may_have_changed(before)
+        is_described = self._is_described and not may_have_committed
+        if may_have_committed:
             self._content = None
             # A waiting statement has a snapshot from before this event.
             for name in self._queue:
                 waiter = self._sessions[name]
                 waiter.backend = waiter.backend._replace(is_opaque=True)
         return Step(
-            event, clocks if self._has_read_clock else Clocks(), tuple(answers), is_described
+            event,
+            clocks if self._has_read_clock else Clocks(),
+            tuple(answers),
+            is_described,
+            may_have_committed,
         )
 
     @contextmanager

@@ -2,6 +2,7 @@
 
 import re
 from collections import Counter
+from functools import lru_cache
 
 from splitbrain.locks.stores.base import abbreviated
 from splitbrain.locks.stores.postgres import wire
@@ -63,6 +64,7 @@ def _value_text(value: bytes | None) -> str:
     return _BOOLEANS.get(value, value.hex())
 
 
+@lru_cache(10_000)
 def locks_text(state: State) -> str:
     """The owner of each lock."""
     parts = []

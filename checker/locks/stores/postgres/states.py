@@ -204,6 +204,7 @@ class Step(NamedTuple):
     answers: tuple[Answer, ...]
     #: Whether the descriptions of the sessions show its whole effect.
     is_described: bool
+    may_have_committed: bool = False
 
 
 class State:
@@ -229,7 +230,7 @@ class State:
         if origin:
             parent, step = origin
             self.commit_count = parent.commit_count
-            if not (step.is_described or all(each.is_in_transaction for each in step.answers)):
+            if step.may_have_committed:
                 self.commit_count += 1
         self._digest = stable_hash(origin or (content, backends))
 
