@@ -67,6 +67,9 @@ def calibrate(
         origin = "measured"
 
     together, longest_sleep_ms = _run_together(program, nodes, lease_ms or NEVER)
+    if is_session_lock:
+        # Other timers may divide the sleep between two polls, and no lease makes up for that.
+        longest_sleep_ms = max(longest_sleep_ms, together.longest_poll_ms)
     lease_ms = lease_ms or max(MIN_SCALE_MS, together.last_news_ms // nodes)
     grace_ms = lease_ms if grace is None else to_ms(grace)
     # A waiter may need one poll to notice the last renewal, and another to notice the expiry.

@@ -33,7 +33,8 @@ LOST_SESSION = (
 )
 STALLED_SESSION = (
     "A paused or unreachable contender keeps its session, and so its locks. Set idle_session_timeout"
-    " and idle_in_transaction_session_timeout, and let a holder send queries more often than that."
+    " and idle_in_transaction_session_timeout on the lock's connection only. The lock is then a lease:"
+    " its holder must send queries more often than that, and stop if one fails or hangs."
 )
 FAULTS = (
     Fault("no fault", {}),

@@ -56,6 +56,10 @@ class Trial(Listener):
         self.longest_round_ms = 0
         #: For the last holder, the time of its last call of each kind.
         self._holder_calls_ms: dict[int, int] = {}
+        #: The longest time after which a contender that never had the lock has repeated a call.
+        self.longest_poll_ms = 0
+        #: The number and the time of each such contender's last call of each kind.
+        self._polls: dict[tuple[int, int], tuple[int, int]] = {}
         self._called_ms: dict[str, int] = {}
         #: The start of the last `holding` block; for a new holder, the time of the call before it.
         self._work_start_ms = 0
@@ -107,6 +111,11 @@ class Trial(Listener):
         if not (is_on_lock or self._program.stores[call.store].may_acquire(call.request)):
             self._note((flight.sender, self._program.operation(call.store, call.request)))
             return
+        if sender.identity.name in world.never_held:
+            number, time_ms = self._polls.get((flight.sender, kind), (call.number, 0))
+            if number != call.number:
+                self.longest_poll_ms = max(self.longest_poll_ms, world.now_ms - time_ms)
+            self._polls[flight.sender, kind] = (call.number, world.now_ms)
         if sender.identity.name == self._last_holder:
             self._note_round(self._holder_calls_ms.get(kind, self._acquired_ms))
             self._holder_calls_ms[kind] = world.now_ms

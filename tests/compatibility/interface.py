@@ -35,7 +35,7 @@ DOCUMENTED = {
         "diverging_writes lost_data_set lost_write no_writer stale_read two_writers"
     ),
     "splitbrain.spec.properties": "at_rest history invariant reachable recoverable step",
-    "splitbrain.stores": "Kubernetes Plain Redis SQLite",
+    "splitbrain.stores": "Kubernetes Plain Postgres Redis SQLite",
     "splitbrain.traces.render": "render",
 }
 

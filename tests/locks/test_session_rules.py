@@ -216,3 +216,16 @@ def test_a_waiter_may_back_off_only_in_proportion_to_its_outage(first_delay, exp
             time.sleep(first_delay * 2**attempt)
 
     assert violated(main, outages=1, takeover=2, seconds=20) == expected
+
+
+def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():
+    def main(node):
+        client = Client(node)
+        for _ in range(2 if node.name == "n2" else 0):
+            client(b"ping")
+            for _ in range(30):
+                time.sleep(1)
+        client(b"lock")
+        work(node)
+
+    assert program(main, {"db": Mutex()}, lease=1).calibration.timing.takeover_ms == 61_000

@@ -188,6 +188,14 @@ def test_later_transactions_are_no_attempts_to_get_the_lock():
     assert violations(program(main, STORES)) == {}
 
 
+@pytest.mark.parametrize("run", [sqlalchemy_session, sqlalchemy_async])
+def test_a_trace_has_no_opening_queries(run):
+    model = program(lambda node: run(node, "SELECT 'no lock'"), STORES)
+    with pytest.raises(AssertionError, match="no lock") as failure:
+        check(model).assert_holds()
+    assert "version()" not in str(failure.value)
+
+
 def test_a_dropped_connection_releases_its_lock():
     def main(node):
         node.db().execute(LOCK)

@@ -95,6 +95,7 @@ class Postgres(SessionStore):
         self.initial = Data(replayer().initial(self._schema))
 
     def socket_folder(self) -> Path:
+        # The bridge for libpq listens here, so that its socket is removed with the server.
         return replayer().server.folder
 
     def client(self, process: Process, name: str, /, **options: Any) -> Any:
