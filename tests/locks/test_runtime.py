@@ -189,6 +189,8 @@ def test_a_native_driver_is_refused(monkeypatch):
     calls = []
     driver = types.ModuleType("psycopg2")
     driver._connect = lambda: calls.append("connect")
+    # The sandbox looks for drivers after an import, and another test may have imported the real one.
+    monkeypatch.delitem(sys.modules, "psycopg2", raising=False)
     monkeypatch.setitem(sys.modules, "psycopg2", driver)
     assert "real connection" in refusal(lambda node: driver._connect())
     assert calls == []

@@ -100,7 +100,7 @@ class EventLoop(asyncio.BaseEventLoop):
     def _make_subprocess_transport(self, *args: Any, **options: Any) -> None:
         self._process.refuse(guards.CHILD_PROCESS)
 
-    async def create_unix_connection(  # type: ignore[override]
+    async def create_unix_connection(
         self, protocol_factory: Any, path: Any = None, **options: Any
     ) -> Any:
         folder, is_postgres, port = str(path).partition("/.s.PGSQL.")

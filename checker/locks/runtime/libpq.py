@@ -14,7 +14,6 @@ from os import putenv, unsetenv
 from pathlib import Path
 from socket import AddressFamily
 
-from splitbrain.host.services import allow_many_descriptors
 from splitbrain.locks.runtime import guards, sockets
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
@@ -58,7 +57,6 @@ def barred() -> Iterator[None]:
 
 @cache
 def _listener(folder: Path) -> real_socket:
-    allow_many_descriptors()
     listener = real_socket(AddressFamily.AF_UNIX)
     listener.bind(str(folder / f".s.PGSQL.{_BRIDGE_PORT}"))
     listener.listen()

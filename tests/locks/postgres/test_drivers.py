@@ -17,12 +17,16 @@ from tests.locks.postgres.support import SCHEMA
 from tests.locks.support import program, run_alone, violations
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
-pytest.importorskip("psycopg2")
-pytest.importorskip("sqlalchemy")
 STORES = {"db": Postgres(SCHEMA)}
 URL = "postgresql://app:secret@db.invalid/app"
 LOCK = "SELECT pg_advisory_lock(1)"
 UNLOCK = "SELECT pg_advisory_unlock(1)"
+
+
+@pytest.fixture(autouse=True)
+def libraries():
+    pytest.importorskip("psycopg2")
+    pytest.importorskip("sqlalchemy")
 
 
 def work(node):

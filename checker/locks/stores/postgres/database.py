@@ -48,7 +48,7 @@ class Inspection(NamedTuple):
 
 
 class Database:
-    """It is called "app" while it is open, so only one can be. Raises OSError and ServerError."""
+    """It is called "app" while it is active, so only one can be. Raises OSError and ServerError."""
 
     def __init__(self, server: Server, name: str) -> None:
         self.server = server
@@ -59,11 +59,11 @@ class Database:
         self._load_count = 0
         server.admin.query(f"CREATE DATABASE {name} OWNER app")
 
-    def open(self) -> None:
+    def activate(self) -> None:
         """Allow connections."""
         self.server.admin.query(f"ALTER DATABASE {self._name} RENAME TO app")
 
-    def close(self) -> None:
+    def deactivate(self) -> None:
         """End all connections, whatever they are doing."""
         vars(self).pop("_control", None)
         self._spare.clear()

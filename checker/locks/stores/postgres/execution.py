@@ -50,7 +50,7 @@ class _Session:
 
 
 class Executor:
-    """The sessions of an open database. After an exception, it must not be used again."""
+    """The sessions of an active database. After an exception, it must not be used again."""
 
     def __init__(self, database: Database) -> None:
         self._database = database

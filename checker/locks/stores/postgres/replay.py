@@ -38,9 +38,9 @@ class Replayer:
         self._numbers = count()
         self._databases: dict[str, tuple[Database, State]] = {}
         self._results: dict[tuple[str, State, Event, Clocks], Result] = {}
-        self._open: Database | None = None
+        self._active: Database | None = None
         self._executor: Executor | None = None
-        #: The state of the open database, if it is known.
+        #: The state of the active database, if it is known.
         self._state: State | None = None
 
     def initial(self, schema: str) -> State:
@@ -48,7 +48,7 @@ class Replayer:
         if schema not in self._databases:
             try:
                 database = Database(self.server, f"schema{next(self._numbers)}")
-                self._reopen(database)
+                self._activate(database)
                 database.install(schema)
                 self._executor = Executor(database)
                 self._databases[schema] = (database, State(self._executor.content()))
@@ -58,13 +58,13 @@ class Replayer:
                 raise UsageError(f"the schema of Postgres() fails: {error}") from None
         return self._databases[schema][1]
 
-    def _reopen(self, database: Database) -> None:
+    def _activate(self, database: Database) -> None:
         self._executor = None
         self._state = None
-        if self._open:
-            self._open.close()
-        database.open()
-        self._open = database
+        if self._active:
+            self._active.deactivate()
+        database.activate()
+        self._active = database
 
     @contextmanager
     def _using(self, schema: str) -> Iterator[Executor]:
@@ -73,8 +73,8 @@ class Replayer:
         # The guards would refuse our own sockets and signals.
         set_current(None)
         try:
-            if self._open is not database or self._executor is None:
-                self._reopen(database)
+            if self._active is not database or self._executor is None:
+                self._activate(database)
             executor = self._executor or Executor(database)
             # An exception leaves the sessions in an unknown state.
             self._executor = None

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.errors import UsageError
-from splitbrain.host.services import Service
+from splitbrain.host.services import Service, allow_many_descriptors
 from splitbrain.locks.stores.postgres.connection import PORT, Connection, ServerError
 from splitbrain.locks.stores.postgres.statements import TIMEOUTS
 
@@ -78,6 +78,8 @@ class Server:
             raise UsageError(f"cannot start the PostgreSQL in {programs}: {error}") from error
 
     def _start(self, programs: Path) -> None:
+        # Each connection of a suspended contender may keep two.
+        allow_many_descriptors()
         self.folder = self._service.folder
         self._context = os.open(self.folder / "context", os.O_WRONLY | os.O_CREAT, 0o600)
         self._context_size = 0
