@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from splitbrain.errors import ModelError
+from splitbrain.errors import ModelError, UsageError
 from splitbrain.implementation.isolation import set_current
 from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import Histories
@@ -29,8 +29,12 @@ class Program:
         self.session_stores = {
             name: store for name, store in stores.items() if isinstance(store, SessionStore)
         }
-        for store in stores.values():
-            store.start()
+        for name, store in stores.items():
+            try:
+                store.start()
+            except UsageError as error:
+                # The engines would report any other exception as a defect of the model's code.
+                raise ModelError(f"store {name}: {error}") from None
         self.is_async = inspect.iscoroutinefunction(main)
         self.histories = Histories(main, stores, rules)
         #: For each library, the first of its own exceptions that was uncaught after a fault.

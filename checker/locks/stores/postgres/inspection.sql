@@ -6,6 +6,7 @@ SELECT c.oid, c.oid::regclass::text AS name, relkind, (
     WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
 ) AS columns, format('%s.%I', relnamespace::regnamespace, relname) AS full_name
 FROM pg_class c WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'v', 'S') AND relpersistence <> 't'
+    AND (relkind = 'S' OR relnamespace <> 'splitbrain'::regnamespace)
 ORDER BY name;
 
 CREATE FUNCTION splitbrain.is_waiting(pid int) RETURNS boolean LANGUAGE plpgsql AS $$
