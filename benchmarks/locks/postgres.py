@@ -100,7 +100,7 @@ class PostgresMutex(Contenders):
 
 
 class DistributedPgLock(Contenders):
-    """distributed-pg-lock 0.1.2, with work that outlasts its lease."""
+    """distributed-pg-lock 0.1.2. It has a global engine, so copy its package beside this file."""
 
     stores = {"db": Postgres(LOCK_TABLE)}
 

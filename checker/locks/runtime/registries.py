@@ -6,6 +6,7 @@ A library is imported only once, because a search starts thousands of processes.
 import sys
 import threading
 from collections.abc import Callable
+from functools import cache
 from typing import Any
 
 from splitbrain.locks.runtime.overrides import Overrides
@@ -35,11 +36,18 @@ def _django_databases(overrides: Overrides, module: Any) -> None:
     handler._connections = sys.modules["django.utils.functional"].SimpleLazyObject(threading.local)
 
 
+def _django_type_ids(overrides: Overrides, module: Any) -> None:
+    """Only the first process would send the queries whose results these functions cache."""
+    for name in ("get_citext_oids", "get_hstore_oids"):
+        overrides.set(module, name, cache(getattr(module, name).__wrapped__))
+
+
 #: The function that separates each module's state, once the module is imported.
 SEPARATORS: dict[str, Callable[[Overrides, Any], None]] = {
     "celery.app": _celery,
     "django.apps": lambda overrides, module: overrides.copy_attributes(module.apps),
     "django.conf": lambda overrides, module: overrides.copy_attributes(module.settings),
+    "django.contrib.postgres.signals": _django_type_ids,
     "django.core.cache": lambda overrides, module: overrides.copy_attributes(module.caches),
     "django.core.cache.backends.locmem": _local_memory_cache,
     "django.db": _django_databases,

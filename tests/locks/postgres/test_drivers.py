@@ -100,7 +100,7 @@ def django_connection(node, sql):
     from django.db import connection, transaction
 
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": "app", "HOST": "db.invalid"}
-    settings.configure(DATABASES={"default": database})
+    settings.configure(DATABASES={"default": database}, INSTALLED_APPS=["django.contrib.postgres"])
     django.setup()
     with transaction.atomic():
         connection.cursor().execute(sql)
