@@ -13,6 +13,7 @@ from splitbrain.locks.runtime.calls import Failure, Input, Observation, Reply
 from splitbrain.locks.steps import CallFault, Steps, is_dropped
 from splitbrain.locks.units import NEVER
 from splitbrain.locks.world import (
+    BLOCKED,
     CRASHED,
     LATE,
     PAUSED,
@@ -85,7 +86,24 @@ class Choices:
             is_before_turn = bool(choices) and choices[0].is_turning_point
             if world.is_turning_point or is_before_turn or self._bounds.repeats is None:
                 choices += _interventions(world, starts_in_order=self._limits_starts)
+        if "lost_sessions" in world.budgets:
+            choices += self._session_ends(world, choices[0].kinds if choices else ())
         return choices
+
+    def _session_ends(self, world: World, next_kinds: tuple[int, ...]) -> Iterator[Choice]:
+        """An idle session with a lock can end after an event, and before each new kind of call."""
+        is_new = any(self._is_new(world, kind) for kind in next_kinds)
+        if not (world.is_turning_point or is_new or self._bounds.repeats is None):
+            return
+        busy = [
+            self._program.session_of(each.call)
+            for each in world.flights
+            if each.stage is BLOCKED or each.is_committing
+        ]
+        for index, contender in enumerate(world.contenders):
+            for session in self._program.lock_owners(world.data, contender.identity.name):
+                if session not in busy:
+                    yield Choice(Steps.end_session, (index, session))
 
     def take(self, world: World, choice: Choice, steps: Steps | None = None) -> None:
         """Change a world by one of its choices. steps: those to use, if they have a listener."""
@@ -148,13 +166,23 @@ class Choices:
     def _call_choices(self, world: World, ready: list[Flight]) -> list[Choice]:
         first, *others = ready
         choices = self._outcomes(world, first)
-        if world.races == 0 or not others:
+        if world.races == 0 or not others or self._program.is_preparation(first.call):
             return choices
         kinds = [*choices[0].kinds, *(self._request_kind(world, other)[0] for other in others)]
         if any(self._is_new(world, kind) for kind in kinds):
             for other in others:
                 choices += [each._replace(is_race=True) for each in self._outcomes(world, other)]
+            choices += self._overlaps(world, first, others)
         return choices
+
+    def _overlaps(self, world: World, first: Flight, others: list[Flight]) -> Iterator[Choice]:
+        """One statement is not atomic: two of them can both see that the lock is free."""
+        if first.reply is not None or self._steps.outage_reply(world, first):
+            return
+        data = world.data[first.call.store]
+        if self._program.before_commit(data, first.call, world.now_ms) is not None:
+            for rival in dict.fromkeys(each.sender for each in others):
+                yield Choice(Steps.overlap, (first, rival), is_race=True)
 
     def _request_kind(self, world: World, flight: Flight) -> tuple[int, Reply | None, bool]:
         """The kind of a call as its store sees it, the reply, and whether it writes."""
@@ -165,7 +193,7 @@ class Choices:
             data = world.data[flight.call.store]
             served = self._program.serve(data, flight.call, world.now_ms)
             reply = served.reply
-            writes = served.data != data
+            writes = self._program.is_write(flight.call.store, data, served.data)
         kind = hash((flight.sender, self._program.call_kind(flight.call), is_served, writes))
         return kind, reply, writes
 
@@ -184,6 +212,8 @@ class Choices:
         choices = [Choice(Steps.call, (flight,), kinds, False, writes or fails or blocks)]
         if not (world.budgets and flight.is_awaited):
             return choices
+        if flight.is_committing or self._program.is_preparation(flight.call):
+            return choices
         for fault in CallFault:
             if fault.budget not in world.budgets:
                 continue
@@ -194,8 +224,11 @@ class Choices:
             if not (blocks and fault is CallFault.SLOW_REPLY):
                 choices.append(Choice(Steps.strike, (flight, fault)))
         if "outages" in world.budgets and not fails:
+            # A dropped request is sent again, which must not take a session's lock a second time.
+            is_executed = flight.reply is not None and self._program.session_of(flight.call)
             for failure in self._program.outage_replies(flight.call.store):
-                choices.append(Choice(Steps.disconnect, (flight, failure)))
+                if not (is_executed and failure is Failure.TIMEOUT):
+                    choices.append(Choice(Steps.disconnect, (flight, failure)))
         return choices
 
     def _time_choices(self, world: World, has_pending: bool) -> list[Choice]:
@@ -313,7 +346,9 @@ def _ready_flights(world: World) -> list[Flight]:
         if flight.stage is READY and world.contenders[flight.sender].status is not PAUSED
     ]
     if len(ready) > 1:
-        ready.sort(key=lambda flight: (flight.sender != world.active, flight.sender))
+        ready.sort(
+            key=lambda flight: (flight.is_committing, flight.sender != world.active, flight.sender)
+        )
     return ready
 
 

@@ -5,14 +5,14 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from splitbrain.errors import ModelError
+from splitbrain.errors import ModelError, UsageError
 from splitbrain.implementation.isolation import set_current
-from splitbrain.locks.runtime.calls import Call, Failure, Reply, UnsupportedError
+from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import Histories
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.process import Identity, Process
 from splitbrain.locks.runtime.sites import stable_hash
-from splitbrain.locks.stores.base import Served, Store
+from splitbrain.locks.stores.base import Served, SessionStore, Store
 
 _CACHE_SIZE = 200_000
 
@@ -26,6 +26,15 @@ class Program:
         #: See `Harness.locks`. It is 1 only while a trace of release 0.6.0 is replayed.
         self.rules = rules
         self.stores = stores
+        self.session_stores = {
+            name: store for name, store in stores.items() if isinstance(store, SessionStore)
+        }
+        for name, store in stores.items():
+            try:
+                store.start()
+            except UsageError as error:
+                # The engines would report any other exception as a defect of the model's code.
+                raise ModelError(f"store {name}: {error}") from None
         self.is_async = inspect.iscoroutinefunction(main)
         self.histories = Histories(main, stores, rules)
         #: For each library, the first of its own exceptions that was uncaught after a fault.
@@ -57,7 +66,41 @@ class Program:
         except UnsupportedError as error:
             raise ModelError(f"{call.site.prefix} the code {error}") from None
 
+    def before_commit(self, data: Any, call: Call, now_ms: int) -> Any:
+        """See `SessionStore.before_commit`. Raises ModelError."""
+        store = self.session_stores.get(call.store)
+        try:
+            return store.before_commit(data, call.request, now_ms) if store else None
+        except UnsupportedError as error:
+            raise ModelError(f"{call.site.prefix} the code {error}") from None
+
+    def is_write(self, name: str, before: Any, after: Any) -> bool:
+        """Whether a change of a store's data concerns other clients."""
+        store = self.stores[name]
+        return bool(store.shared_part(before) != store.shared_part(after))
+
+    def is_preparation(self, call: Call) -> bool:
+        """See `Store.is_preparation`."""
+        return self.stores[call.store].is_preparation(call.request)
+
+    def session_of(self, call: Call) -> SessionId | None:
+        """None unless its store has sessions."""
+        store = self.session_stores.get(call.store)
+        return store.session_of(call.request) if store else None
+
+    def lock_owners(self, data: Mapping[str, Any], contender: str) -> dict[SessionId, str]:
+        """The sessions of a contender that own a lock, each with its store."""
+        return {
+            session: name
+            for name, store in self.session_stores.items()
+            for session in store.lock_owners(data[name])
+            if session.contender == contender
+        }
+
     def _execute(self, name: str, data: Any, request: Any, now_ms: int) -> Served:
+        if name in self.session_stores:
+            # It runs no code that reads a clock.
+            return self.stores[name].serve(data, request, now_ms)
         # A store gets its clock and guards from a process without threads. Its random numbers depend
         # on all arguments, so that two requests do not draw the same token.
         seed = stable_hash((data, request, now_ms))

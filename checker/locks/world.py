@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from attrs import define, field, fields_dict
 
-from splitbrain.locks.runtime.calls import Call, Reply
+from splitbrain.locks.runtime.calls import Call, Reply, SessionId
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sites import stable_hash
@@ -48,6 +48,8 @@ class Habits(NamedTuple):
     loses_expiry: bool = False
     #: The paths at which a contender may oversleep, by the reply of its outage or None.
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
+    #: For how long a holder may need to notice that its session has ended, beyond the grace period.
+    notice_ms: int = 0
 
 
 def turn(history: History) -> int:
@@ -93,6 +95,8 @@ class Flight(NamedTuple):
     #: The time at which it became blocked or slow.
     since_ms: int = 0
     is_awaited: bool = True
+    #: Whether the store has executed it, and is about to commit it.
+    is_committing: bool = False
 
 
 @define
@@ -115,7 +119,8 @@ class Contender:
     outage_reply: Reply | None = None
     #: The start of its pause or outage.
     fault_ms: int = 0
-    #: The ends of the grace periods after a pause, and after a slow call outside `holding`.
+    #: The ends of the grace periods after a pause or a lost session, and after a slow call outside
+    #: `holding`.
     pause_grace_ms: int = -1
     delay_grace_ms: int = -1
     #: Until when two of its threads or tasks are in `holding`.
@@ -124,6 +129,10 @@ class Contender:
     skips_work: bool = False
     #: Whether it has written before an outage, and since it started or last held the lock.
     has_written: bool = False
+    #: Its sessions that owned a lock when it last entered `holding`.
+    lock_sessions: tuple[SessionId, ...] = ()
+    #: Until when it sleeps between attempts to connect, although its outage has ended.
+    backs_off_until_ms: int = 0
 
     @property
     def holds_until_ms(self) -> int:
@@ -140,6 +149,8 @@ class Symptoms(NamedTuple):
     unexcused: tuple[str, ...] = ()
     is_overdue: bool = False
     error: str = ""
+    #: Whether the lock is overdue because of a stalled session.
+    is_stalled: bool = False
 
 
 @define
@@ -186,6 +197,10 @@ class World:
     is_work_done: bool = False
     #: If polls can be skipped, the contenders that have polled since the last write or event.
     up_to_date: tuple[int, ...] = ()
+    #: Whether a paused or unreachable contender had a session with a lock while time last passed.
+    is_stalled: bool = False
+    #: Whether a fault has ended a session on which a holder may rely.
+    has_lost_session: bool = False
 
     def copy(self) -> "World":
         """An independent state."""
@@ -211,6 +226,8 @@ class World:
                 contender.pause_grace_ms = -1
             if contender.delay_grace_ms < self.now_ms:
                 contender.delay_grace_ms = -1
+            if contender.backs_off_until_ms <= self.now_ms:
+                contender.backs_off_until_ms = 0
 
     def digest(self) -> str:
         """A key that covers every field."""
@@ -241,7 +258,8 @@ class World:
         delayed = [each.sender for each in self.flights if each.stage is SLOW and each.is_awaited]
         for index, contender in enumerate(self.contenders):
             is_healthy = contender.status is RUNNING and not contender.outage_reply
-            if is_healthy and contender.is_waiting and index not in delayed:
+            is_awake = contender.backs_off_until_ms <= self.now_ms
+            if is_healthy and is_awake and contender.is_waiting and index not in delayed:
                 return True
         return False
 
@@ -255,6 +273,7 @@ class World:
     def symptoms(self, timing: Timing) -> Symptoms:
         """The input of the properties."""
         is_overdue = self.vacant_ms > timing.takeover_ms
+        is_stalled = is_overdue and self.is_stalled
         # A holder whose timer is due may be about to leave its block. It counts after that step.
         holders = [each for each in self.contenders if each.holds and each.timer_ms > self.now_ms]
         blocks = [(each.identity.name, each) for each in holders]
@@ -262,10 +281,10 @@ class World:
             if each.doubly_holds_until_ms > self.now_ms:
                 blocks.append((f"another thread or task of {each.identity.name}", each))
         if len(blocks) < 2:
-            return Symptoms((), (), is_overdue, self.error)
+            return Symptoms((), (), is_overdue, self.error, is_stalled)
         overlap = tuple(name for name, _ in blocks)
         unexcused = tuple(name for name, each in blocks if not self._is_excused(each))
-        return Symptoms(overlap, unexcused, is_overdue, self.error)
+        return Symptoms(overlap, unexcused, is_overdue, self.error, is_stalled)
 
     def _is_excused(self, holder: Contender) -> bool:
         if holder.status is PAUSED or self.now_ms <= holder.pause_grace_ms:
