@@ -75,8 +75,9 @@ def long_searches(repeat: int, with_bound: bool) -> Grid:
         rounds = []
         paths = []
         for _ in range(repeat):
-            paths.append(_critical_path(arguments))
             rounds.append((_check(arguments), _check(arguments, workers=2)))
+            # Those checks have compiled the kernels.
+            paths.append(_critical_path(arguments))
         if any(_counts(one) != _counts(two) for one, two in rounds):
             raise ToolError(f"{arguments}: the counts depend on the number of workers")
         ones, twos = ([ran.seconds for ran in runs] for runs in zip(*rounds, strict=True))

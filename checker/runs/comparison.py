@@ -126,7 +126,7 @@ class _Runs:
         return holds_in(self._system, self._prop, run, self._trace.trap)
 
     def holds_afterwards(self) -> bool | None:
-        """Whether the violation is more than postponed, or missed by luck; None if that is unknown."""
+        """Whether the control also avoids the violation after the run; None if that is unknown."""
         system = self._system
         monitor = Monitor(system, [self._prop], system.folds)
         states = [state for _, state in self.followed]

@@ -98,5 +98,6 @@ def test_three_servers_of_eureka_lead_to_this_model(model, nodes, is_advised, co
     monkeypatch.setattr(progress, "HINT", 0)
     assert command("check", model, "--nodes", nodes, "--max-states", 300) == 20
     assert ("check eureka-cluster" in command.err) == is_advised
-    # Every stopped check also offers its own command with a smaller scope.
     assert ("three servers: splitbrain check eureka-cluster" in command.out) == is_advised
+    # Every stopped check also offers its own command with a smaller scope.
+    assert ("check eureka-cluster" in command.out) == (is_advised or model == "eureka-cluster")
