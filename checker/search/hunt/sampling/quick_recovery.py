@@ -8,6 +8,7 @@ from typing import Any
 
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
+from splitbrain.search.hunt.plans.ops import Until
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, majorities
@@ -71,6 +72,9 @@ class QuickRecovery:
         plan.hold_all()
         plan.add(ops.release(core, core, skipped=lost), ops.prompt(self._roles.background, core))
         plan.exchange(core)
+        if latest_leader(self._walk.views, core) is None:
+            # This saves a look. The messages in flight may still have elected a leader.
+            plan.add(ops.repeat([plan.as_one_op(self._campaign)], until=Until("leads", core)))
         round = [ops.fire_all(self._roles.periodic, core), plan.delivery(core, core)]
         stage = ""
         for count in ROUNDS_BEFORE_LOOKS[: BRIEF_LOOKS if is_brief else None]:
@@ -128,10 +132,7 @@ class QuickRecovery:
         views = plan.views()
         leader = latest_leader(views, self._core)
         if leader is None:
-            candidates = sorted(self._core, key=lambda node: last_entry(views[node]), reverse=True)
-            plan.campaign(candidates[self._campaign_count % len(candidates)], self._core)
-            self._campaign_count += 1
-            plan.exchange(self._core)
+            self._campaign()
             return None
         voters = self._membership.voters(leader).intersection(self._core) - {leader}
         dissenters = [node for node in sorted(voters) if not self._follows(node, leader)]
@@ -141,6 +142,14 @@ class QuickRecovery:
             plan.fire(self._roles.elections, *dissenters)
             plan.exchange(self._core)
         return None
+
+    def _campaign(self) -> None:
+        """The nodes take turns, beginning with the newest log."""
+        views = self._walk.views
+        candidates = sorted(self._core, key=lambda node: last_entry(views[node]), reverse=True)
+        self._plan.campaign(candidates[self._campaign_count % len(candidates)], self._core)
+        self._plan.exchange(self._core)
+        self._campaign_count += 1
 
     def _follows(self, node: int, leader: int) -> bool:
         view = self._walk.views[node]
