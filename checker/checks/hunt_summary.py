@@ -137,7 +137,10 @@ class HuntSummary:
         if tallies[SAMPLED]:
             yield from self._notes_on_samples()
         if tallies[PHASES]:
-            yield f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
+            note = f"recovery: {tallies[RECOVERED]:,} of {tallies[PHASES]:,} phases made progress"
+            if tallies[SAMPLED]:
+                note += f"; with those in the driver, phases took {tallies[RECOVERY_STEPS]:,} steps"
+            yield note
         if self.plan.subject.clients:
             answered = tallies[OPERATIONS["done"]]
             refused = tallies[OPERATIONS["refused"]]
@@ -156,20 +159,24 @@ class HuntSummary:
     def _notes_on_samples(self) -> Iterator[str]:
         statistics = self.statistics
         tallies = statistics.tallies
-        note = f"the driver ran {tallies[SAMPLED]:,} of the walks, whose states were only sampled"
-        if tallies[RECOVERY_STEPS]:
-            note += f"; recovery phases took {tallies[RECOVERY_STEPS]:,} further steps"
-        yield note
         properties = [p for p in self.plan.properties if p.kind in ("invariant", "step")]
         unsampled = [prop.name for prop in properties if needs_every_step(prop)]
-        seen = listed([*unsampled, "a violation that ends between two samples"])
-        stepwise_walks = statistics.walks - tallies[SAMPLED]
-        yield f"the other {stepwise_walks:,} were checked after every step; only they can see {seen}"
+        seen = listed(
+            [*unsampled, "nodes that are down", "violations that end between two samples"]
+        )
+        yield (
+            f"the driver ran {amount(f'{tallies[SAMPLED]:,}', 'walks')}, whose states were sampled. The"
+            f" other {statistics.walks - tallies[SAMPLED]:,} were checked after every step, and only"
+            f" they can see {seen}; SPLITBRAIN_PLANS=0 checks all walks in that way"
+        )
         if tallies[DISMISSED]:
-            names = ", ".join(sorted({name.partition(" ")[0] for name in statistics.misled}))
-            yield f"suspicious walks that passed when repeated: {tallies[DISMISSED]:,} ({names})"
+            yield f"suspicious samples that were no violation within the scope: {tallies[DISMISSED]:,}"
         if tallies[UNEXAMINED]:
-            yield f"suspicious walks that only resembled a repeated one: {tallies[UNEXAMINED]:,}"
+            names = ", ".join(sorted({name.partition(" ")[0] for name in statistics.unexamined}))
+            yield (
+                f"suspicious samples that were not checked, because they resemble checked ones:"
+                f" {tallies[UNEXAMINED]:,} ({names})"
+            )
 
     def _notes_on_settings(self, findings: Mapping[str, Finding]) -> Iterator[str]:
         for name, finding in findings.items():

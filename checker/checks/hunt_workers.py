@@ -63,6 +63,7 @@ class Job(NamedTuple):
     seed: int
     depth: int | None
     is_live: bool
+    has_walk_limit: bool = False
 
 
 class WorkerReport(NamedTuple):
@@ -208,6 +209,7 @@ def hunter_for(job: Job) -> Hunter:
     wanted = [prop for prop in job.properties if prop.name in job.wanted]
     hunter = Hunter(new_system, wanted, job.seed, job.depth, options=job.options)
     hunter.baseline = job.baseline
+    hunter.has_walk_limit = job.has_walk_limit
     return hunter
 
 

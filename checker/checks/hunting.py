@@ -25,7 +25,7 @@ from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.errors import ModelError
 from splitbrain.loading.transfer import TransferError
-from splitbrain.search.api import HUNTING, Counts, Exploration
+from splitbrain.search.api import ENDLESS, HUNTING, Counts, Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.causes import Sighting
@@ -98,6 +98,7 @@ class _Coordinator:
             self._new_system, wanted, self._request.seed, depth, is_hunt, plan.options
         )
         self._hunter.sampler.must_stop = task.watchdog.stop_reason
+        self._hunter.has_walk_limit = self._request.limits.walks != ENDLESS
         #: The sums over all processes.
         self.statistics = self._hunter.statistics
         self.findings = Findings(task.watchdog, self._shortening_seconds())
@@ -242,6 +243,7 @@ class _Coordinator:
             seed=self._request.seed,
             depth=self._depth,
             is_live=self._is_live,
+            has_walk_limit=self._hunter.has_walk_limit,
         )
         (next_walk,) = self._own_walks
         self._stride = self._request.workers

@@ -95,7 +95,8 @@ _OPTIONS = [
         "--workers",
         type=click.IntRange(1, 64),
         metavar="N",
-        help="Threads, or processes of a hunt; by default all cores. Results do not depend on it.",
+        help="Threads, or processes of a hunt; by default all cores."
+        " Exhaustive results do not depend on it.",
     ),
     click.option(
         "--symmetry/--no-symmetry",

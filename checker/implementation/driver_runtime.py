@@ -24,15 +24,13 @@ from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import Input, InputHistory, Node, Observation, PanicError
 from splitbrain.implementation.replies import Reply, ReplyDecoder, ReportedPanicError
 from splitbrain.implementation.runtime import Runtime
+from splitbrain.search.hunt.sampling.sampled_walk import MIN_PLAN_TIMEOUT_SECONDS
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.spec.values import Id
 
 #: How much of an invalid reply an error quotes.
 QUOTED_REPLY_CHARACTERS = 500
-#: A plan that hangs is repeated step by step, and waits again. It therefore waits for only a third of
-#: a longer `reply_timeout`, but at least for this long.
-MIN_PLAN_TIMEOUT_SECONDS = 10.0
 #: A driver replies after the first step that ends this long after the request.
 PLAN_PAUSE_SECONDS = 0.1
 

@@ -140,5 +140,9 @@ def sample_python_adapters(monkeypatch):
     monkeypatch.setattr(examination, "MAX_SHORTENING_STEPS", 400)
     monkeypatch.setattr(examination, "SHORTENING_FACTOR", 0)
     monkeypatch.setattr("splitbrain.search.hunt.findings.EXTRA_WALKS", 0)
-    for name in ("FIRST_STEPWISE_WALKS", "STEPWISE_SHARE", "HIGH_STEPWISE_SHARE"):
-        monkeypatch.setattr(f"splitbrain.search.hunt.hunter.{name}", 0)
+    take_no_stepwise_walks(monkeypatch)
+
+
+def take_no_stepwise_walks(monkeypatch):
+    for name in ("FIRST_STEPWISE_WALKS", "STEPWISE_SHARE", "HIGH_STEPWISE_SHARE", "HALVING_WALKS"):
+        monkeypatch.setattr(f"splitbrain.search.hunt.sampling.shares.{name}", 0)

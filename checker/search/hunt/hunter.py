@@ -9,8 +9,8 @@ from random import Random
 
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
+from splitbrain.search.hunt.sampling import shares
 from splitbrain.search.hunt.sampling.sampler import Sampler
-from splitbrain.search.hunt.sampling.suspicions import needs_every_step
 from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.settings import Options, Settings, draw_settings
 from splitbrain.search.hunt.statistics import ACCEPTED, Statistics
@@ -27,12 +27,6 @@ from splitbrain.spec.properties import Property
 
 #: After this many steps the memoised calls are discarded, so that memory does not grow with time.
 RENEWAL_STEPS = 200_000
-#: If the driver has plans, the checker takes these first walks itself, for the self-test.
-FIRST_STEPWISE_WALKS = 5
-#: It also takes this share of the later ones, each of which costs as much as about fifteen others.
-STEPWISE_SHARE = 0.01
-#: That share, if samples do not suit some property, or most plans do not suit the views.
-HIGH_STEPWISE_SHARE = 0.1
 #: In this many walks, and in all sampled ones, a finding that differs from an accepted one only by
 #: further faults is returned, so that shortening can show whether it needs them.
 SCRUTINISED_WALKS = 300
@@ -60,7 +54,9 @@ class Hunter:
         self.statistics = Statistics()
         #: The accepted findings, which walks do not return.
         self.baseline = Baseline()
-        #: Called after each counted walk, with its testbed and its run.
+        #: Whether the hunt ends after a given number of walks.
+        self.has_walk_limit = False
+        #: Called after each counted walk of the checker, with its testbed and its run.
         self.after_walk: Callable[[Testbed, Run], None] = lambda testbed, run: None
         self._sightings: list[Sighting] = []
         self._seed = seed
@@ -170,17 +166,18 @@ class Hunter:
         return trial.run(self._driving(testbed, scale), (), Baseline(), is_brief=True)
 
     def _is_sampled(self, number: int, random: Random) -> bool:
-        if not self.is_hunt or number < FIRST_STEPWISE_WALKS or not self.sampler.is_available:
+        if not self.is_hunt or number < shares.FIRST_STEPWISE_WALKS:
             return False
-        return random.random() >= self._stepwise_share
+        if not self.sampler.is_available:
+            return False
+        share = self._lasting_share
+        if self.has_walk_limit:
+            share = max(share, shares.early_share(number))
+        return random.random() >= share
 
     @cached_property
-    def _stepwise_share(self) -> float:
-        for prop in self.properties:
-            # A step property of the user need not hold across several steps.
-            if needs_every_step(prop) or (prop.kind == "step" and not prop.is_shipped):
-                return HIGH_STEPWISE_SHARE
-        return STEPWISE_SHARE if self.testbed({}).table.can_be_steered else HIGH_STEPWISE_SHARE
+    def _lasting_share(self) -> float:
+        return shares.lasting_share(self._testbeds.roles({}), self.properties)
 
     def _driving(self, testbed: Testbed, scale: Scale) -> Callable[[Walk], None]:
         roles = None

@@ -35,8 +35,8 @@ class Statistics:
     tallies: Counter[str] = attrs.field(factory=Counter)
     #: The properties whose precondition was met.
     evaluated: set[str] = attrs.field(factory=set)
-    #: The properties of which a sample has raised a false suspicion.
-    misled: set[str] = attrs.field(factory=set)
+    #: The names of the suspicions that were not examined.
+    unexamined: set[str] = attrs.field(factory=set)
     #: Whether some view has the field `leads`.
     shows_leaders: bool = False
     #: Whether some node has led.
@@ -73,7 +73,7 @@ class Statistics:
         self.coverage.update(other.coverage)
         self.tallies.update(other.tallies)
         self.evaluated.update(other.evaluated)
-        self.misled.update(other.misled)
+        self.unexamined.update(other.unexamined)
         self.shows_leaders |= other.shows_leaders
         self.has_seen_leader |= other.has_seen_leader
         self.has_seen_change |= other.has_seen_change

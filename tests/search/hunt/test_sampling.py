@@ -13,7 +13,7 @@ from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending
-from splitbrain.search.hunt.sampling import suspicions
+from splitbrain.search.hunt.sampling import shares, suspicions
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
 from splitbrain.search.hunt.sampling.sampled_walk import can_sample
 from splitbrain.search.hunt.sampling.sampler import Sampler
@@ -103,11 +103,11 @@ def test_the_bounds_of_the_user_hold(ticks, options):
     assert not hunt(Counting.model(ticks=ticks), **options).decisive
 
 
-def test_a_misleading_sample_is_dismissed_and_named():
+def test_a_misleading_sample_is_dismissed():
     report = hunt(Gradual.model())
     assert gate(report).exit_code == 0
     assert report.exploration.counts.tallies["dismissed_suspicions"] > 0
-    assert "(rises_by_one)" in notes_of(report)
+    assert "no violation within the scope" in notes_of(report)
 
 
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
@@ -135,7 +135,7 @@ def test_a_property_of_faults_is_left_to_the_walks_of_the_checker(monkeypatch):
     report = hunt(model)
     assert not report.decisive
     assert "only they can see nobody_crashes" in notes_of(report)
-    monkeypatch.setattr(hunter, "HIGH_STEPWISE_SHARE", 0.5)
+    monkeypatch.setattr(shares, "HIGH_STEPWISE_SHARE", 0.5)
     assert hunt(model, walks=30).decisive
 
 
@@ -146,7 +146,7 @@ def test_a_scope_that_plans_cannot_express_is_not_sampled():
 
 @pytest.mark.parametrize("stepwise_walks", [0, 100])
 def test_a_history_that_is_too_long_is_neither_an_error_nor_a_pass(stepwise_walks, monkeypatch):
-    monkeypatch.setattr(hunter, "FIRST_STEPWISE_WALKS", stepwise_walks)
+    monkeypatch.setattr(shares, "FIRST_STEPWISE_WALKS", stepwise_walks)
     monkeypatch.setattr(mix, "HUNT_STRATEGIES", (Clients,))
     monkeypatch.setattr(suspicions, "MAX_ORDERS", 1)
     monkeypatch.setattr(trial, "MAX_ORDERS", 1)
@@ -269,6 +269,66 @@ def test_a_suspicion_is_new_unless_an_examined_one_can_explain_it():
     for _ in range(MAX_NEW_SUSPICIONS):
         triage.record_new(stuck, frozenset({"crash"}))
     assert not triage.is_new(stuck, frozenset())
+
+
+def test_dismissed_suspicions_hide_none_within_the_bounds():
+    triage = Triage()
+    walk, plan = with_leader(ReadsNothing)
+    lengths = len(walk.trail), len(walk.history)
+    plan.fire(plan.roles.reads, 0)
+    plan.views()
+    properties = plan.system.protocol.properties
+    (late,) = Screening(walk, properties, *lengths).suspicions
+    lengths = len(walk.trail), len(walk.history)
+    walk.run([ops.fire(plan.roles.reads, [0]), ops.look()])
+    (bounded,) = Screening(walk, properties, *lengths).suspicions
+    for _ in range(MAX_NEW_SUSPICIONS):
+        assert triage.is_new(late, frozenset())
+        triage.record_new(late, None)
+    assert not triage.is_new(late, frozenset())
+    assert triage.is_new(bounded, frozenset())
+
+
+@invariant
+def one_runs(views):
+    return any(view.up for view in views)
+
+
+@pytest.mark.parametrize(
+    ("adapter", "rules", "own", "is_high"),
+    [
+        (SmallRaft, {}, stays_below_three, False),
+        (SmallRaft, {"restarts": 0}, stays_below_three, True),
+        (SmallRaft, {}, one_runs, True),
+        (SmallRaft, {}, rises_by_one, True),
+        (Counting, {}, stays_below_three, True),
+    ],
+)
+def test_the_checker_takes_more_walks_if_samples_miss_more(
+    adapter, rules, own, is_high, monkeypatch
+):
+    monkeypatch.setattr(shares, "HIGH_STEPWISE_SHARE", 1)
+    plan = hunt_plan(adapter.model(), **rules)
+    assert shares.lasting_share(beds_of(plan).roles({}), [*plan.properties, own]) == is_high
+
+
+def test_a_hunt_of_few_walks_checks_most_of_them_after_every_step(monkeypatch):
+    monkeypatch.setattr(shares, "HALVING_WALKS", 100)
+    report = hunt(Counting.model(ticks=1), walks=20)
+    assert report.exploration.counts.tallies.get("sampled_walks", 0) < 10
+
+
+def test_equal_messages_at_the_start_stay_apart_in_a_set_network():
+    class Greeting(Counting):
+        def __init__(self, id, peers, disk, send):
+            super().__init__(id, peers, disk, send)
+            self.greet()
+            self.greet()
+
+    roles = beds_of(hunt_plan(Greeting.model(), network="set")).roles({})
+    walk = InterpretedWalk(roles, {}, seed=0, max_steps=100)
+    walk.run([ops.deliver([0], [1], count=5)])
+    assert [ordinal for _, _, _, ordinal, _ in walk.trail] == [0, 1]
 
 
 def test_familiar_suspicions_keep_a_share_of_the_work():

@@ -8,7 +8,7 @@ import attrs
 import pytest
 
 from benchmarks.recall.rows import plan_of
-from splitbrain import timeout
+from splitbrain import invariant, timeout
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.recovery.background import BackgroundWork
@@ -235,6 +235,15 @@ class CountsLateReplies(SmallRaft):
 
 def test_a_reply_reaches_its_leader_two_terms_later(finds):
     assert finds(LateReplies, hunt_plan(CountsLateReplies.model()), 10)
+
+
+def test_a_plan_in_the_checker_crashes_nodes_that_cannot_restart(finds):
+    @invariant
+    def all_run(views):
+        return all(view.up for view in views)
+
+    model = type("Fragile", (SmallRaft,), {"properties": (all_run,)}).model()
+    assert finds(Failovers, hunt_plan(model, restarts=0), 20)
 
 
 def test_in_a_split_vote_no_message_precedes_the_second_timeout():

@@ -80,6 +80,8 @@ class Interpreter:
         self._draws = Draws(seed)
         self._max_steps = max_steps
         self._is_limited = True
+        #: Whether a reboot only crashes its node once the restarts are spent. No driver does that.
+        self.may_leave_down = False
         #: It includes a step that has raised an exception.
         self.trail: list[Step] = []
         self.samples: list[Sample] = []
@@ -298,14 +300,13 @@ class Interpreter:
 
     def _reboot(self, node: int, *, wipes: bool) -> None:
         budget = self._walk.state.world.budget
-        if self._is_spent() or not (budget.crashes and budget.restarts):
+        if self._is_spent() or not (budget.restarts or self.may_leave_down):
             return
         if not all(self._scale.allows(self._walk, e, node) for e in self._table.faults("crash")):
             return
         id = self._system.ids[node]
         code = WIPE if wipes and budget.lost_disks else REBOOT
         self.trail.append([code, node, 0, 0, self._next_number])
-        # A walk that continues a trace may begin with this node down.
         if not self._move(id, "crash", "crash"):
             self.trail.pop()
             return
@@ -340,12 +341,11 @@ class Interpreter:
 
     def _order_initial_messages(self) -> None:
         """A state has its messages sorted by content, but a driver has them as they were sent."""
-        if not self._walk.in_flight or self._system.environment.network == "fifo":
-            self._walk.in_flight.sort(key=lambda message: message.channel)
+        tracked = {message.envelope: message for message in self._walk.in_flight}
+        if not tracked or len(self._system.from_start(tuple(self._walk.run))) > 1:
             return
         (cluster,) = self._system.protocol.clusters()
-        positions = {envelope: position for position, envelope in enumerate(cluster.messages)}
-        self._walk.in_flight.sort(key=lambda message: positions.get(message.envelope, 0))
+        self._walk.in_flight = [tracked[envelope] for envelope in cluster.messages]
 
     def _collect_messages(self, origin: int | None) -> None:
         """Take the new messages from the walk. They are ordered by receiver."""

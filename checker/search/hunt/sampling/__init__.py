@@ -1,5 +1,7 @@
 """Sampled walks: a driver runs the plans, and the checker sees only some of the states.
 
+`shares.py` keeps some walks for the checker, which sees every state.
+
 A sample can only raise a *suspicion*. `Sampler.walk` takes these steps:
 
 1. A strategy's plans run in the driver (`sampled_walk.py`), followed by a quick recovery phase

@@ -4,6 +4,7 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
 from itertools import islice
 from random import Random
+from time import monotonic
 from typing import Any, NamedTuple
 
 import attrs
@@ -18,6 +19,7 @@ from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.recovery.endings import Ending
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery
 from splitbrain.search.hunt.sampling.sampled_walk import (
+    MIN_PLAN_TIMEOUT_SECONDS,
     NO_LIMIT,
     SampledWalk,
     begin_walk,
@@ -55,9 +57,10 @@ class Case(NamedTuple):
     settings: Settings
     seed: int
     max_steps: int
-    #: The ending of its recovery phase, if it had one, and the length of the trail before that.
+    #: The ending of its recovery phase, if any, and the lengths of trail and history before that.
     ending: Ending | None
     length: int
+    history_length: int = 0
 
 
 class Evidence(NamedTuple):
@@ -116,8 +119,8 @@ class Examination:
         """The findings of the repetition; none if the suspicion was false. known: see `Phase.run`."""
         if not self._is_shortened:
             failure = self._case.walk.failure
-            if failure and self._is_fatal and (unrepeated := self._complete_trail()):
-                return unrepeated
+            if failure and self._is_fatal and (result := self._complete_trail()) is not None:
+                return result
             # Each repetition of a hang waits for a timeout.
             if not (failure and failure.is_hang):
                 self._shorten()
@@ -195,15 +198,20 @@ class Examination:
 
     # -- in the checker --------------------------------------------------------------------
 
-    def _complete_trail(self) -> dict[str, Finding]:
-        """A failed driver has not sent its last steps. Returns a finding if it does not fail again."""
+    def _complete_trail(self) -> dict[str, Finding] | None:
+        """A failed driver has not sent its last steps. Returns a result unless it fails again."""
         case = self._case
+        is_hang = case.walk.failure is not None and case.walk.failure.is_hang
         for _ in range(TRIES):
+            begun = monotonic()
             trial, interpreter = interpreted(self._testbeds, case)
             self.cost += CHECKER_STEP_COST * len(interpreter.trail)
             if trial.found:
                 self._whole = self._whole._replace(trail=interpreter.trail)
                 self.evidence = self._whole
+                return None
+            if is_hang and monotonic() - begun >= MIN_PLAN_TIMEOUT_SECONDS:
+                # The step is only slow, and within the whole `reply_timeout`.
                 return {}
             self._testbeds.renew()
         return self._unrepeated(trial)
@@ -260,10 +268,12 @@ class Examination:
     def _unrepeated(self, trial: Trial) -> dict[str, Finding]:
         walk = self._case.walk
         seen = "the violation"
-        if self._is_fatal:
+        if self._is_fatal and walk.failure and walk.failure.is_hang:
+            seen = "a hang"
+        elif self._is_fatal:
             seen = repr(walk.panic or (walk.failure and walk.failure.what))
         objection = f"{seen} occurred inside the driver, but not when its steps were repeated"
-        name, symptom, _ = self._suspicion
+        name, symptom, *_ = self._suspicion
         return {name: trial.finding()._replace(objection=objection, sampled_reason=symptom)}
 
 

@@ -13,6 +13,9 @@ from splitbrain.spec.clients import ClientEvent
 
 #: A limit that no walk reaches, and that fits the integers of every language.
 NO_LIMIT = 2**30
+#: A plan that hangs is repeated step by step, and waits again. It therefore waits for only a third of
+#: a longer `reply_timeout`, but at least for this long.
+MIN_PLAN_TIMEOUT_SECONDS = 10.0
 
 
 class SampledWalk(ABC):

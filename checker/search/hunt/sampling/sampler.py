@@ -41,8 +41,8 @@ from splitbrain.search.repeating import TRIES
 from splitbrain.spec.recovery import RECOVERS
 
 #: A walk draws one of these as the steps between two samples, besides those that its strategy takes.
-LOOK_PERIODS = (3, 30, 200)
-LOOK_PERIOD_WEIGHTS = (1, 4, 75)
+LOOK_PERIODS = (1, 30, 200)
+LOOK_PERIOD_WEIGHTS = (1, 5, 94)
 #: The length of the walk on which the driver's interpreter is compared with the checker's.
 COMPARED_STEPS = 60
 #: The faults for which a step of a trail stands.
@@ -99,7 +99,7 @@ class Sampler:
             # A panic or a failure may have appeared in the examination of any property.
             names = all_names
         wanted = [prop for prop in self._testbeds.properties if prop.name in names]
-        screening = Screening(case.walk, wanted, case.length)
+        screening = Screening(case.walk, wanted, case.length, case.history_length)
         suspicions = [each for each in screening.suspicions if each.name not in known]
         if statistics:
             self._latest.clear()
@@ -126,7 +126,9 @@ class Sampler:
         walk = begin_walk(roles, settings, seed, max_steps, look_period)
         with suppress(WalkEndedError):
             strategy.drive(PlanBuilder(walk, roles, random))
-        case = Case(walk, roles, settings, seed, max_steps, ending=None, length=len(walk.trail))
+        case = Case(
+            walk, roles, settings, seed, max_steps, None, len(walk.trail), len(walk.history)
+        )
         if walk.panic or walk.failure or not self._recovery_names:
             return case, ""
         if random.random() >= strategy.recovery_probability:
@@ -157,15 +159,16 @@ class Sampler:
         is_new = triage.is_new(suspicion, _ingredients(case.roles, examination.evidence))
         if not (is_new or triage.has_credit):
             statistics.tallies[UNEXAMINED] += 1
+            statistics.unexamined.add(suspicion.name)
             return {}
         found = examination.run(known, baseline)
         if is_new:
-            triage.record_new(suspicion, _ingredients(case.roles, examination.evidence))
+            needed = _ingredients(case.roles, examination.evidence) if found else None
+            triage.record_new(suspicion, needed)
         else:
             triage.record_familiar(examination.cost)
         if not found:
             statistics.tallies[DISMISSED] += 1
-            statistics.misled.add(suspicion.name)
         return found
 
     def _agrees_with_interpreter(self) -> bool:

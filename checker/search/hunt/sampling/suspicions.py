@@ -5,13 +5,12 @@ samples. A suspicion can therefore be false, and a violation can go unnoticed.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from math import inf
 from typing import Any, NamedTuple
 
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import without_numbers
 from splitbrain.search.hunt.plans.ops import Sample
-from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk, rebooted_nodes
+from splitbrain.search.hunt.sampling.sampled_walk import NO_LIMIT, SampledWalk, rebooted_nodes
 from splitbrain.semantics.handlers import marked_down
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
@@ -32,6 +31,8 @@ class Suspicion(NamedTuple):
     symptom: str
     #: The length of the trail at which it arose.
     length: int
+    #: Whether it arose in the recovery phase, whose steps may exceed the user's bounds.
+    is_after_walk: bool = False
 
 
 def needs_every_step(prop: Property) -> bool:
@@ -43,9 +44,15 @@ class Screening:
     """The suspicions of one walk, at most one for each property."""
 
     def __init__(
-        self, walk: SampledWalk, properties: Iterable[Property], length: float = inf
+        self,
+        walk: SampledWalk,
+        properties: Iterable[Property],
+        length: int = NO_LIMIT,
+        history_length: int = NO_LIMIT,
     ) -> None:
-        """length: that of the trail before the recovery phase, of which only the end is checked."""
+        """The lengths are those of the trail and the history before the recovery phase."""
+        self._walk_length = length
+        self._history_length = history_length
         self.suspicions: list[Suspicion] = []
         #: Whether the clients' history was too long for the linearizability test.
         self.has_unchecked_history = False
@@ -57,10 +64,11 @@ class Screening:
         self._histories = {fold: fold.initial for prop in self._open for fold in _folds_of(prop)}
         self._length = 0
         if walk.panic:
-            self.suspicions.append(Suspicion(panic_group(walk.panic), "", len(walk.trail)))
+            self._suspect(panic_group(walk.panic), "", len(walk.trail))
         elif walk.failure:
-            self.suspicions.append(Suspicion(NO_FAILURE.name, "", len(walk.trail)))
+            self._suspect(NO_FAILURE.name, "", len(walk.trail))
         if self._open:
+            # Of the recovery phase, only the end is checked.
             samples = [sample for sample in walk.samples[:-1] if sample.length <= length]
             self._check_samples([*samples, *walk.samples[-1:]])
         for prop in self._properties:
@@ -129,6 +137,10 @@ class Screening:
             if verdict is None:
                 self.has_unchecked_history = True
             elif verdict is not True:
+                earlier = tuple(e for e in history[: self._history_length] if e.key == key)
+                if _result_of(quick_verdict, prop.service, earlier, MAX_ORDERS) is False:
+                    events = earlier
+                    self._length = min(self._length, self._walk_length)
                 # An accepted finding explains only its own kind of anomaly.
                 self._record(prop, _result_of(anomaly, prop.service, events))
                 return
@@ -139,9 +151,12 @@ class Screening:
         histories = [self._histories.get(fold, fold.initial) for fold in prop.folds]
         return _result_of(prop.function, *clusters[: prop.views], *histories)
 
+    def _suspect(self, name: str, symptom: str, length: int) -> None:
+        self.suspicions.append(Suspicion(name, symptom, length, length > self._walk_length))
+
     def _record(self, prop: Property, value: object) -> None:
         if value is not True:
-            self.suspicions.append(Suspicion(prop.name, without_numbers(str(value)), self._length))
+            self._suspect(prop.name, without_numbers(str(value)), self._length)
             self._open = [other for other in self._open if other is not prop]
 
 

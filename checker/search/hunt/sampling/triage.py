@@ -4,7 +4,7 @@ A known bug, or a property that samples mislead, can make most walks suspicious.
 would leave no time for other walks.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 
 from splitbrain.search.hunt.sampling.suspicions import Suspicion
 
@@ -18,16 +18,17 @@ class Triage:
     """Work is counted in steps of the driver, so that no clock affects a result."""
 
     def __init__(self) -> None:
-        #: For each name and symptom, the ingredients of the shortened trails; see `Signature`.
-        self._examined: dict[tuple[str, str], list[frozenset[str]]] = defaultdict(list)
+        #: For each kind, the ingredients of the trails that were confirmed; see `Signature`.
+        self._confirmed: dict[Suspicion, list[frozenset[str]]] = defaultdict(list)
+        self._examined_counts = Counter[Suspicion]()
         self._credit_steps = 0.0
 
     def is_new(self, suspicion: Suspicion, ingredients: frozenset[str]) -> bool:
-        """Whether no examined suspicion can explain this one."""
-        examined = self._examined[suspicion.name, suspicion.symptom]
-        if len(examined) >= MAX_NEW_SUSPICIONS:
+        """Whether no confirmed suspicion can explain this one, and few of its kind were examined."""
+        kind = _kind_of(suspicion)
+        if self._examined_counts[kind] >= MAX_NEW_SUSPICIONS:
             return False
-        return not any(needed <= ingredients for needed in examined)
+        return not any(needed <= ingredients for needed in self._confirmed[kind])
 
     @property
     def has_credit(self) -> bool:
@@ -38,10 +39,18 @@ class Triage:
         """Record the work of a sampled walk."""
         self._credit_steps += FAMILIAR_SHARE * steps
 
-    def record_new(self, suspicion: Suspicion, ingredients: frozenset[str]) -> None:
-        """Record the ingredients that a new suspicion has turned out to need."""
-        self._examined[suspicion.name, suspicion.symptom].append(ingredients)
+    def record_new(self, suspicion: Suspicion, ingredients: frozenset[str] | None) -> None:
+        """Record the ingredients that a new suspicion needs; None if it was dismissed."""
+        kind = _kind_of(suspicion)
+        self._examined_counts[kind] += 1
+        if ingredients is not None:
+            self._confirmed[kind].append(ingredients)
 
     def record_familiar(self, steps: int) -> None:
         """Record the work on a suspicion that was not new."""
         self._credit_steps -= steps
+
+
+def _kind_of(suspicion: Suspicion) -> Suspicion:
+    """False suspicions from beyond the bounds must not hide true ones within them."""
+    return suspicion._replace(length=0)

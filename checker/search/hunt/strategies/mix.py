@@ -72,6 +72,7 @@ class StrategyMix:
         if issubclass(strategy, PlanStrategy):
             assert roles
             interpreter = Interpreter(walk, table, scale, walk.random.getrandbits(SEED_BITS))
+            interpreter.may_leave_down = True
             strategy.drive(PlanBuilder(interpreter, roles, walk.random))
             return
         scheduler = Scheduler(walk, table, scale)
