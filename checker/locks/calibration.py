@@ -110,6 +110,7 @@ def calibrate(
             polls_rarely=polls_rarely,
             holds_repeatedly=together.holds_again,
             notice_ms=notice_ms,
+            is_session_lock=is_session_lock,
         )
     return Calibration(timing, origin, never_held, habits, complaints)
 

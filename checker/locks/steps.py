@@ -616,6 +616,7 @@ class Steps:
             world.newcomer = -1
             world.orphaned_ms = 0
             contender.lock_sessions = tuple(self._lock_owners(world, contender))
+            contender.lacks_lock = self._habits.is_session_lock and not contender.lock_sessions
             self._listener.on_hold(world, contender)
             if self._habits.holds_repeatedly:
                 world.is_holding_routine = world.last_holder == name and contender.released_ms >= 0

@@ -50,6 +50,8 @@ class Habits(NamedTuple):
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
     #: For how long a holder may need to notice that its session has ended, beyond the grace period.
     notice_ms: int = 0
+    #: Whether a contender that runs alone enters `holding` with a session that owns a lock.
+    is_session_lock: bool = False
 
 
 def turn(history: History) -> int:
@@ -131,6 +133,8 @@ class Contender:
     has_written: bool = False
     #: Its sessions that owned a lock when it last entered `holding`.
     lock_sessions: tuple[SessionId, ...] = ()
+    #: Whether it had no such session, although the program normally has one.
+    lacks_lock: bool = False
     #: Until when it sleeps between attempts to connect, although its outage has ended.
     backs_off_until_ms: int = 0
 
@@ -283,7 +287,13 @@ class World:
         if len(blocks) < 2:
             return Symptoms((), (), is_overdue, self.error, is_stalled)
         overlap = tuple(name for name, _ in blocks)
-        unexcused = tuple(name for name, each in blocks if not self._is_excused(each))
+        # A fault of the lock's owner does not excuse a rival that has entered without the lock.
+        has_intruder = any(each.lacks_lock and not self._is_excused(each) for each in holders)
+        unexcused = tuple(
+            name
+            for name, each in blocks
+            if not self._is_excused(each) or (has_intruder and each.lock_sessions)
+        )
         return Symptoms(overlap, unexcused, is_overdue, self.error, is_stalled)
 
     def _is_excused(self, holder: Contender) -> bool:

@@ -50,6 +50,8 @@ class Mutex(SessionStore):
             return Served(((*sessions, session), owner), b"k")
         if session not in sessions:
             return Served(data, Failure.RESET)
+        if command == b"try":
+            return Served(data, b"n") if owner else Served((sessions, session), b"k")
         if command == b"lock":
             return Served(data, None) if owner else Served((sessions, session), b"k")
         return Served((sessions, None) if command == b"free" else data, b"k")
@@ -78,7 +80,7 @@ class Client:
 
     def __call__(self, command):
         self.socket.send(command)
-        self.socket.recv(1)
+        return self.socket.recv(1) == b"k"
 
 
 def violated(main, **faults):
@@ -229,3 +231,17 @@ def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():
         work(node)
 
     assert program(main, {"db": Mutex()}, lease=1).calibration.timing.takeover_ms == 61_000
+
+
+@pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
+def test_a_stalled_owner_does_not_excuse_a_waiter_that_works_without_the_lock(fault):
+    def main(node):
+        client = Client(node)
+        for _ in range(3):
+            if client(b"try"):
+                break
+            time.sleep(4)
+        work(node)
+
+    assert violated(main) == set()
+    assert violated(main, **{fault: 1}) == {"exclusive"}
