@@ -293,6 +293,7 @@ class Choices:
                 expiries.append(contender.holds_until_ms)
                 times.append(contender.pause_grace_ms + 1)
                 times.append(contender.delay_grace_ms + 1)
+                times.append(contender.session_grace_ms + 1)
         overdue_ms = now_ms + self._timing.takeover_ms - world.vacant_ms + 1
         if world.next_newcomer() >= 0:
             overdue_ms = now_ms + self._steps.arrival_ms - world.vacant_ms

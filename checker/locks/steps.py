@@ -178,9 +178,7 @@ class Steps:
         duration = seconds_text(world.now_ms - contender.fault_ms)
         contender.status = RUNNING
         contender.timer_ms = contender.history.observation.next_timer_ms
-        contender.pause_grace_ms = max(
-            contender.pause_grace_ms, world.now_ms + self._timing.grace_ms
-        )
+        contender.pause_grace_ms = world.now_ms + self._timing.grace_ms
         self._recover(world, index, f"resumes after {duration}")
         for flight in world.flights:
             if flight.sender == index and flight.stage is READY and flight.reply is not None:
@@ -471,12 +469,8 @@ class Steps:
         elif flight.stage is BLOCKED or contender.status is PAUSED:
             world.flights.append(flight)
         else:
-            if flight.reply is Failure.RESET and contender.holds:
-                session = self._program.session_of(flight.call)
-                if session in contender.lock_sessions and session in self._lock_owners(
-                    world, contender
-                ):
-                    self._excuse_lost_session(world, contender)
+            if flight.reply is Failure.RESET:
+                self._note_reset(world, contender, flight.call)
             self._run(world, flight.sender, Input(world.now_ms, flight.call.number, flight.reply))
 
     def _run(self, world: World, index: int, given: Input) -> None:
@@ -569,8 +563,17 @@ class Steps:
 
     def _excuse_lost_session(self, world: World, contender: Contender) -> None:
         """The lock is free at once, so even a careful holder overlaps the next one for a while."""
-        contender.pause_grace_ms = world.now_ms + self._timing.grace_ms + self._habits.notice_ms
+        contender.session_grace_ms = world.now_ms + self._timing.grace_ms + self._habits.notice_ms
+        contender.notified_ms = NEVER
         world.has_lost_session = True
+
+    def _note_reset(self, world: World, contender: Contender, call: Call) -> None:
+        session = self._program.session_of(call)
+        if session not in contender.lock_sessions:
+            return
+        if contender.holds and session in self._lock_owners(world, contender):
+            self._excuse_lost_session(world, contender)
+        contender.notified_ms = min(contender.notified_ms, world.now_ms)
 
     def _update_stall(self, world: World) -> None:
         delayed = {each.sender for each in world.flights if each.stage is SLOW}
@@ -617,6 +620,9 @@ class Steps:
             world.orphaned_ms = 0
             contender.lock_sessions = tuple(self._lock_owners(world, contender))
             contender.lacks_lock = self._habits.is_session_lock and not contender.lock_sessions
+            if world.now_ms > contender.notified_ms:
+                # A holder that knows of its loss may finish its work, but not begin more.
+                contender.session_grace_ms = -1
             self._listener.on_hold(world, contender)
             if self._habits.holds_repeatedly:
                 world.is_holding_routine = world.last_holder == name and contender.released_ms >= 0

@@ -121,10 +121,12 @@ class Contender:
     outage_reply: Reply | None = None
     #: The start of its pause or outage.
     fault_ms: int = 0
-    #: The ends of the grace periods after a pause or a lost session, and after a slow call outside
-    #: `holding`.
+    #: The ends of the grace periods after a pause, a slow call outside `holding`, and a lost session.
     pause_grace_ms: int = -1
     delay_grace_ms: int = -1
+    session_grace_ms: int = -1
+    #: The first time in that last period at which a call on one of its `lock_sessions` failed.
+    notified_ms: int = NEVER
     #: Until when two of its threads or tasks are in `holding`.
     doubly_holds_until_ms: int = 0
     #: Whether it has found that the work is already done.
@@ -230,6 +232,9 @@ class World:
                 contender.pause_grace_ms = -1
             if contender.delay_grace_ms < self.now_ms:
                 contender.delay_grace_ms = -1
+            if contender.session_grace_ms < self.now_ms:
+                contender.session_grace_ms = -1
+                contender.notified_ms = NEVER
             if contender.backs_off_until_ms <= self.now_ms:
                 contender.backs_off_until_ms = 0
 
@@ -298,6 +303,8 @@ class World:
 
     def _is_excused(self, holder: Contender) -> bool:
         if holder.status is PAUSED or self.now_ms <= holder.pause_grace_ms:
+            return True
+        if self.now_ms <= holder.session_grace_ms:
             return True
         # Code that states its own deadline must also account for the duration of its calls.
         return self.now_ms <= holder.delay_grace_ms and holder.holds_until_ms == NEVER

@@ -245,3 +245,23 @@ def test_a_stalled_owner_does_not_excuse_a_waiter_that_works_without_the_lock(fa
 
     assert violated(main) == set()
     assert violated(main, **{fault: 1}) == {"exclusive"}
+
+
+@pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
+@pytest.mark.parametrize(("stops", "expected"), [(True, set()), (False, {"exclusive"})])
+def test_after_a_failed_check_a_holder_may_finish_its_work_but_begin_no_more(
+    fault, stops, expected
+):
+    def main(node):
+        client = Client(node, b"lock")
+        for _ in range(3):
+            has_failed = True
+            with node.holding():
+                with suppress(OSError):
+                    has_failed = not client(b"ping")
+                time.sleep(5)
+            if has_failed and stops:
+                return
+            time.sleep(1)
+
+    assert violated(main, grace=60, **{fault: 1}) == expected
