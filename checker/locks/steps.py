@@ -432,7 +432,7 @@ class Steps:
                 self._serve_blocked(world)
             return flight._replace(stage=BLOCKED, since_ms=world.now_ms)
         self._listener.on_serve(flight)
-        if defect and not world.error:
+        if defect and not world.error and self._counts_defect(world, flight):
             world.error = f"{call.store} raises {defect} ({call.site})"
         if data != before:
             world.data[call.store] = data
@@ -440,6 +440,13 @@ class Steps:
                 self._note_write(world, flight, before)
             self._serve_blocked(world)
         return Flight(flight.sender, call, READY, reply, 0, flight.is_awaited)
+
+    def _counts_defect(self, world: World, flight: Flight) -> bool:
+        if flight.call.store not in self._program.session_stores:
+            return True
+        # Correct code may release on another session as a precaution, or after it has reconnected.
+        contender = world.contenders[flight.sender]
+        return contender.released_ms >= 0 and not (contender.holds or world.has_fault)
 
     def _note_write(self, world: World, flight: Flight, before: Any) -> None:
         call = flight.call

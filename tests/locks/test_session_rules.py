@@ -50,6 +50,8 @@ class Mutex(SessionStore):
             return Served(((*sessions, session), owner), b"k")
         if session not in sessions:
             return Served(data, Failure.RESET)
+        if command == b"free" and owner != session:
+            return Served(data, b"n", "a warning")
         if command == b"try":
             return Served(data, b"n") if owner else Served((sessions, session), b"k")
         if command == b"lock":
@@ -265,3 +267,21 @@ def test_after_a_failed_check_a_holder_may_finish_its_work_but_begin_no_more(
             time.sleep(1)
 
     assert violated(main, grace=60, **{fault: 1}) == expected
+
+
+def test_a_release_on_another_session_is_an_error_only_after_work_without_a_fault():
+    def careless(node):
+        Client(node, b"lock")
+        work(node)
+        Client(node, b"free")
+
+    def careful(node):
+        client = Client(node, b"free", b"lock")
+        work(node)
+        try:
+            client(b"free")
+        except OSError:
+            Client(node, b"free")
+
+    assert violated(careless) == {"no_error"}
+    assert violated(careful, lost_calls=1) == set()

@@ -14,7 +14,7 @@ class Served(NamedTuple):
     data: Any
     #: None while the request blocks. Only a `SessionStore` may change its data then.
     reply: Reply | None
-    #: The failed assertion or other defect in the store's own code, if any.
+    #: The failed assertion or other defect in the store's own code, or a release on the wrong session.
     defect: str = ""
 
 

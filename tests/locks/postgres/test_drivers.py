@@ -330,3 +330,13 @@ def test_an_earlier_connection_is_refused_and_works_after_the_check(driver, seco
             violations(program(lambda node: cursor.execute(LOCK), STORES))
         cursor.execute(UNLOCK)
         assert cursor.fetchone() == (False,)
+
+
+def test_an_unlock_on_another_connection_is_found_although_main_returns():
+    def main(node):
+        with node.db() as first, node.db() as second:
+            first.execute(LOCK)
+            work(node)
+            second.execute(UNLOCK)
+
+    assert "n1.2 cannot release advisory lock 1" in violations(program(main, STORES))["no_error"]

@@ -24,7 +24,7 @@ from splitbrain.locks.stores.postgres.states import (
     backend_after,
     state_after,
 )
-from splitbrain.locks.stores.postgres.store import Client, answered
+from splitbrain.locks.stores.postgres.store import Client, answered, misdirected_unlock
 from splitbrain.locks.stores.postgres.wire import Message
 
 SESSION = SessionId("n1", 0, 1)
@@ -199,3 +199,34 @@ def test_a_request_with_any_other_statement_is_not_routine():
     assert is_routine("BEGIN; SELECT pg_advisory_unlock_all(); select 1")
     assert not is_routine("BEGIN; SELECT 1 FROM lease FOR UPDATE")
     assert not is_routine("SELECT set_config('a', 'b', true), pg_advisory_lock(1)")
+
+
+@pytest.mark.parametrize(
+    ("contender", "key", "earlier", "is_defect"),
+    [
+        ("n1", "1", [], True),
+        ("n1", "1", [["wait", "0"], ["lock", "pg_advisory_unlock_all", ""]], True),
+        ("n2", "1", [], False),
+        ("n1", "2", [], False),
+        ("n1", "1", [["attempt", "pg_try_advisory_lock", "1"]], False),
+        ("n1", "1", [["wait", "0"]], False),
+    ],
+)
+def test_an_unlock_is_misdirected_if_only_another_own_session_asked_for_the_lock(
+    contender, key, earlier, is_defect
+):
+    client = Client(SessionId(contender, 0, 2), ())
+    for reports in (earlier, [["attempt", "pg_advisory_unlock", key]]):
+        activity = Activity(REQUEST, wire.IDLE, reports=reports)
+        answer = Answer(
+            client.session,
+            b"",
+            Timeouts(),
+            is_in_transaction=False,
+            has_begun_transaction=False,
+            requests_lock=activity.requests_lock,
+            failed_unlocks=activity.failed_unlocks,
+        )
+        client = answered(client._replace(statement_ms=0), answer, 0)
+    state = State(Content(), (Backend(SESSION, session_locks=(ADVISORY,)),))
+    assert bool(misdirected_unlock(client, state)) == is_defect

@@ -271,7 +271,15 @@ class Executor:
         if session.backend.is_new:
             self._end(name)
         reply = wire.pack(wire.expected(request, messages))
-        return Answer(name, reply, session.timeouts, activity.status != wire.IDLE, has_begun)
+        return Answer(
+            name,
+            reply,
+            session.timeouts,
+            activity.status != wire.IDLE,
+            has_begun,
+            activity.requests_lock,
+            activity.failed_unlocks,
+        )
 
     def _read_settings(self, session: _Session, activity: Activity) -> None:
         if not (session.has_changed_settings or activity.may_change_settings):

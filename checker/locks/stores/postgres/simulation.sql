@@ -139,7 +139,7 @@ BEGIN
                     PERFORM splitbrain.report('lock', %1$L, concat_ws(', ', %2$s));
                     RETURN true;
                 END IF;
-                PERFORM splitbrain.report('attempt');
+                PERFORM splitbrain.report('attempt', %1$L, concat_ws(', ', %2$s));
                 RETURN false;
             END
         $f$ END;

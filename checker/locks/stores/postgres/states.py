@@ -108,6 +108,20 @@ class Activity(NamedTuple):
         is_reported = any(kind == "setting" for kind, *_ in self.reports)
         return is_reported or not {"DISCARD", "RESET", "SET"}.isdisjoint(self.tags)
 
+    @property
+    def failed_unlocks(self) -> tuple[str, ...]:
+        """The advisory keys that the request has tried to release without owning them."""
+        attempts = [details for kind, *details in self.reports if kind == "attempt"]
+        return tuple(key for function, key in attempts if "unlock" in function)
+
+    @property
+    def requests_lock(self) -> bool:
+        """Whether the request has asked for an advisory lock, with any result."""
+        functions = [details[0] for kind, *details in self.reports if kind in ("attempt", "lock")]
+        if functions:
+            return any("unlock" not in function for function in functions)
+        return any(kind == "wait" for kind, *_ in self.reports)
+
 
 def backend_after(before: Backend, activity: Activity) -> Backend:
     """The description of a session after a request, apart from its settings."""
@@ -194,6 +208,9 @@ class Answer(NamedTuple):
     timeouts: Timeouts
     is_in_transaction: bool
     has_begun_transaction: bool
+    #: See `Activity`.
+    requests_lock: bool = False
+    failed_unlocks: tuple[str, ...] = ()
 
 
 class Step(NamedTuple):

@@ -48,6 +48,9 @@ class Client(NamedTuple):
     is_closed: bool = False
     #: Whether its statement has run in a transaction of ours, which stands for the implicit one.
     is_committing: bool = False
+    has_requested_lock: bool = False
+    #: The advisory keys that the statement of `reply` has failed to release.
+    failed_unlocks: tuple[str, ...] = ()
 
 
 class Data(NamedTuple):
@@ -117,7 +120,8 @@ class Postgres(SessionStore):
             data, client = self._execute(data, client, request.messages, now_ms)
         elif client.is_committing:
             data, client = self._commit(data, client, now_ms)
-        return Served(data.updated(client._replace(reply=None)), client.reply)
+        after = data.updated(client._replace(reply=None, failed_unlocks=()))
+        return Served(after, client.reply, misdirected_unlock(client, data.state))
 
     def _execute(
         self, data: Data, client: Client, messages: tuple[Message, ...], now_ms: int
@@ -255,10 +259,31 @@ class Postgres(SessionStore):
         return narration.locks_text(data.state)
 
 
+def misdirected_unlock(client: Client, state: State) -> str:
+    """The defect of a client that has tried to release a lock of another session of its contender."""
+    # It is harmless to unlock after a failed attempt, or twice, while another thread has the lock.
+    if client.has_requested_lock:
+        return ""
+    for backend in state.backends:
+        if backend.session.contender != client.session.contender:
+            continue
+        for lock in backend.session_locks:
+            if lock.target in client.failed_unlocks:
+                return (
+                    f"a warning: session {client.session} cannot release advisory lock {lock.target},"
+                    f" so session {backend.session} keeps it. Lock and unlock on one connection"
+                )
+    return ""
+
+
 def answered(client: Client, answer: Answer, now_ms: int) -> Client:
     """A client whose statement has ended or begun to wait, with its next timeout."""
     assert client.statement_ms is not None
     timeouts = answer.timeouts
+    client = client._replace(
+        has_requested_lock=client.has_requested_lock or answer.requests_lock,
+        failed_unlocks=answer.failed_unlocks,
+    )
     if not answer.is_in_transaction:
         client = client._replace(transaction_ms=None)
     elif answer.has_begun_transaction:
