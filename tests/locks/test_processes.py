@@ -324,3 +324,26 @@ def test_a_lazy_global_is_not_evaluated(write):
     model = find(str(write("lazy_job.py", text))).build({"nodes": 2})
     assert violations(model) == {}
     assert model.main.__globals__["touched"] == []
+
+
+@pytest.mark.parametrize(("key", "count"), [("job", 2), ((b"job", 1), 2), (7, 1)])
+def test_the_hash_of_text_differs_between_processes(monkeypatch, key, count):
+    monkeypatch.setenv("PYTHONHASHSEED", "0")
+    assert len(results(lambda node: hash(key))) == count
+
+
+def test_the_application_can_fix_its_hash_seed():
+    def main(node):
+        os.environ["PYTHONHASHSEED"] = "0"
+        return hash("job")
+
+    assert len(results(main)) == 1
+
+
+def test_a_shared_set_still_finds_its_members():
+    class Name(str):
+        def __hash__(self):
+            return hash(str(self))
+
+    names = {Name("job")}
+    assert run_alone(lambda node: Name("job") in names)

@@ -1,5 +1,6 @@
 """The machine of a process: its host name and environment and, with a Kubernetes store, its pod."""
 
+import builtins
 import inspect
 import io
 import os
@@ -13,6 +14,7 @@ from importlib import import_module
 from pathlib import PurePath
 from typing import Any
 
+from splitbrain.locks.runtime.hashing import seeded_hash
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
 from splitbrain.locks.runtime.sockets import USE_A_STORE
@@ -31,13 +33,16 @@ _UNAME = platform.uname()
 
 
 def boot(process: Process) -> None:
-    """Give a running process its own environment and import path."""
+    """Give a running process its own environment, hash seed and import path."""
     variables = dict(vars(os.environ)["_data"])
     process.override(os.environ, "_data", variables)
     if os.supports_bytes_environ:
         process.override(os.environb, "_data", variables)
     os.environ["HOSTNAME"] = process.identity.name
     os.environ["POD_NAME"] = process.identity.name
+    # The checker's own seed says nothing about the deployment.
+    os.environ.pop("PYTHONHASHSEED", None)
+    process.override(builtins, "hash", seeded_hash)
     if servers := _api_servers(process):
         os.environ["KUBERNETES_SERVICE_HOST"] = host_of(servers[0])
         os.environ["KUBERNETES_SERVICE_PORT"] = "443"

@@ -6,6 +6,7 @@ from functools import cache
 from importlib.machinery import ModuleSpec
 from pathlib import Path
 from traceback import walk_tb
+from types import FrameType
 
 from splitbrain.loading.source_import import is_library
 
@@ -33,6 +34,14 @@ def is_application_module(name: str) -> bool:
     """Whether a module is imported and belongs to the application."""
     spec = getattr(sys.modules.get(name), "__spec__", None)
     return spec is not None and is_application(spec)
+
+
+def is_application_frame(frame: FrameType) -> bool:
+    """Whether a frame runs the user's source."""
+    package = frame.f_globals.get("__name__", "").partition(".")[0]
+    if package == "splitbrain" or package in sys.stdlib_module_names:
+        return False
+    return not _is_installed(package, frame.f_code.co_filename)
 
 
 @cache
