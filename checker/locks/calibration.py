@@ -74,6 +74,8 @@ def calibrate(
     grace_ms = lease_ms if grace is None else to_ms(grace)
     # A waiter may need one poll to notice the last renewal, and another to notice the expiry.
     delay_ms = 2 * longest_sleep_ms
+    if is_session_lock and takeover is None:
+        delay_ms = max(delay_ms, longest_sleep_ms + _reconnect_delay_ms(program, nodes, able[-1]))
     if program.rules > 1:
         # A leader may keep the lock between its pieces of work.
         delay_ms += together.longest_break_ms
@@ -153,6 +155,17 @@ def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:
     holds = trial.acquires(index, MAX_OUTAGE_STEPS)
     if holds and trial.call_count and trial.world.contenders[index].outage_reply:
         return trial.world.now_ms
+    return 0
+
+
+def _reconnect_delay_ms(program: Program, nodes: int, index: int) -> int:
+    """The sleep after the first failure to connect; 0 if no attempt follows."""
+    trial = Trial(program, nodes)
+    trial.world.contenders[index].outage_reply = Failure.RESET
+    trial.steps.start(trial.world, index)
+    for world in trial.run(MAX_OUTAGE_STEPS):
+        if trial.call_count and world.flights and world.now_ms > trial.first_call_ms:
+            return world.now_ms - trial.first_call_ms
     return 0
 
 

@@ -285,3 +285,19 @@ def test_a_release_on_another_session_is_an_error_only_after_work_without_a_faul
 
     assert violated(careless) == {"no_error"}
     assert violated(careful, lost_calls=1) == set()
+
+
+@pytest.mark.parametrize(("closes", "expected"), [(True, set()), (False, {"taken_over"})])
+def test_a_waiter_has_time_to_connect_again(closes, expected):
+    def main(node):
+        client = None
+        while not client:
+            try:
+                client = Client(node, b"lock")
+            except OSError:
+                time.sleep(30)
+        work(node)
+        if not closes:
+            threading.Event().wait()
+
+    assert violated(main, lost_calls=1) == expected
