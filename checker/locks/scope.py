@@ -16,6 +16,14 @@ DISTINCT_TOKENS = (
     "process ids and random numbers are assumed distinct. Containers often have equal pids, and small"
     " random numbers collide, so use a UUID as the token"
 )
+SESSIONS_END_WITH_MAIN = (
+    "sessions end when main returns or is cancelled, which hides a leaked lock. If your service keeps"
+    " running, let a contender that got the lock keep running too"
+)
+GUESSED_GRACE = (
+    "the grace after a lost session is estimated. To require that a holder stops within N seconds,"
+    " such as one interval between checks plus one piece of work, pass --set grace=N"
+)
 #: The most logged errors and rejected requests that a report shows.
 MAX_COMPLAINTS = 3
 
@@ -42,6 +50,10 @@ def notes(model: LockModel) -> tuple[str, ...]:
         found.append(
             f"waiters skip some equal polls, which assumes no limit above {MAX_ATTEMPTS:,} attempts"
         )
+    if calibration.habits.is_session_lock:
+        found.append(SESSIONS_END_WITH_MAIN)
+        if model.grace is None:
+            found.append(GUESSED_GRACE)
     return (*found, PAUSE_CAVEAT, DISTINCT_TOKENS, UNEXPLORED)
 
 

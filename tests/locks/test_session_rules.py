@@ -12,6 +12,7 @@ import pytest
 from splitbrain.errors import ModelError
 from splitbrain.locks.faults import LOST_SESSION, STALLED_SESSION
 from splitbrain.locks.runtime.calls import Failure, SessionId
+from splitbrain.locks.scope import GUESSED_GRACE, SESSIONS_END_WITH_MAIN
 from splitbrain.locks.stores.base import Served, SessionStore
 from tests.locks.support import program, violations
 
@@ -104,6 +105,7 @@ def test_a_correct_job_has_only_the_limits_of_sessions():
     assert table.rows["crash"].cells["taken_over"].grade == "holds"
     assert table.rows["pause"].cells["taken_over"].remedy == STALLED_SESSION
     assert table.rows["lost session"].cells["exclusive"].remedy == LOST_SESSION
+    assert {GUESSED_GRACE, SESSIONS_END_WITH_MAIN} <= set(table.notes)
 
 
 def test_closing_the_connection_ends_the_lock_without_an_excuse():
