@@ -50,6 +50,8 @@ class Habits(NamedTuple):
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
     #: For how long a holder may need to notice that its session has ended, beyond the grace period.
     notice_ms: int = 0
+    #: Whether a contender that runs alone enters `holding` with a session that owns a lock.
+    is_session_lock: bool = False
 
 
 def turn(history: History) -> int:
@@ -119,10 +121,12 @@ class Contender:
     outage_reply: Reply | None = None
     #: The start of its pause or outage.
     fault_ms: int = 0
-    #: The ends of the grace periods after a pause or a lost session, and after a slow call outside
-    #: `holding`.
+    #: The ends of the grace periods after a pause, a slow call outside `holding`, and a lost session.
     pause_grace_ms: int = -1
     delay_grace_ms: int = -1
+    session_grace_ms: int = -1
+    #: The first time in that last period at which a call on one of its `lock_sessions` failed.
+    notified_ms: int = NEVER
     #: Until when two of its threads or tasks are in `holding`.
     doubly_holds_until_ms: int = 0
     #: Whether it has found that the work is already done.
@@ -131,6 +135,8 @@ class Contender:
     has_written: bool = False
     #: Its sessions that owned a lock when it last entered `holding`.
     lock_sessions: tuple[SessionId, ...] = ()
+    #: Whether it had no such session, although the program normally has one.
+    lacks_lock: bool = False
     #: Until when it sleeps between attempts to connect, although its outage has ended.
     backs_off_until_ms: int = 0
 
@@ -226,6 +232,9 @@ class World:
                 contender.pause_grace_ms = -1
             if contender.delay_grace_ms < self.now_ms:
                 contender.delay_grace_ms = -1
+            if contender.session_grace_ms < self.now_ms:
+                contender.session_grace_ms = -1
+                contender.notified_ms = NEVER
             if contender.backs_off_until_ms <= self.now_ms:
                 contender.backs_off_until_ms = 0
 
@@ -283,11 +292,19 @@ class World:
         if len(blocks) < 2:
             return Symptoms((), (), is_overdue, self.error, is_stalled)
         overlap = tuple(name for name, _ in blocks)
-        unexcused = tuple(name for name, each in blocks if not self._is_excused(each))
+        # A fault of the lock's owner does not excuse a rival that has entered without the lock.
+        has_intruder = any(each.lacks_lock and not self._is_excused(each) for each in holders)
+        unexcused = tuple(
+            name
+            for name, each in blocks
+            if not self._is_excused(each) or (has_intruder and each.lock_sessions)
+        )
         return Symptoms(overlap, unexcused, is_overdue, self.error, is_stalled)
 
     def _is_excused(self, holder: Contender) -> bool:
         if holder.status is PAUSED or self.now_ms <= holder.pause_grace_ms:
+            return True
+        if self.now_ms <= holder.session_grace_ms:
             return True
         # Code that states its own deadline must also account for the duration of its calls.
         return self.now_ms <= holder.delay_grace_ms and holder.holds_until_ms == NEVER

@@ -12,6 +12,7 @@ import pytest
 from splitbrain.errors import ModelError
 from splitbrain.locks.faults import LOST_SESSION, STALLED_SESSION
 from splitbrain.locks.runtime.calls import Failure, SessionId
+from splitbrain.locks.scope import GUESSED_GRACE, SESSIONS_END_WITH_MAIN
 from splitbrain.locks.stores.base import Served, SessionStore
 from tests.locks.support import program, violations
 
@@ -50,6 +51,10 @@ class Mutex(SessionStore):
             return Served(((*sessions, session), owner), b"k")
         if session not in sessions:
             return Served(data, Failure.RESET)
+        if command == b"free" and owner != session:
+            return Served(data, b"n", "a warning")
+        if command == b"try":
+            return Served(data, b"n") if owner else Served((sessions, session), b"k")
         if command == b"lock":
             return Served(data, None) if owner else Served((sessions, session), b"k")
         return Served((sessions, None) if command == b"free" else data, b"k")
@@ -78,7 +83,7 @@ class Client:
 
     def __call__(self, command):
         self.socket.send(command)
-        self.socket.recv(1)
+        return self.socket.recv(1) == b"k"
 
 
 def violated(main, **faults):
@@ -100,6 +105,7 @@ def test_a_correct_job_has_only_the_limits_of_sessions():
     assert table.rows["crash"].cells["taken_over"].grade == "holds"
     assert table.rows["pause"].cells["taken_over"].remedy == STALLED_SESSION
     assert table.rows["lost session"].cells["exclusive"].remedy == LOST_SESSION
+    assert {GUESSED_GRACE, SESSIONS_END_WITH_MAIN} <= set(table.notes)
 
 
 def test_closing_the_connection_ends_the_lock_without_an_excuse():
@@ -229,3 +235,71 @@ def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():
         work(node)
 
     assert program(main, {"db": Mutex()}, lease=1).calibration.timing.takeover_ms == 61_000
+
+
+@pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
+def test_a_stalled_owner_does_not_excuse_a_waiter_that_works_without_the_lock(fault):
+    def main(node):
+        client = Client(node)
+        for _ in range(3):
+            if client(b"try"):
+                break
+            time.sleep(4)
+        work(node)
+
+    assert violated(main) == set()
+    assert violated(main, **{fault: 1}) == {"exclusive"}
+
+
+@pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
+@pytest.mark.parametrize(("stops", "expected"), [(True, set()), (False, {"exclusive"})])
+def test_after_a_failed_check_a_holder_may_finish_its_work_but_begin_no_more(
+    fault, stops, expected
+):
+    def main(node):
+        client = Client(node, b"lock")
+        for _ in range(3):
+            has_failed = True
+            with node.holding():
+                with suppress(OSError):
+                    has_failed = not client(b"ping")
+                time.sleep(5)
+            if has_failed and stops:
+                return
+            time.sleep(1)
+
+    assert violated(main, grace=60, **{fault: 1}) == expected
+
+
+def test_a_release_on_another_session_is_an_error_only_after_work_without_a_fault():
+    def careless(node):
+        Client(node, b"lock")
+        work(node)
+        Client(node, b"free")
+
+    def careful(node):
+        client = Client(node, b"free", b"lock")
+        work(node)
+        try:
+            client(b"free")
+        except OSError:
+            Client(node, b"free")
+
+    assert violated(careless) == {"no_error"}
+    assert violated(careful, lost_calls=1) == set()
+
+
+@pytest.mark.parametrize(("closes", "expected"), [(True, set()), (False, {"taken_over"})])
+def test_a_waiter_has_time_to_connect_again(closes, expected):
+    def main(node):
+        client = None
+        while not client:
+            try:
+                client = Client(node, b"lock")
+            except OSError:
+                time.sleep(30)
+        work(node)
+        if not closes:
+            threading.Event().wait()
+
+    assert violated(main, lost_calls=1) == expected
