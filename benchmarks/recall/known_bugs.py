@@ -10,7 +10,10 @@ _LEADER_LEAVES = r" (n\d+) (remove|demote)\(\1\)"
 #: For each bug, patterns for the property and for a step or setting in the stored trace.
 KNOWN_BUGS = {
     "etcd": [("recovers", _LEADER_LEAVES)],
-    "raft-rs": [(".*", r" n\d+ request_snapshot\b")],
+    "raft-rs": [
+        (".*", r" n\d+ request_snapshot\b"),
+        ("recovers", r"(?s)priorities = true.* did not agree on a leader"),
+    ],
     "hashicorp": [
         # With RestoreCommittedLogs, a restart loses the membership.
         (".*", r"(?s)restores_committed = true.* n\d+ crash"),

@@ -38,7 +38,12 @@ def test_etcd_raft():
 def test_raft_rs(tmp_path):
     folder = copy_example("raft_rs", tmp_path)
     require(["cargo", "fetch"], folder)
-    controls = {"lost_write": "no-request", "stale_read": "control", "stuck": "control"}
+    controls = {
+        "lost_write": "no-request",
+        "no_leader": "control",
+        "stale_read": "control",
+        "stuck": "control",
+    }
     for program, control in controls.items():
         command = ["cargo", "run", "--quiet", "--config=profile.dev.opt-level=0", "--bin", program]
         assert_bugs(run(command, folder), 1)
