@@ -32,8 +32,8 @@ class Link(Transport):
 
 
 class Store(SyncObj):
-    def __init__(self, name):
-        link, peers = Link(name), [Node(peer) for peer in "abc" if peer != name]
+    def __init__(self, name, members="abc"):
+        link, peers = Link(name), [Node(peer) for peer in members if peer != name]
         super().__init__(Node(name), peers, SyncObjConf(autoTick=False), transport=link)
         self.name, self.link, self.keys = name, link, []
         for peer in peers:

@@ -26,6 +26,9 @@ def test_pysyncobj(tmp_path):
         shutil.copy(EXAMPLES / script, tmp_path)
         assert_bugs(run([sys.executable, script, "40000"], tmp_path), 1)
         assert_bugs(run([sys.executable, script, "100"], tmp_path), 0)
+    late_reply = shutil.copy(EXAMPLES / "syncobj_late_reply.py", tmp_path)
+    assert_bugs(run([sys.executable, late_reply], tmp_path), 1)
+    assert_bugs(run([sys.executable, late_reply, "control"], tmp_path), 0)
 
 
 def test_etcd_raft():

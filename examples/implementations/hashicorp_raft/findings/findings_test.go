@@ -266,3 +266,31 @@ func TestAFollowerThatCompactsAheadOfItsRepliesFallsBehind(t *testing.T) {
 	await(t, "the leader's snapshot", hasCaughtUp)
 	t.Fatal("BUG: stuck: the follower caught up only after the leader's next snapshot")
 }
+
+func TestAConflictingLogOutlivesASnapshot(t *testing.T) {
+	t.Parallel()
+	// They make the log of the old leader longer than the snapshot of the new one.
+	const uncommittedWrites = 20
+
+	servers := cluster(t, 3, func(c *raft.Config) { c.TrailingLogs = 0 })
+	old := servers[0]
+	use(broken, old)
+	use(without("a"), servers[1:]...)
+	for range uncommittedWrites {
+		old.Apply([]byte("uncommitted"), 0)
+	}
+	await(t, "a new leader", func() bool { return servers[1].leads() || servers[2].leads() })
+	leader := servers[1]
+	if !leader.leads() {
+		leader = servers[2]
+	}
+	must(t, leader.write())
+	must(t, leader.Snapshot().Error())
+	use(working, servers...)
+	await(t, "the snapshot", func() bool { return old.writes() == 2 })
+
+	must(t, leader.write())
+	if !eventually(func() bool { return old.writes() == 3 }) {
+		t.Fatal("BUG: stuck: the follower accepts no entry after the snapshot")
+	}
+}
