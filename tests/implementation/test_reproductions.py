@@ -26,6 +26,9 @@ def test_pysyncobj(tmp_path):
         shutil.copy(EXAMPLES / script, tmp_path)
         assert_bugs(run([sys.executable, script, "40000"], tmp_path), 1)
         assert_bugs(run([sys.executable, script, "100"], tmp_path), 0)
+    late_reply = shutil.copy(EXAMPLES / "syncobj_late_reply.py", tmp_path)
+    assert_bugs(run([sys.executable, late_reply], tmp_path), 1)
+    assert_bugs(run([sys.executable, late_reply, "control"], tmp_path), 0)
 
 
 def test_etcd_raft():
@@ -38,7 +41,12 @@ def test_etcd_raft():
 def test_raft_rs(tmp_path):
     folder = copy_example("raft_rs", tmp_path)
     require(["cargo", "fetch"], folder)
-    controls = {"lost_write": "no-request", "stale_read": "control", "stuck": "control"}
+    controls = {
+        "lost_write": "no-request",
+        "no_leader": "control",
+        "stale_read": "control",
+        "stuck": "control",
+    }
     for program, control in controls.items():
         command = ["cargo", "run", "--quiet", "--config=profile.dev.opt-level=0", "--bin", program]
         assert_bugs(run(command, folder), 1)
