@@ -72,9 +72,11 @@ class Findings:
             self._causes.setdefault(name, Causes()).add(investigation.ingredients)
 
     def suggests_another_cause(self, sighting: Sighting) -> bool:
-        """Whether a walk has the symptom of a finding, but none of the ingredients that it needs."""
+        """Whether a walk has the symptom of a finding, but lacks the ingredients that it needs."""
         causes = self._causes.get(sighting.symptom)
-        return causes is not None and causes.suggests_another(sighting.ingredients)
+        if causes is None:
+            return False
+        return causes.suggests_another(sighting.ingredients, is_shortened=sighting.is_shortened)
 
     @property
     def reserved_seconds(self) -> float:

@@ -8,7 +8,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 #: The most further walks with one symptom that are examined. Each needs long recovery phases.
-MAX_SUSPECTS = 3
+MAX_SUSPECTS = 5
 
 
 class Sighting(NamedTuple):
@@ -18,6 +18,8 @@ class Sighting(NamedTuple):
     symptom: str
     #: See `Signature.ingredients`.
     ingredients: Collection[str]
+    #: Whether a driver has shortened the walk, which makes it cheap to examine.
+    is_shortened: bool = False
 
 
 class Causes:
@@ -31,10 +33,13 @@ class Causes:
         """Record the ingredients of a confirmed finding."""
         self._needed.append(set(ingredients))
 
-    def suggests_another(self, ingredients: Collection[str]) -> bool:
+    def suggests_another(self, ingredients: Collection[str], *, is_shortened: bool = False) -> bool:
         """Record a further walk. Returns whether to examine it, because no finding explains it."""
         # A finding that needs no ingredient can occur in any walk.
         matches = [each for each in self._needed if not each or each.intersection(ingredients)]
+        if is_shortened:
+            # Two bugs may share an ingredient, such as a crash.
+            matches = [each for each in matches if each.issubset(ingredients)]
         if len(matches) == 1:
             matches[0].intersection_update(ingredients)
         if matches:

@@ -111,7 +111,7 @@ class Hunter:
                 continue
             if finding.stall and counts:
                 ingredients = self.signature(name, finding).ingredients
-                self._sightings.append(Sighting(number, name, ingredients))
+                self._sightings.append(Sighting(number, name, ingredients, is_sampled))
             if name not in known:
                 new[name] = finding
         return new

@@ -70,3 +70,10 @@ def test_each_cause_of_a_symptom_gets_a_trace(monkeypatch, workers):
         assert "did not commit a new write" in finding.reason
         causes += {action.name for action, _ in finding.run[1:]} & {"compact", "back_up"}
     assert sorted(causes) == ["back_up", "compact"]
+
+
+def test_a_shortened_walk_is_explained_only_if_it_has_every_ingredient():
+    causes = Causes()
+    causes.add({"crash", "restores"})
+    assert not causes.suggests_another({"crash", "restores", "batch"}, is_shortened=True)
+    assert causes.suggests_another({"crash"}, is_shortened=True)

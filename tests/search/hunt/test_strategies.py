@@ -21,7 +21,7 @@ from splitbrain.search.hunt.strategies.factions import Factions
 from splitbrain.search.hunt.strategies.failovers import Failovers, LateReplies
 from splitbrain.search.hunt.strategies.long_walk import LongWalk
 from splitbrain.search.hunt.strategies.phases import Phases
-from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
+from splitbrain.search.hunt.strategies.straggler import Absence, AdminRaces, Straggler
 from splitbrain.search.hunt.strategies.upsets import split_vote
 from splitbrain.search.hunt.view_fields import has_diverged, last_entry
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
@@ -244,6 +244,25 @@ def test_a_plan_in_the_checker_crashes_nodes_that_cannot_restart(finds):
 
     model = type("Fragile", (SmallRaft,), {"properties": (all_run,)}).model()
     assert finds(Failovers, hunt_plan(model, restarts=0), 20)
+
+
+class Ordering(SmallRaft):
+    """It fails if an order arrives after a notice."""
+
+    @timeout(when=SmallRaft.leads, times=1)
+    def order(self, target):
+        self.send(target, "order")
+
+    @timeout(when=SmallRaft.leads, times=1)
+    def notify(self):
+        self.propose(7, None)
+
+    def on_order(self, src):
+        assert self.value_at(len(self.log)) != 7
+
+
+def test_the_message_of_one_admin_event_arrives_after_another_has_taken_effect(finds):
+    assert finds(AdminRaces, hunt_plan(Ordering.model()), 10)
 
 
 def test_in_a_split_vote_no_message_precedes_the_second_timeout():

@@ -247,4 +247,5 @@ def _ingredients(roles: EventRoles, evidence: Evidence) -> frozenset[str]:
     codes = {step[0] for step in evidence.trail}
     families = [roles.table.events[code].family for code in codes.intersection(roles.admin_events)]
     faults = [kind for code in codes for kind in _FAULT_KINDS.get(code, ())]
-    return frozenset((*evidence.settings, *families, *faults))
+    # Shortening in the driver cannot show whether the number of nodes matters.
+    return frozenset((*evidence.settings, *families, *faults)) - {"nodes"}

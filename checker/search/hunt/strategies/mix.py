@@ -19,7 +19,7 @@ from splitbrain.search.hunt.strategies.interleaving import Interleaving
 from splitbrain.search.hunt.strategies.long_walk import LongWalk
 from splitbrain.search.hunt.strategies.phases import Phases
 from splitbrain.search.hunt.strategies.rivals import Rivals
-from splitbrain.search.hunt.strategies.straggler import Absence, Straggler
+from splitbrain.search.hunt.strategies.straggler import Absence, AdminRaces, Straggler
 from splitbrain.search.hunt.walk import Walk
 
 #: The strategies of a hunt. A walk draws one by `Strategy.weight`.
@@ -32,6 +32,7 @@ HUNT_STRATEGIES: tuple[type[StepStrategy | PlanStrategy], ...] = (
     LateReplies,
     Straggler,
     Absence,
+    AdminRaces,
     Clients,
     LongWalk,
 )

@@ -37,6 +37,8 @@ SLOW_TYPE_PERCENTAGES = (0, 0, 70)
 MAX_SLOW_DELIVERIES = 6
 #: The writes that a straggler misses at first. Flow control and compaction need a backlog.
 MISSED_WRITE_COUNTS = (0, 0, 1, 2, 3, 4)
+#: A walk of admin races draws one of these as their number.
+RACE_COUNTS = (1, 2, 4)
 #: An absence draws one of these as the events between it and the recovery phase.
 SEQUELS = ("none", "none", "none", "new leader", "stale candidate", "return", "disturbed return")
 
@@ -309,3 +311,30 @@ class Absence(Straggler):
             self._overlap_probability = 1
             self._reconnect()
             self._act([choice(list(self._weights))])
+
+
+class AdminRaces(Straggler):
+    """Admin events overlap in a connected cluster, because their messages or one node are slow."""
+
+    recovery_probability = 0.4
+
+    @staticmethod
+    def weight(table: EventTable) -> float:
+        return min(len({event.family for event in table.admin_events}) / 2, Absence.weight(table))
+
+    def run(self) -> None:
+        plan = self.plan
+        choice = self.random.choice
+        families = self.roles.by_family(self.roles.admin_events)
+        self._slow_type_percentage = choice((0, 100))
+        self._elect_first_leader()
+        if not self._slow_type_percentage:
+            plan.slow_down(self._straggler)
+        for _ in range(choice(RACE_COUNTS)):
+            target = plan.system.ids[self._straggler_or_any_node()]
+            for events in self.random.sample(families, min(len(families), 3)):
+                plan.fire(self.roles.preferring(events, target), *plan.nodes)
+                self._deliver(count=choice((0, 0, 3, 50)))
+            self._deliver()
+            self._deliver_slow_messages()
+            plan.add(ops.fire_all(self.roles.periodic, plan.others(self._straggler)))
