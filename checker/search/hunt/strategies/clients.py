@@ -40,6 +40,10 @@ class Clients(PlanStrategy):
         super().__init__(plan)
         self._writes = plan.on_own_key(self.roles.updates)
         self._reads = plan.on_own_key(self.roles.reads) or self._writes
+        self._retry_timers = self.roles.periodic
+        if plan.system.subject.recovery is None:
+            # The roles of the timers are only guessed.
+            self._retry_timers = [*self.roles.periodic, *self.roles.elections]
         self._admin_probability = self.random.choice(ADMIN_EVENT_PROBABILITIES)
         plan.network["reorder"] = self.random.choice((0, 30))
         #: The nodes that run, and the one that probably leads them.
@@ -147,7 +151,7 @@ class Clients(PlanStrategy):
         calls = [ops.fire(operations, [node]), ops.fire(operations, group)]
         answered = Until("answered")
         delivery = plan.delivery(group, group, answered)
-        retransmission = [ops.fire(self.roles.periodic, [node, self._leader]), delivery]
+        retransmission = [ops.fire(self._retry_timers, [node, self._leader]), delivery]
         plan.add(
             ops.repeat(calls, until=Until("stepped")),
             delivery,
