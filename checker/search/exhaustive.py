@@ -1,202 +1,171 @@
 """Breadth-first and depth-first search: one loop that visits every reachable state once.
 
-Breadth-first search reaches each state by a shortest path. Depth-bounded depth-first search expands
-a state again if it reaches it at a lower depth.
+The frontier holds the visited states that are still to be expanded. Taking the oldest gives
+breadth-first search, which reaches each state by a shortest path. Taking the newest gives depth-first
+search. `whole_graph.py` has the analyses that follow the search.
 """
 
-from array import array
 from collections import deque
-from collections.abc import Callable
 from functools import partial
-from typing import Any, cast
+from typing import Any
 
-from splitbrain.search.fair_cycles import PlainGraph
-from splitbrain.search.lasso import Recovery
-from splitbrain.search.livelock import find_livelock
+from splitbrain.search.api import Enough
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.recovery import Explored, Goal, find_recovery, is_bounded, judge
 from splitbrain.search.reference import ReferenceSearch
-from splitbrain.search.runs import trace_back
-from splitbrain.search.sleep_sets import SleepSets, may_sleep
+from splitbrain.search.visited import NO_PARENT, VisitedStates
+from splitbrain.search.whole_graph import count_out_of_bounds, judge_progress, seek_livelock
 from splitbrain.semantics.partitions import MOST_LISTED
 from splitbrain.semantics.state import count_parts
 from splitbrain.semantics.stop_reason import StopReason
-from splitbrain.semantics.system import System
-from splitbrain.spec.properties import Property
 
 #: A state with more successors is expanded only as far as needed. The table engine rejects systems
 #: with such states, so both engines agree.
-MOST_WHOLE = 2 * MOST_LISTED
+MAX_SUCCESSORS_AT_ONCE = 2 * MOST_LISTED
 
 
 class Explorer(ReferenceSearch):
     """An exhaustive search of one transition system."""
 
     def __init__(
-        self,
-        *args: Any,
-        enough: Callable[[int], StopReason | None] | None = None,
-        goes_on: bool = False,
-        **options: Any,
+        self, *args: Any, enough: Enough | None = None, goes_on: bool = False, **options: Any
     ) -> None:
         """enough: called with the number of states after each breadth-first level, and returns a
         reason to stop. goes_on: whether another engine takes over at the limit on states."""
         super().__init__(*args, **options)
         self._enough = enough
         self._goes_on = goes_on
-        #: Returns the states that a breadth-first search has visited.
-        self._explored: Callable[[], Explored] | None = None
-        #: Steps that a breadth-first search need not execute, if the request enables sleep sets.
-        self.sleep_sets: SleepSets | None = None
-        if self.request.sleep_sets:
-            cluster = cast(System, self.system)
-            properties = cast(Monitor, self.monitor).properties
-            if may_sleep(cluster, properties, self.request):
-                self.sleep_sets = SleepSets(cluster)
+        self._is_breadth_first = self.request.has_levels
+        self._max_depth = self.request.limits.depth
+        self.visited = VisitedStates(self.system, self.key)
+        self._frontier: deque[int] = deque()
+        #: In a breadth-first search: the depth being expanded, and the number of finished states.
+        self._level = -1
+        self._finished_states = 0
 
-    def _search(self) -> StopReason | None:
-        stopped = self._exhaust()
-        self._judge(stopped)
-        return stopped
+    # -- the algorithm ---------------------------------------------------------------------
 
-    def _exhaust(self) -> StopReason | None:
-        breadth_first = self.request.has_levels
-        numbers: dict[Any, int] = {}
-        states: list[Any] = []
-        parents = array("q")
-        depths = array("l")
-        expanded = bytearray()
-        frontier: deque[int] = deque()
-        counts = self.counts
-        limits = self.request.limits
-        at = -1
-        deepest = 0
-        level = -1
-        fully_expanded = 0
-        sleep_sets = self.sleep_sets
-        run_to = partial(trace_back, self.system.successors, self.key, states.__getitem__, parents)
-        self._trail = lambda: run_to(at) if at >= 0 else ()
-        counts.state_at = lambda fraction: states[int(fraction * len(states))]
-        counts.count_parts = lambda count: count_parts(states[:count])
-        if breadth_first:
-            self._explored = lambda: Explored(states, fully_expanded, numbers, self.key, run_to)
-
-        def enter(state: Any, parent: int, depth: int) -> None:
-            """Record a state, unless it was already visited at the same or a lower depth."""
-            nonlocal deepest
-            at = numbers.setdefault(self.key(state), len(states))
-            if at < len(states):
-                if limits.depth is not None and depth < depths[at]:
-                    parents[at] = parent
-                    depths[at] = depth
-                    frontier.append(at)
-                return
-            states.append(state)
-            parents.append(parent)
-            depths.append(depth)
-            expanded.append(0)
-            frontier.append(at)
-            deepest = max(deepest, depth)
-            for name in self.monitor.on_state(state):
-                self.runs[name] = run_to(at)
-
+    def _visit_all(self) -> StopReason | None:
+        """Returns None if every reachable state was visited, and otherwise why not."""
         for state in self.system.initial_states():
-            enter(state, -1, 0)
+            self._visit(state, NO_PARENT, depth=0)
             if stopped := self.watchdog.stop_reason():
                 return stopped
-        while frontier:
-            at = frontier.popleft() if breadth_first else frontier.pop()
-            # A state is counted only after its evaluation, which an error in the model aborts.
-            counts.distinct = len(states)
-            counts.frontier = len(frontier)
-            counts.depth = deepest
-            # Stopping only between levels reports every property that fails at one depth.
-            level_done = breadth_first and depths[at] > level
-            if stopped := self.request.find_end(self.monitor, len(states), level_done=level_done):
+
+        while self._frontier:
+            index = self._frontier.popleft() if self._is_breadth_first else self._frontier.pop()
+            if stopped := self._stop_before(index):
                 return stopped
-            if level_done:
-                level = depths[at]
-                if level and self._enough and (stopped := self._enough(len(states))):
-                    return stopped
-            if limits.depth is not None and depths[at] >= limits.depth:
+            if self._max_depth is not None and self.visited.depths[index] >= self._max_depth:
                 continue
-            # A depth-first search expands a state again if it finds a shorter path to it.
-            state = states[at]
-            first = not expanded[at]
-            expanded[at] = 1
-            uncounted: list[Any] = []
-            moves = self.system.successors(state)
-            has_many_moves = len(moves) > MOST_WHOLE
-            if sleep_sets:
-                sleep_sets.expand(at)
-            for action, after in moves:
-                # A state can have millions of partitions, so limits also apply within an expansion.
-                stopped = (
-                    self.request.find_end(self.monitor, len(states)) if has_many_moves else None
-                )
-                if stopped := stopped or self._look():
-                    counts.distinct = len(states)
-                    counts.depth = deepest
-                    for action in uncounted:
-                        self._count(action)
-                    return stopped
-                if first:
-                    uncounted.append(action)
-                if sleep_sets and sleep_sets.sleeps(action):
-                    continue
-                if first:
-                    for broken in self._on_step(state, after, action):
-                        self.runs[broken] = run_to(at, after, self._choice_of(broken))
-                new_number = len(states)
-                enter(after, at, depths[at] + 1)
-                if sleep_sets:
-                    sleep_sets.execute(
-                        state, action, new_number if new_number < len(states) else None
-                    )
-            for action in uncounted:
-                self._count(action)
-            fully_expanded = at + 1
-        counts.distinct = len(states)
-        counts.frontier = 0
-        counts.depth = deepest
-        # The remaining analyses need the whole graph.
-        if not all(expanded):
-            return StopReason("depth", limits.depth)
-        if isinstance(self.system, System) and self.system.bounds:
-            counts.bounded = sum(not self.system.is_within(state) for state in states)
-        if self.request.livelocks and breadth_first:
-            self._livelock = find_livelock(
-                cast(System, self.system),
-                states,
-                lambda state: numbers[self.key(state)],
-                run_to,
-            )
+            if stopped := self._expand(index):
+                return stopped
+
+        self._update_counts()
+        if not all(self.visited.is_expanded):
+            return StopReason("depth", self._max_depth)
         return None
 
-    def _judge(self, stopped: StopReason | None) -> None:
-        """Decide the recoverable and liveness properties."""
-        if self._explored is None or not isinstance(self.monitor, Monitor):
-            return
-        if not self.monitor.recoverable:
-            return
-        if self._goes_on and stopped and stopped.kind == "states":
-            return
-        explored = self._explored()
-        system = cast(System, self.system)
-        monitor = self.monitor
+    def _visit(self, state: Any, parent: int, depth: int) -> None:
+        """If a state is new, check it and add it to the frontier."""
+        index, is_new = self.visited.add(state, parent, depth)
+        if is_new:
+            self._frontier.append(index)
+            for name in self.monitor.on_state(state):
+                self.runs[name] = self.visited.run_to(index)
+        elif self._max_depth is not None and self.visited.shorten_path(index, parent, depth):
+            # The depth limit may have hidden successors that the shorter path can reach.
+            self._frontier.append(index)
 
-        def find(prop: Property) -> Recovery:
-            if prop.is_liveness:
-                return PlainGraph(system, monitor, prop, explored).find()
-            return find_recovery(Goal(system, monitor, prop), explored)
+    def _expand(self, index: int) -> StopReason | None:
+        """Take every step of a state. Its steps are checked and counted only the first time."""
+        is_first_time = not self.visited.is_expanded[index]
+        self.visited.is_expanded[index] = True
+        steps = self.system.successors(self.visited.states[index])
+        step_count = len(steps)
+        actions = []
+        stopped = None
+        for action, successor in steps:
+            if stopped := self._stop_between_steps(step_count):
+                break
+            actions.append(action)
+            self._take_step(index, action, successor, must_check=is_first_time)
+        # Counting comes last, so that an error in the model leaves no partial counts.
+        if is_first_time:
+            for action in actions:
+                self._count(action)
+        if not stopped:
+            self._finished_states = index + 1
+        return stopped
 
-        judge(
-            monitor,
-            stopped,
-            find,
-            is_bounded(system, stopped, self.counts),
-            self.request.limits.depth,
-        )
+    def _take_step(self, index: int, action: Any, successor: Any, *, must_check: bool) -> None:
+        if must_check:
+            for name in self._on_step(self.visited.states[index], successor, action):
+                breaks = self.monitor.choice_of(name) if isinstance(self.monitor, Monitor) else None
+                self.runs[name] = self.visited.run_to(index, successor, breaks)
+        self._visit(successor, index, self.visited.depths[index] + 1)
 
-    def _choice_of(self, name: str) -> Callable[[Any, Any, Any], bool] | None:
-        return self.monitor.choice_of(name) if isinstance(self.monitor, Monitor) else None
+    # -- limits and progress ---------------------------------------------------------------
+
+    def _stop_before(self, index: int) -> StopReason | None:
+        """Note that the search has come to a state, and return why it ends there, if it does."""
+        self._trail = partial(self.visited.run_to, index)
+        self._update_counts()
+        depth = self.visited.depths[index]
+        state_count = len(self.visited)
+        # Stopping only between levels reports every property that fails at one depth.
+        begins_level = self._is_breadth_first and depth > self._level
+        if stopped := self.request.find_end(self.monitor, state_count, level_done=begins_level):
+            return stopped
+        if not begins_level:
+            return None
+        self._level = depth
+        if depth > 0 and self._enough:
+            return self._enough(state_count)
+        return None
+
+    def _stop_between_steps(self, step_count: int) -> StopReason | None:
+        stopped = None
+        if step_count > MAX_SUCCESSORS_AT_ONCE:
+            # A state can have millions of partitions, so limits also apply within an expansion.
+            stopped = self.request.find_end(self.monitor, len(self.visited))
+        stopped = stopped or self._look()
+        if stopped:
+            self.counts.distinct = len(self.visited)
+            self.counts.depth = self.visited.max_depth
+        return stopped
+
+    def _update_counts(self) -> None:
+        # A state is counted only after its evaluation, which an error in the model aborts.
+        self.counts.distinct = len(self.visited)
+        self.counts.frontier = len(self._frontier)
+        self.counts.depth = self.visited.max_depth
+
+    # -- before and after ------------------------------------------------------------------
+
+    def _search(self) -> StopReason | None:
+        states = self.visited.states
+        self.counts.state_at = lambda fraction: states[int(fraction * len(states))]
+        self.counts.count_parts = lambda count: count_parts(states[:count])
+        stopped = self._visit_all()
+        self._analyse(stopped)
+        return stopped
+
+    def _analyse(self, stopped: StopReason | None) -> None:
+        if stopped is None:
+            self.counts.bounded = count_out_of_bounds(self.system, self.visited)
+        if not self._is_breadth_first:
+            return
+        if stopped is None and self.request.livelocks:
+            self._livelock = seek_livelock(self.system, self.visited)
+        if stopped and stopped.kind == "states" and self._goes_on:
+            return
+        if isinstance(self.monitor, Monitor):
+            judge_progress(
+                self.monitor,
+                self.system,
+                self.visited,
+                finished_states=self._finished_states,
+                stopped=stopped,
+                counts=self.counts,
+                max_depth=self._max_depth,
+            )

@@ -44,9 +44,6 @@ class SearchRequest:
     #: The `time.time` before the model's source was loaded. The table engine uses its disk cache
     #: only if this is known.
     loaded_at: float | None = None
-    #: Whether to use sleep sets, for tests: no result depends on it. None: only in the table
-    #: engine.
-    sleep_sets: bool | None = None
     #: Whether the tables of a shipped model may be read from and written to the disk cache.
     cache: bool = True
     #: Lets a breadth-first search by the table engine continue on disk or on a cluster.

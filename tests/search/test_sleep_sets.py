@@ -2,7 +2,6 @@
 
 from typing import Any
 
-import attrs
 import pytest
 from hypothesis import strategies as st
 
@@ -14,6 +13,7 @@ from splitbrain.search.request import Until
 from splitbrain.table.encoding.capacities import NORMAL, TINY, Capacities
 from splitbrain.table.explorer import TableExplorer
 from splitbrain.table.search.bfs import BreadthFirst
+from tests.search.sleeping import SleepingExplorer
 from tests.support.strategies import FEW, UNTIL, drawn, drawn_from
 from tests.support.table_samples import (
     Question,
@@ -53,10 +53,10 @@ def answer(question: Question, *, sleep_sets: bool) -> tuple[dict[str, Any], lis
     """All that the reference explorer says, the states by number, and how many steps slept."""
     system, monitor, _ = question.begin()
     monitor = Recorder(system, monitor.properties, system.folds)
-    request = attrs.evolve(question.request, sleep_sets=sleep_sets)
-    explorer = Explorer(system, monitor, request, label=lambda action: action.name)
+    search = SleepingExplorer if sleep_sets else Explorer
+    explorer = search(system, monitor, question.request, label=lambda action: action.name)
     answered = told((explorer.explore(), monitor))
-    return answered, monitor.met, explorer.sleep_sets.slept if explorer.sleep_sets else 0
+    return answered, monitor.met, explorer.slept if sleep_sets else 0
 
 
 def slept_in_tables(question: Question, monkeypatch: pytest.MonkeyPatch) -> int:

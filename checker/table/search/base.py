@@ -97,9 +97,7 @@ class Workspace:
         property_tables = self._begin_tables()
         self.tables = property_tables.tables
         #: Whether a breadth-first search may use sleep sets.
-        self.steps_may_sleep = self.request.sleep_sets is not False and may_sleep(
-            self.system, self.monitor.properties, self.request
-        )
+        self.steps_may_sleep = may_sleep(self.system, self.monitor.properties, self.request)
         layout = self.tables.layout
         workers = self.request.workers
         self.pool = WorkerPool(workers)

@@ -1,0 +1,58 @@
+"""The reference engine's analyses of the states that a search has stored.
+
+Only the transition system of a cluster has state constraints, livelocks or properties of progress.
+"""
+
+from typing import cast
+
+from splitbrain.search.api import Counts, TransitionSystem
+from splitbrain.search.fair_cycles import PlainGraph
+from splitbrain.search.lasso import Recovery
+from splitbrain.search.livelock import Livelock, Unsought, find_livelock
+from splitbrain.search.monitor import Monitor
+from splitbrain.search.recovery import Explored, Goal, find_recovery, is_bounded, judge
+from splitbrain.search.visited import VisitedStates
+from splitbrain.semantics.stop_reason import StopReason
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+
+
+def count_out_of_bounds(system: TransitionSystem, visited: VisitedStates) -> int:
+    """The number of states outside the model's state constraints."""
+    if not (isinstance(system, System) and system.bounds):
+        return 0
+    return sum(not system.is_within(state) for state in visited.states)
+
+
+def seek_livelock(system: TransitionSystem, visited: VisitedStates) -> Livelock | Unsought | None:
+    """After a complete breadth-first search, find the states that never become quiescent."""
+    return find_livelock(cast(System, system), visited.states, visited.index_of, visited.run_to)
+
+
+def judge_progress(
+    monitor: Monitor,
+    system: TransitionSystem,
+    visited: VisitedStates,
+    *,
+    finished_states: int,
+    stopped: StopReason | None,
+    counts: Counts,
+    max_depth: int | None,
+) -> None:
+    """After a breadth-first search, decide the recoverable and liveness properties.
+
+    finished_states: the number of states, from the first, whose successors were all visited.
+    """
+    if not monitor.recoverable:
+        return
+    cluster = cast(System, system)
+    explored = Explored(
+        visited.states, finished_states, visited.indices, visited.key, visited.run_to
+    )
+
+    def find(prop: Property) -> Recovery:
+        if prop.is_liveness:
+            return PlainGraph(cluster, monitor, prop, explored).find()
+        return find_recovery(Goal(cluster, monitor, prop), explored)
+
+    judge(monitor, stopped, find, is_bounded(cluster, stopped, counts), max_depth)
