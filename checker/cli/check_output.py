@@ -1,0 +1,117 @@
+"""Prints the result of a single search of `splitbrain check`, as text or as JSON."""
+
+from typing import TYPE_CHECKING, NamedTuple
+
+import click
+
+from splitbrain.checks.check import Report
+from splitbrain.checks.combinations import SPILL
+from splitbrain.checks.gate import Gate
+from splitbrain.checks.plan import Plan
+from splitbrain.checks.planner import is_allowed
+from splitbrain.cli.answers import answer
+from splitbrain.cli.check_arguments import CheckArguments
+from splitbrain.cli.checkpoint import resumption
+from splitbrain.cli.commands import WORDS
+from splitbrain.cli.json_report import summary
+from splitbrain.cli.long_check import LongCheck
+from splitbrain.cli.output import print_json
+from splitbrain.cli.pictures import Pictures
+from splitbrain.cli.selection import Selection
+from splitbrain.search.monitor import Verdict
+
+if TYPE_CHECKING:
+    from splitbrain.failures.sweeping import Sweep
+
+
+class CheckOutcome(NamedTuple):
+    """All that a check has found and written."""
+
+    plan: Plan
+    selected: Selection
+    report: Report
+    #: If configuration files allow several clusters, the results of all. `report` is of one of them.
+    sweep: "Sweep | None"
+    #: The decision of --ci.
+    gate: Gate | None
+    pictures: Pictures
+    long_check: LongCheck
+
+    @property
+    def exit_code(self) -> int:
+        """That of the most specific result, unless it is 0 and a file could not be written."""
+        decisive = self.gate or self.sweep or self.report
+        return self.pictures.exit_code(decisive.exit_code)
+
+
+def print_outcome(outcome: CheckOutcome, arguments: CheckArguments) -> None:
+    """Print the result on stdout, and advice on stderr."""
+    if arguments.prints_json:
+        _print_json(outcome, arguments)
+    else:
+        _print_text(outcome, arguments)
+
+
+def _print_json(outcome: CheckOutcome, arguments: CheckArguments) -> None:
+    facts = summary(outcome.report, outcome.selected, outcome.pictures)
+    if outcome.sweep:
+        facts |= answer(outcome.selected, outcome.sweep)
+    if gate := outcome.gate:
+        facts["ci"] = {"passed": not gate.reasons, "reasons": list(gate.reasons)}
+        if gate.shortfall:
+            facts["ci"]["shortfall"] = gate.shortfall
+    print_json(outcome.exit_code, {"command": "check", **facts})
+    _print_advice(outcome, arguments.named)
+
+
+def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
+    # Importing Rich takes longer than many searches.
+    from splitbrain.cli.text_report import print_gate, print_report, print_verdict
+
+    report = outcome.report
+    selected = outcome.selected
+    print_report(report, selected, outcome.pictures.files, outcome.sweep, arguments.verbose)
+    if report.verdict is Verdict.HOLDS and not selected.configuration:
+        _print_nearby_bugs(outcome.plan)
+    outcome.long_check.print_ways_on(report)
+    _print_advice(outcome, arguments.named)
+    if outcome.gate:
+        print_gate(outcome.gate)
+    print_verdict(report, selected, outcome.sweep)
+
+
+def _print_advice(outcome: CheckOutcome, named: set[str]) -> None:
+    """Print on stderr which files are missing, and how to continue the search."""
+    outcome.pictures.report()
+    _suggest_spill(outcome.plan, named, outcome.report)
+    _print_resumption(outcome.plan, outcome.report)
+
+
+def _print_nearby_bugs(plan: Plan) -> None:
+    # Only this verdict needs the catalogue.
+    from splitbrain.cli.nearby_bugs import nearby_bugs
+
+    if line := nearby_bugs(plan):
+        click.echo(line)
+
+
+def _suggest_spill(plan: Plan, named: set[str], report: Report) -> None:
+    """Print how a breadth-first search that ran out of memory can get further."""
+    request = plan.request
+    stopped = report.exploration.stopped
+    if not stopped or stopped.kind != "memory":
+        return
+    if request.sharding and request.sharding.spill:
+        click.echo("the model's tables cannot move to disk: raise --max-memory", err=True)
+    elif not request.sharding and report.engine == "table" and is_allowed(plan, {*named, SPILL}):
+        click.echo("to continue on disk when memory is full, add --spill DIR", err=True)
+
+
+def _print_resumption(plan: Plan, report: Report) -> None:
+    """Print the command that resumes an unfinished search, if there is a checkpoint."""
+    kept = plan.request.checkpoints
+    stopped = report.exploration.stopped
+    if kept is None or stopped is None or stopped.kind == "decided" or not kept.exists():
+        return
+    words = click.get_current_context().meta[WORDS]
+    click.echo(f"to resume: {resumption(words, kept, stopped)}", err=True)
