@@ -1,0 +1,28 @@
+"""The meaning of a model: a `Protocol` and an `Environment` become a transition system.
+
+The `Environment` (`environment.py`) is the fault model: the kind of network, the timing, and a budget
+for each fault. A `System` (`system.py`) combines it with a model. A search needs two of its methods,
+`initial_states` and `successors`.
+
+A `ClusterState` (`state.py`) is immutable, and has four parts:
+
+- the local state of each process;
+- the messages in flight (`network.py`);
+- the `World` (`world.py`): which processes are down or paused, which links are cut, and what remains of
+  the budgets;
+- the history variables of the properties (`histories.py`).
+
+**One step**, such as the delivery of a message:
+
+1. `Steps` (`steps.py`) lists the enabled events of a state in a fixed order, so that every search is
+   repeatable.
+2. The `ModelCache` (`handlers.py`) returns the handler's outcome for the local state and the event.
+   It calls the model only the first time, through a `MemoisedCall` (`memoised_call.py`), and
+   `invoke.py` checks the result.
+3. The successor has the new local state, the network with the sent messages, and the new histories.
+
+A fault is a step too. Most change only the `World`, which then disables or enables other steps.
+
+A reduction that changes the transition system declares what it hides (`reductions.py`), and is off if
+a property observes that. `watchdog.py` stops a search at a limit, even inside a handler.
+"""
