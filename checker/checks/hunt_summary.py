@@ -6,6 +6,7 @@ import attrs
 
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import ENDLESS
+from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.sampling.suspicions import needs_every_step
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import (
@@ -44,7 +45,7 @@ class HuntSummary:
     stopped: StopReason | None
     statistics: Statistics
     self_test: SelfTest
-    is_live_hunt: bool
+    mode: Mode
     #: Whether shortening ran out of time.
     lacked_time: bool
     #: One example for each name.
@@ -132,7 +133,7 @@ class HuntSummary:
             yield "traces were confirmed on long-lived nodes"
         if self.lacked_time:
             yield "shortening ended early: it gets a fifth of --time-limit"
-        if self.is_live_hunt:
+        if self.mode.varies_scope:
             yield from self._notes_on_settings(findings)
         if tallies[SAMPLED]:
             yield from self._notes_on_samples()

@@ -26,6 +26,7 @@ from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
 from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.settings import Options
 from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt.trial import Finding
@@ -62,7 +63,7 @@ class Job(NamedTuple):
     baseline: Baseline
     seed: int
     depth: int | None
-    is_live: bool
+    mode: Mode
     has_walk_limit: bool = False
 
 
@@ -203,11 +204,13 @@ def hunter_for(job: Job) -> Hunter:
     protocol = subject_of(job.protocol).with_harness(job.harness)
 
     def new_system(**settings: Any) -> System:
-        model = subject_of(protocol).with_parameters(settings) if job.is_live else protocol
+        model = protocol
+        if job.mode.has_live_nodes:
+            model = subject_of(protocol).with_parameters(settings)
         return System.checking(model, job.environment, job.properties)
 
     wanted = [prop for prop in job.properties if prop.name in job.wanted]
-    hunter = Hunter(new_system, wanted, job.seed, job.depth, options=job.options)
+    hunter = Hunter(new_system, wanted, job.seed, job.depth, job.mode, job.options)
     hunter.baseline = job.baseline
     hunter.has_walk_limit = job.has_walk_limit
     return hunter

@@ -31,6 +31,7 @@ from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.findings import UnrepeatedError
 from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.saved_runs import ReplayOutcome, replay
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import UNREPEATED
@@ -49,18 +50,16 @@ from splitbrain.spec.recovery import RECOVERS, is_stall_group
 
 #: This process hunts alone at first, because many hunts end before a worker has started.
 ALONE_SECONDS = 1.0
-#: The share of the time limit that a hunt in real code may spend on shortening.
-SHORTENING_SHARE = 0.2
 
 
 def hunt(
-    plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, is_hunt: bool = False
+    plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, mode: Mode
 ) -> SearchResult:
-    """Walk until a limit or, as the request says, until a finding. is_hunt: see `Hunter`."""
+    """Walk until a limit or, as the request says, until a finding."""
     begun = monotonic()
     # Every walk looks for panics, and none can decide a property of progress.
     wanted = [prop for prop in wanted if not (prop.is_progress or prop is no_panic(prop.name))]
-    coordinator = _Coordinator(plan, task, wanted, depth, is_hunt)
+    coordinator = _Coordinator(plan, task, wanted, depth, mode)
     stopped = run_until_stopped(coordinator.run)
 
     own_names = {prop.name for prop in plan.protocol.properties}
@@ -84,7 +83,7 @@ class _Coordinator:
     """The main process of a hunt, which also takes walks itself."""
 
     def __init__(
-        self, plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, is_hunt: bool
+        self, plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, mode: Mode
     ) -> None:
         self._plan = plan
         self._task = task
@@ -92,10 +91,9 @@ class _Coordinator:
         self._wanted = wanted
         self._depth = depth
         self._witness_names = {prop.name for prop in wanted if prop.kind == "reachable"}
-        self._is_live = not plan.subject.merges_states
-        self._is_live_hunt = is_hunt and self._is_live
+        self._mode = mode
         self._hunter = Hunter(
-            self._new_system, wanted, self._request.seed, depth, is_hunt, plan.options
+            self._new_system, wanted, self._request.seed, depth, mode, plan.options
         )
         self._hunter.sampler.must_stop = task.watchdog.stop_reason
         self._hunter.has_walk_limit = self._request.limits.walks != ENDLESS
@@ -128,15 +126,15 @@ class _Coordinator:
         return plan.for_single_runs().system()
 
     def _shortening_seconds(self) -> float:
-        """Shortening a run of a model is quick, and its result should not depend on the machine."""
         limit = self._request.limits.seconds
-        if limit is None or not self._is_live_hunt:
+        share = self._mode.shortening_share
+        if limit is None or share is None:
             return inf
-        return SHORTENING_SHARE * limit
+        return share * limit
 
     def run(self) -> StopReason:
         """Hunt, and return the reason for stopping."""
-        if self._is_live_hunt:
+        if self._mode.tests_adapter:
             self._self_test.run_without_faults(self._hunter.testbed({}).system)
             self._hunter.sampler.warn = partial(self._self_test.warn, "plans")
             self._hunter.after_walk = self._examine_walk
@@ -157,7 +155,7 @@ class _Coordinator:
     def _walk_until_stopped(self, stack: ExitStack) -> StopReason:
         watchdog = self._task.watchdog
         max_walks = self._request.limits.walks
-        can_share = self._hunter.is_hunt and self._plan.can_share_walks
+        can_share = self._mode.has_workers and self._plan.can_share_walks
         share_at = monotonic() + ALONE_SECONDS if can_share else inf
         while not (stopped := watchdog.stop_reason()):
             if monotonic() >= share_at:
@@ -242,7 +240,7 @@ class _Coordinator:
             baseline=self._hunter.baseline,
             seed=self._request.seed,
             depth=self._depth,
-            is_live=self._is_live,
+            mode=self._mode,
             has_walk_limit=self._hunter.has_walk_limit,
         )
         (next_walk,) = self._own_walks
@@ -328,7 +326,7 @@ class _Coordinator:
         try:
             finding = self._found_again(number, name)
         except UnrepeatedError:
-            if not self._is_live_hunt:
+            if not self._mode.tolerates_unrepeated:
                 raise
             self._count_unrepeated(fallback)
             return
@@ -339,7 +337,7 @@ class _Coordinator:
         try:
             self.findings.add(self._hunter, name, finding)
         except UnrepeatedError as error:
-            if not self._is_live_hunt:
+            if not self._mode.tolerates_unrepeated:
                 raise
             self._count_unrepeated(unrepeated_finding(name, finding, str(error)))
             # Later walks would otherwise reuse the results that did not repeat.
@@ -353,7 +351,7 @@ class _Coordinator:
         names = [name]
         if is_stall_group(name):
             names = self._recovery_names()
-        tries = TRIES if self._is_live else 1
+        tries = TRIES if self._mode.has_live_nodes else 1
         for _ in range(tries):
             if finding := self._hunter.walk(number, names, counts=False).get(name):
                 return finding
@@ -393,7 +391,7 @@ class _Coordinator:
             stopped=stopped,
             statistics=self.statistics,
             self_test=self._self_test,
-            is_live_hunt=self._is_live_hunt,
+            mode=self._mode,
             lacked_time=self.findings.lacked_time,
             unrepeated=list(self._unrepeated.values()),
             confirmed_names=set(self.findings),

@@ -10,6 +10,7 @@ from splitbrain.checks.plan import Plan, change_environment, environment_with, r
 from splitbrain.checks.task import Task
 from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
+from splitbrain.search.hunt.modes import HUNT_IN_CODE, HUNT_IN_MODEL, RANDOM_IN_CODE
 from splitbrain.search.request import Until
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.links import undeclared_polls
@@ -125,7 +126,11 @@ class GuidedWalks(SearchKind):
 
     def _options(self, plan: Plan) -> dict[str, Any]:
         depth = plan.request.limits.depth
-        return {"wanted": plan.properties, "depth": WALK_DEPTH if depth is None else depth}
+        return {
+            "wanted": plan.properties,
+            "depth": WALK_DEPTH if depth is None else depth,
+            "mode": RANDOM_IN_CODE,
+        }
 
     def coverage(self, figures: Figures, verbose: bool) -> Iterator[str]:
         counts = figures.counts
@@ -189,7 +194,7 @@ class Hunt(GuidedWalks):
         return {
             "wanted": wanted,
             "depth": plan.request.limits.depth,
-            "is_hunt": True,
+            "mode": HUNT_IN_MODEL if plan.subject.merges_states else HUNT_IN_CODE,
         }
 
 

@@ -20,6 +20,7 @@ from splitbrain.host.exiting import exit_quickly
 from splitbrain.loading.transfer import TransferError
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
+from splitbrain.search.hunt.modes import HUNT_IN_MODEL
 from splitbrain.search.scout import SEED, WalkSummary
 from splitbrain.semantics.watchdog import Watchdog
 
@@ -42,7 +43,7 @@ class ScoutWorkers:
             baseline=Baseline(),
             seed=SEED,
             depth=plan.request.limits.depth,
-            is_live=False,
+            mode=HUNT_IN_MODEL,
         )
         self._processes: list[JobProcess] = []
         with suppress(TransferError, OSError):

@@ -23,6 +23,7 @@ from splitbrain.properties.election import terms_never_fall
 from splitbrain.runs.continuation import _judged
 from splitbrain.search.deferred.explorer import DeferringExplorer
 from splitbrain.search.hunt.baseline import Baseline, Signature
+from splitbrain.search.hunt.modes import HUNT_IN_CODE, HUNT_IN_MODEL
 from splitbrain.search.hunt.self_test import SelfTest
 from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt_outcome import HuntOutcome, Unrepeated
@@ -221,7 +222,7 @@ def outcome(report, statistics=(), properties=(low,), **changes):
         stopped=TIME,
         statistics=evolve(exercised, **dict(statistics)),
         self_test=SelfTest(),
-        is_live_hunt=True,
+        mode=HUNT_IN_CODE,
         lacked_time=False,
         unrepeated=[],
         confirmed_names=set(),
@@ -302,7 +303,7 @@ def test_an_accepted_finding_explains_only_its_like(changes):
 @pytest.fixture
 def coordinator(held):
     task = Task(held.system, (low,), held.plan.request, Watchdog(None, None), Tally())
-    return hunting._Coordinator(held.plan, task, [low], None, is_hunt=True)
+    return hunting._Coordinator(held.plan, task, [low], None, mode=HUNT_IN_MODEL)
 
 
 def test_an_accepted_finding_does_not_settle_an_unrepeated_one(coordinator):

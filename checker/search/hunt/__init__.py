@@ -1,6 +1,7 @@
 """The hunt: random walks with varying strategies, for scopes that are too large to search.
 
-A walk depends only on the seed and its number. `Hunter.walk` takes it in these steps:
+A `Mode` (`modes.py`) says how a hunt in a model, a hunt in real code and `--search random` differ. A
+walk depends only on the seed and its number. `Hunter.walk` takes it in these steps:
 
 1. For real code, it draws values for the adapter's options (`settings.py`). If the driver runs plans,
    it takes most walks, and only the suspicious ones reach step 4 (`sampling/`).

@@ -30,8 +30,6 @@ from splitbrain.spec.recovery import RECOVERS, is_stall_group
 EXTRA_WALKS = 600
 #: A run of this length with default settings gets no further walks.
 SHORT_RUN_STEPS = 10
-#: A hunt shortens the findings of at most this many of those walks, because each costs many walks.
-MAX_ALTERNATIVES = 5
 #: The probability that such a walk keeps a setting of the finding.
 KEEP_SETTING_PROBABILITY = 0.7
 
@@ -58,10 +56,9 @@ class Investigation:
         # The same run as `result`, in the testbed in which shortening takes place.
         self._draft = finding
         self._testbed = finding.testbed
-        self._is_live = self._testbed.table.is_live
-        self._is_live_hunt = self._is_live and hunter.is_hunt
+        self._mode = hunter.mode
         # Other findings are confirmed after the search, where nondeterminism is an error.
-        self._needs_fresh_nodes = self._is_live_hunt or is_stall_group(name)
+        self._needs_fresh_nodes = self._mode.tolerates_unrepeated or is_stall_group(name)
         #: Shortening keeps this kind of anomaly, because another kind may be an accepted one.
         self._anomaly = ""
         if any(accepted.name == name for accepted in hunter.baseline.signatures):
@@ -81,7 +78,7 @@ class Investigation:
         finding = self._draft
         if finding.objection:
             raise UnrepeatedError(finding.objection)
-        is_suspect = self._is_live_hunt and not finding.is_hang
+        is_suspect = self._mode.tolerates_unrepeated and not finding.is_hang
         if finding.failure and is_suspect and not any(self._fails_again() for _ in range(TRIES)):
             raise UnrepeatedError(finding.failure.what)
         if not self._adopt(finding, self._testbed):
@@ -102,14 +99,12 @@ class Investigation:
     def wants_other_walks(self) -> bool:
         """Whether `try_other_walks` has work left."""
         draft = self._draft
-        if not self._is_live or draft.failure:
+        if draft.failure or self._alternatives >= self._mode.max_alternatives:
             return False
         if self._hunter.baseline.signatures:
             # Another walk might replace a new finding by an accepted one.
             return False
         if len(draft.run) - 1 <= SHORT_RUN_STEPS and not draft.settings:
-            return False
-        if self._hunter.is_hunt and self._alternatives >= MAX_ALTERNATIVES:
             return False
         return self._extra_walks < EXTRA_WALKS
 
@@ -123,7 +118,7 @@ class Investigation:
             if found is None:
                 continue
             is_much_longer = found.original_length >= len(self._draft.run) + SHORT_RUN_STEPS
-            if is_much_longer and not self._hunter.is_hunt:
+            if is_much_longer and not self._mode.shortens_long_alternatives:
                 continue
             self._alternatives += 1
             found, testbed = self._simplified(found, testbed, must_stop)
@@ -185,7 +180,8 @@ class Investigation:
                 )
             )
         shortener = Shortener(testbed.system, finding.run, symptom)
-        return finding._replace(run=shortener.prune(must_stop, by_origin=self._is_live_hunt))
+        run = shortener.prune(must_stop, by_origin=self._mode.shortens_by_origin)
+        return finding._replace(run=run)
 
     def _symptom(self, finding: Finding, testbed: Testbed) -> Symptom:
         monitor = testbed.watcher.monitor
@@ -217,7 +213,7 @@ class Investigation:
 
     def _as_replay_reports_it(self, finding: Finding, system: System) -> Finding:
         """A replay reports the first call that fails in the last state, which may be another one."""
-        if self._is_live:
+        if self._mode.has_live_nodes:
             finding = finding._replace(system=system)
         if finding.is_hang:
             return finding
@@ -250,7 +246,7 @@ class Investigation:
             try:
                 run = repeated(system, finding.run)
                 walk_again(system, self._properties[0], run)
-                if self._is_live:
+                if self._mode.has_live_nodes:
                     system.subject.confirm([system.from_start(run)], exhaustive=False)
             except ModelError as error:
                 self._objection = str(error)

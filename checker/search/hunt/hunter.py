@@ -9,6 +9,7 @@ from random import Random
 
 from splitbrain.search.hunt.baseline import Baseline, Signature
 from splitbrain.search.hunt.causes import Sighting
+from splitbrain.search.hunt.modes import HUNT_IN_MODEL, Mode
 from splitbrain.search.hunt.sampling import shares
 from splitbrain.search.hunt.sampling.sampler import Sampler
 from splitbrain.search.hunt.scale import Scale
@@ -41,16 +42,13 @@ class Hunter:
         properties: Sequence[Property],
         seed: int,
         depth: int | None = None,
-        is_hunt: bool = True,
+        mode: Mode = HUNT_IN_MODEL,
         options: Options | None = None,
     ) -> None:
-        """new_system: builds a system with fresh nodes, given settings as keyword arguments.
-
-        is_hunt: False for `--search random`, whose walks use the whole scope and fewer strategies.
-        """
+        """new_system: builds a system with fresh nodes, given settings as keyword arguments."""
         self.new_system = new_system
         self.properties = properties
-        self.is_hunt = is_hunt
+        self.mode = mode
         self.statistics = Statistics()
         #: The accepted findings, which walks do not return.
         self.baseline = Baseline()
@@ -62,7 +60,7 @@ class Hunter:
         self._seed = seed
         self._options = options or {}
         must_rest = any(prop.kind == "at_rest" for prop in properties)
-        self._mix = StrategyMix(depth, is_hunt, must_rest)
+        self._mix = StrategyMix(depth, mode, must_rest=must_rest)
         self._testbeds = Testbeds(new_system, properties)
         self.sampler = Sampler(self._testbeds, self._mix)
         self._steps_since_renewal = 0
@@ -97,7 +95,7 @@ class Hunter:
         else:
             testbed = self.testbed(settings)
             scale = Scale()
-            if self.is_hunt and testbed.table.is_live:
+            if self.mode.varies_scope:
                 scale = Scale.draw(random, testbed.table, number)
             trial = Trial(testbed, self.properties, names, random, statistics)
             found = trial.run(self._driving(testbed, scale), known, self.baseline)
@@ -166,7 +164,7 @@ class Hunter:
         return trial.run(self._driving(testbed, scale), (), Baseline(), is_brief=True)
 
     def _is_sampled(self, number: int, random: Random) -> bool:
-        if not self.is_hunt or number < shares.FIRST_STEPWISE_WALKS:
+        if not self.mode.takes_samples or number < shares.FIRST_STEPWISE_WALKS:
             return False
         if not self.sampler.is_available:
             return False

@@ -21,6 +21,7 @@ from splitbrain.search.hunt.statistics import (
     Statistics,
 )
 from splitbrain.search.hunt.testbeds import Testbed
+from splitbrain.search.hunt.view_fields import leads
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action, ClusterState
@@ -162,9 +163,7 @@ class Trial:
             statistics.has_seen_change = self._system.views(before) != watcher.views
         if not statistics.has_seen_leader:
             statistics.shows_leaders |= any(hasattr(view, "leads") for view in watcher.views)
-            statistics.has_seen_leader = any(
-                getattr(view, "leads", False) for view in watcher.views
-            )
+            statistics.has_seen_leader = any(map(leads, watcher.views))
         for prop in affected:
             if prop.name not in self._names or self._is_too_long(prop, after):
                 continue

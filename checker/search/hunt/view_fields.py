@@ -1,7 +1,9 @@
-"""Reads the fields by which strategies steer. A view may lack any of them."""
+"""Reads the fields of a view that strategies and recovery phases use. A view may lack any of them."""
 
 from collections.abc import Iterable, Sequence
 from typing import Any
+
+from splitbrain.spec.values import Id
 
 
 def leads(view: Any) -> bool:
@@ -23,6 +25,21 @@ def log(view: Any) -> tuple[Any, ...]:
     """The entries of a node; none if they are unknown."""
     entries = getattr(view, "log", None)
     return entries if isinstance(entries, tuple) else ()
+
+
+def reported(view: Any, name: str) -> Any:
+    """A field as the adapter reports it, whatever its type; None if the view lacks it."""
+    return getattr(view, name, None)
+
+
+def is_member(view: Any) -> bool:
+    """Whether a node believes that it belongs to the cluster; True if that is unknown."""
+    return bool(getattr(view, "member", True))
+
+
+def may_follow(view: Any, leader: Id) -> bool:
+    """Whether a node knows this leader, or none."""
+    return getattr(view, "follows", None) in (leader, None)
 
 
 def last_entry(view: Any) -> tuple[int, int]:

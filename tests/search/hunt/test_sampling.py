@@ -9,6 +9,7 @@ from splitbrain import Implementation, check, invariant, step, timeout
 from splitbrain.checks.gate import gate
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt import hunter, trial
+from splitbrain.search.hunt.modes import HUNT_IN_CODE
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.recovery import progress
@@ -243,7 +244,7 @@ def test_the_quick_phase_names_the_missing_stage(adapter, core, stage):
 
 def test_a_stuck_sample_is_confirmed_by_the_phase_of_the_checker():
     plan = hunt_plan(IgnoresReads.model())
-    walks = hunter.Hunter(plan.system, plan.properties, seed=0, depth=5)
+    walks = hunter.Hunter(plan.system, plan.properties, seed=0, depth=5, mode=HUNT_IN_CODE)
     (finding,) = next(filter(None, (walks.walk(n, ["recovers"]) for n in range(20)))).values()
     assert finding.stall.stage == progress.READ
 

@@ -11,6 +11,7 @@ from benchmarks.recall.rows import plan_of
 from splitbrain import invariant, timeout
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.hunter import Hunter
+from splitbrain.search.hunt.modes import HUNT_IN_CODE, HUNT_IN_MODEL
 from splitbrain.search.hunt.recovery.background import BackgroundWork
 from splitbrain.search.hunt.scale import EARLY_WALKS, Scale
 from splitbrain.search.hunt.scheduler import Extent, Scheduler
@@ -33,7 +34,8 @@ def finds(monkeypatch):
     def finds(strategy, plan, walks):
         monkeypatch.setattr(mix, "HUNT_STRATEGIES", (strategy,))
         names = [prop.name for prop in plan.properties if prop.name != "recovers"]
-        hunter = Hunter(plan.system, plan.properties, seed=0)
+        mode = HUNT_IN_MODEL if plan.subject.merges_states else HUNT_IN_CODE
+        hunter = Hunter(plan.system, plan.properties, seed=0, mode=mode)
         return any(hunter.walk(number, names) for number in range(walks))
 
     return finds

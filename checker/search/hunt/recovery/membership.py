@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable
 from typing import Any, Protocol
 
 from splitbrain.errors import ModelError
+from splitbrain.search.hunt.view_fields import is_member, reported
 from splitbrain.semantics.invoke import call, place
 from splitbrain.semantics.system import System
 from splitbrain.spec.values import Id
@@ -34,7 +35,7 @@ class Membership:
         function = self._recovery.voters
         if function is None:
             views = map(self._walk.view, self._walk.nodes)
-            return [{str(view.id) for view in views if getattr(view, "member", True)}]
+            return [{str(view.id) for view in views if is_member(view)}]
         result = call(function, self._walk.view(node))
         sets = list(result) if _is_collection(result) else [result]
         if not all(self._is_set_of_nodes(each) for each in sets):
@@ -79,14 +80,14 @@ class Membership:
 
     def _is_outdated_non_voter(self, node: int, group: Collection[int]) -> bool:
         """Such a node never campaigns, and need not: another has applied more than its whole log."""
-        log = getattr(self._walk.view(node), "log", None)
+        log = reported(self._walk.view(node), "log")
         if log is None or node in self.voters(node):
             return False
         own = max(len(log), self._version(node))
         return any(self._version(other) > own for other in group)
 
     def _version(self, node: int) -> int:
-        return getattr(self._walk.view(node), "version", None) or 0
+        return reported(self._walk.view(node), "version") or 0
 
     def _indexes(self, names: set[str]) -> set[int]:
         return {node for node, name in enumerate(self._names) if name in names}

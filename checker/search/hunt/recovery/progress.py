@@ -7,6 +7,7 @@ from splitbrain.errors import ModelError
 from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.recovery.requests import RETRY_ROUNDS, RetriedRequest
 from splitbrain.search.hunt.recovery.rounds import Rounds
+from splitbrain.search.hunt.view_fields import is_member, reported
 from splitbrain.semantics.invoke import call, place
 
 # Each stage completes the sentence "n1 and n2 did not ...".
@@ -82,7 +83,7 @@ class Progress:
 
     def term(self, node: int) -> int:
         """The term of a node, or 0 if its view has none."""
-        return getattr(self.walk.view(node), "term", None) or 0
+        return reported(self.walk.view(node), "term") or 0
 
     def core_views(self) -> tuple[Any, ...]:
         """The argument of the adapter's goal."""
@@ -104,7 +105,7 @@ class Progress:
             learners = {
                 node
                 for node in self.rounds.group
-                if getattr(self.walk.view(node), "member", True)
+                if is_member(self.walk.view(node))
                 and self.rounds.follows(node, leader)
                 and self.rounds.gets_heartbeats(node)
             }
@@ -231,13 +232,13 @@ def version(rounds: Rounds, node: int) -> Any:
 
 def last_index(rounds: Rounds, leader: int, members: list[int]) -> Any:
     """The index of the newest entry that the leader has appended or a member has applied."""
-    log = getattr(rounds.walk.view(leader), "log", None) or ()
+    log = reported(rounds.walk.view(leader), "log") or ()
     return max(len(log), *(version(rounds, node) for node in members))
 
 
 def required_field(rounds: Rounds, node: int, name: str) -> Any:
     """A field of a node's view. Raises ModelError if it is absent."""
-    value = getattr(rounds.walk.view(node), name, None)
+    value = reported(rounds.walk.view(node), name)
     if value is None:
         adapter = type(rounds.walk.system.protocol)
         raise ModelError(

@@ -4,6 +4,7 @@ from collections.abc import Collection
 from typing import Any
 
 from splitbrain.search.hunt.recovery.rounds import Rounds
+from splitbrain.search.hunt.view_fields import reported
 from splitbrain.search.repeating import most_similar
 from splitbrain.semantics.state import ClusterState
 
@@ -74,7 +75,7 @@ class RetriedRequest:
 
     def _log_and_version(self, state: ClusterState) -> tuple[Any, Any]:
         view = self._walk.system.model_cache.view(state.locals[self._node])
-        return getattr(view, "log", None), view.version
+        return reported(view, "log"), view.version
 
     def _client_events(self) -> list[Any]:
         return list(self._walk.system.subject.client_events(self._walk.state.locals[self._node]))

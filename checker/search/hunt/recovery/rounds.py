@@ -7,6 +7,7 @@ to the steps or to the random draws here therefore changes the result of stored 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable
 
+from splitbrain.search.hunt.view_fields import leads, may_follow, reported
 from splitbrain.search.hunt.walk import PendingMessage, Walk
 from splitbrain.semantics.event_names import family_of
 from splitbrain.spec.protocol import Handler
@@ -43,17 +44,17 @@ class Rounds:
 
     def leaders(self) -> list[int]:
         """The nodes of the group that believe that they lead."""
-        return [node for node in self.group if getattr(self.walk.view(node), "leads", False)]
+        return [node for node in self.group if leads(self.walk.view(node))]
 
     def follows(self, node: int, leader: int) -> bool:
         """Whether a node is in the term of a leader, and knows no other leader."""
         leader_view = self.walk.view(leader)
-        if not getattr(leader_view, "leads", False):
+        if not leads(leader_view):
             return False
         view = self.walk.view(node)
-        if getattr(view, "follows", None) not in (self.walk.system.ids[leader], None):
+        if not may_follow(view, self.walk.system.ids[leader]):
             return False
-        return getattr(view, "term", None) == getattr(leader_view, "term", None)
+        return bool(reported(view, "term") == reported(leader_view, "term"))
 
     def restart(self, node: int) -> None:
         """Start a node that is down."""

@@ -14,7 +14,15 @@ from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending, choose_ending, majorities
 from splitbrain.search.hunt.recovery.membership import Membership
 from splitbrain.search.hunt.sampling.sampled_walk import SampledWalk, budgets_of, rebooted_nodes
-from splitbrain.search.hunt.view_fields import last_entry, latest_leader, leads, log, term, version
+from splitbrain.search.hunt.view_fields import (
+    last_entry,
+    latest_leader,
+    leads,
+    log,
+    may_follow,
+    term,
+    version,
+)
 from splitbrain.semantics.invoke import call
 
 #: The rounds before each reading of the views. After the last, the cluster is suspect.
@@ -155,7 +163,7 @@ class QuickRecovery:
         view = self._walk.views[node]
         if leads(view) or term(view) != term(self._walk.views[leader]):
             return False
-        return getattr(view, "follows", None) in (self._plan.system.ids[leader], None)
+        return may_follow(view, self._plan.system.ids[leader])
 
     def _check_catch_up(self, leader: int, members: list[int]) -> str:
         views = self._walk.views

@@ -7,6 +7,7 @@ from types import CodeType
 from splitbrain.search.hunt.plans.roles import EventRoles
 from splitbrain.search.hunt.sampling.sampled_walk import budgets_of
 from splitbrain.search.hunt.sampling.suspicions import needs_every_step
+from splitbrain.search.hunt.view_fields import reported
 from splitbrain.spec.properties import Property
 
 #: The checker takes all of these first walks, for the self-test.
@@ -23,7 +24,7 @@ HALVING_WALKS = 100
 def lasting_share(roles: EventRoles, properties: Sequence[Property]) -> float:
     """The share after the first walks."""
     system = roles.system
-    has_logs = all(getattr(view, "log", None) is not None for view in roles.initial_views)
+    has_logs = all(reported(view, "log") is not None for view in roles.initial_views)
     # In a driver, every crash is followed by a restart.
     has_all_crashes = budgets_of(system)["reboots"] == system.environment.budget.crashes
     suits_plans = has_logs and has_all_crashes and roles.table.can_be_steered

@@ -5,6 +5,7 @@ from random import Random
 from typing import TypeVar
 
 from splitbrain.search.hunt.events import EventTable
+from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.plans.interpreter import Interpreter
 from splitbrain.search.hunt.plans.ops import SEED_BITS
@@ -49,13 +50,10 @@ S = TypeVar("S", bound=type[Strategy])
 class StrategyMix:
     """Drives walks."""
 
-    def __init__(self, depth: int | None, is_hunt: bool, must_rest: bool) -> None:
-        """depth: the user's limit on steps. is_hunt: False for `--search random`.
-
-        must_rest: whether a property needs quiescent states.
-        """
+    def __init__(self, depth: int | None, mode: Mode, *, must_rest: bool) -> None:
+        """depth: the user's limit on steps. must_rest: whether a property needs quiescent states."""
         self.depth = depth
-        self._strategies = HUNT_STRATEGIES if is_hunt else RANDOM_STRATEGIES
+        self._strategies = HUNT_STRATEGIES if mode.uses_all_strategies else RANDOM_STRATEGIES
         self._plan_strategies = [s for s in self._strategies if issubclass(s, PlanStrategy)]
         self._must_rest = must_rest
 
