@@ -6,14 +6,13 @@ which cost little. It needs Go and Cargo.
 """
 
 import argparse
-import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from benchmarks.recall.drivers import build, build_simulator
+from benchmarks.recall.drivers import build, build_simulator, exit_on_tool_error
 from benchmarks.recall.launcher import launch
 from benchmarks.recall.simulator import SIMULATED_LIBRARY, simulate
 from benchmarks.tools import ROOT
@@ -79,9 +78,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    try:
+    with exit_on_tool_error():
         main()
-    except subprocess.CalledProcessError as error:
-        sys.exit(f"{error}\n{error.stderr}")
-    except OSError as error:
-        sys.exit(str(error))

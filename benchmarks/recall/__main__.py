@@ -8,14 +8,13 @@ only its totals are printed.
 
 import argparse
 import json
-import subprocess
 import sys
 from itertools import product
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from benchmarks.recall.drivers import FOLDERS, build, build_simulator
+from benchmarks.recall.drivers import FOLDERS, build, build_simulator, exit_on_tool_error
 from benchmarks.recall.faults import read_faults
 from benchmarks.recall.launcher import launch
 from benchmarks.recall.rows import rows_of
@@ -129,9 +128,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    try:
+    with exit_on_tool_error():
         main()
-    except subprocess.CalledProcessError as error:
-        sys.exit(f"{error}\n{error.stderr}")
-    except OSError as error:
-        sys.exit(str(error))

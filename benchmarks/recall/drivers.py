@@ -4,6 +4,9 @@ import json
 import re
 import shutil
 import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 from hashlib import sha256
 from pathlib import Path
 
@@ -45,6 +48,17 @@ def build_simulator(faults: list[Fault], builds: Path) -> Path:
     shutil.copytree(ROOT / "benchmarks/peers/etcd_simulator", folder, dirs_exist_ok=True)
     _compile(SIMULATED_LIBRARY, faults, folder, builds)
     return folder / "driver"
+
+
+@contextmanager
+def exit_on_tool_error() -> Iterator[None]:
+    """End a benchmark with a message if a compiler or another program is missing or fails."""
+    try:
+        yield
+    except subprocess.CalledProcessError as error:
+        sys.exit(f"{error}\n{error.stderr}")
+    except OSError as error:
+        sys.exit(str(error))
 
 
 def _compile(library: str, faults: list[Fault], folder: Path, builds: Path) -> None:
