@@ -90,11 +90,6 @@ class WorkerBuffers:
         status = self.status.flat
         return bool(status[FULL]) or status[MISSES] >= len(self.scratch.misses)
 
-    @property
-    def has_unread(self) -> bool:
-        """Whether `read_misses` would return anything."""
-        return self.status.flat[MISSES] > self._read
-
     def take_misses(self) -> list[Miss]:
         """Return and clear the recorded misses."""
         misses = self._misses(0, self.status.flat[MISSES])
