@@ -2,7 +2,7 @@
 
 import pytest
 
-from splitbrain.reproduce.conformance import conform
+from tests.reproduce.conformance import conform
 from tests.support.servers import require
 
 NO_FAULT = {"crashes": 0, "restarts": 0, "partitions": 0, "requests": 5}

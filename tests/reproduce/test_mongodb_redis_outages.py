@@ -11,11 +11,11 @@ import pytest
 
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
-from splitbrain.reproduce.conformance import conform
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import prepare, stage
 from splitbrain.reproduce.selection import reproducible
 from splitbrain.reproduce.waiting import within
+from tests.reproduce.conformance import conform
 from tests.support.servers import require
 from tests.systems.redis.deployments import sentinel
 

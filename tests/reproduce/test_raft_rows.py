@@ -7,12 +7,12 @@ import pytest
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.searcher import Searcher
 from splitbrain.loading.registry import find_installed
-from splitbrain.reproduce.conformance import conform
 from splitbrain.reproduce.counterexample import restore
 from splitbrain.reproduce.jobs import prepare, stage
 from splitbrain.reproduce.sandbox import run_isolated
 from splitbrain.reproduce.servers import driver_for
 from tests.reproduce import samples
+from tests.reproduce.conformance import conform
 from tests.support.places import ROOT
 from tests.support.servers import require
 from tests.support.systems import configured
