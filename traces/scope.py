@@ -97,6 +97,11 @@ def amount(number: object, plural: str) -> str:
     return "1 " + re.sub("(?<=sh|ch|ss)es$|s$", "", re.sub("ies$", "y", plural))
 
 
+def counted(number: int, plural: str) -> str:
+    """The `amount` with grouped digits: 1 state, 12,345 states."""
+    return amount(f"{number:,}", plural)
+
+
 def listed(words: Sequence[str], conjunction: str = "and") -> str:
     """Join words as in a sentence: a, b and c."""
     return f" {conjunction} ".join(filter(None, (", ".join(words[:-1]), *words[-1:])))

@@ -16,7 +16,7 @@ from splitbrain.semantics.links import undeclared_polls
 from splitbrain.spec.harness import NEWEST_RECOVERY
 from splitbrain.spec.protocol import handlers
 from splitbrain.spec.recovery import RECOVERS
-from splitbrain.traces.scope import amount
+from splitbrain.traces.scope import counted
 
 
 class Figures(NamedTuple):
@@ -102,9 +102,9 @@ class UniformWalks(SearchKind):
         fired, silent = figures.handlers
         never = f" (never: {', '.join(silent)})" if silent else ""
         yield (
-            f"seed {figures.seed}, {_counted(counts.walks, 'walks')}; {len(fired)} of"
-            f" {_counted(len(fired) + len(silent), 'handlers')} fired{never};"
-            f" {_counted(counts.views, 'different views')} of nodes, the last new one in walk"
+            f"seed {figures.seed}, {counted(counts.walks, 'walks')}; {len(fired)} of"
+            f" {counted(len(fired) + len(silent), 'handlers')} fired{never};"
+            f" {counted(counts.views, 'different views')} of nodes, the last new one in walk"
             f" {counts.last_view:,}"
         )
 
@@ -129,10 +129,10 @@ class GuidedWalks(SearchKind):
 
     def coverage(self, figures: Figures, verbose: bool) -> Iterator[str]:
         counts = figures.counts
-        views = f" {_counted(counts.views, 'distinct local states')}," if verbose else ""
+        views = f" {counted(counts.views, 'distinct local states')}," if verbose else ""
         yield (
-            f"seed {figures.seed}: {_counted(counts.walks, 'walks')},"
-            f" {_counted(counts.transitions, 'steps')},{views} {figures.seconds:.1f} s"
+            f"seed {figures.seed}: {counted(counts.walks, 'walks')},"
+            f" {counted(counts.transitions, 'steps')},{views} {figures.seconds:.1f} s"
         )
 
 
@@ -200,7 +200,3 @@ def _has_recovery(plan: Plan) -> bool:
 def _compares_states(plan: Plan) -> bool:
     """Whether a property must recognise a repeated state, which live nodes cannot."""
     return any(prop.kind == "at_rest" for prop in plan.properties)
-
-
-def _counted(number: int, plural: str) -> str:
-    return amount(f"{number:,}", plural)

@@ -18,7 +18,7 @@ from splitbrain.spec.knobs import Knob
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.stored_values import stored_value
 from splitbrain.traces.plain import short
-from splitbrain.traces.scope import amount, listed, scope_text
+from splitbrain.traces.scope import amount, counted, listed, scope_text
 
 #: More properties than this are counted instead of named.
 _MOST_NAMED = 3
@@ -201,7 +201,7 @@ def remarks(report: Report) -> Iterator[str]:
     exploration = report.exploration
     if beyond := exploration.counts.bounded:
         names = listed([bound.name for bound in report.system.bounds], "or")
-        states = amount(f"{beyond:,}", "states")
+        states = counted(beyond, "states")
         yield f"the search did not continue from {states} outside the model's bounds ({names})"
     if any(search.rests_on_catalogue for search in report.searches):
         yield (

@@ -15,6 +15,7 @@ from splitbrain.semantics.links import undeclared_polls
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
 from splitbrain.spec.refinement import Refinement
+from splitbrain.traces.scope import counted
 
 
 def results_of(
@@ -96,7 +97,7 @@ def _recovery_result(
     match verdict:
         case Verdict.VIOLATED:
             assert found.lasso is not None
-            reason = f"unreachable from {_counted(found.states, 'state')}"
+            reason = f"unreachable from {counted(found.states, 'states')}"
             if prop.is_liveness:
                 endless = "stutters" if found.lasso.loop is None else "repeats a cycle"
                 reason = f"a fair execution {endless} forever"
@@ -123,10 +124,6 @@ def _recovery_result(
                 )
             return Result(prop, verdict, reason, found.suspect, bounds=found.bounds)
     return Result(prop, verdict, "", None)
-
-
-def _counted(many: int, what: str) -> str:
-    return f"{many:,} {what}{'' if many == 1 else 's'}"
 
 
 def _reason(monitor: Monitor, prop: Property, run: Run | None) -> str:

@@ -20,7 +20,7 @@ from splitbrain.cli.audit_messages import with_known_messages
 from splitbrain.cli.audit_report import REPORTS, print_audit, print_list
 from splitbrain.cli.failure import Failure
 from splitbrain.cli.options import table_options
-from splitbrain.cli.output import counted, mask_errors
+from splitbrain.cli.output import mask_errors
 from splitbrain.cli.search_options import SHARE, Seconds
 from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
@@ -39,6 +39,7 @@ from splitbrain.search.api import Limits
 from splitbrain.search.request import SearchRequest
 from splitbrain.traces.characters import printable
 from splitbrain.traces.errors import TraceError
+from splitbrain.traces.scope import counted
 
 #: The values of --fail-on, and the mildest verdict that each stands for.
 FAIL_ON = {
@@ -193,7 +194,7 @@ def _read(
             accepted,
             options["isolated"],
             ReadLimits.of(options["time_limit"]),
-            lambda files: status.show(f"{counted(files, 'file')} read"),
+            lambda files: status.show(f"{counted(files, 'files')} read"),
         )
         return read_projects(paths, request)
 
@@ -201,7 +202,7 @@ def _read(
 def _search(clusters: Sequence[Prepared], options: dict[str, Any]) -> list[Judgement]:
     limits = Limits(seconds=options["time_limit"], memory=resident() + int(obtainable() * SHARE))
     request = SearchRequest(limits=limits, cache=not options["no_cache"])
-    total = counted(len(clusters), "cluster")
+    total = counted(len(clusters), "clusters")
     with redirect_stdout(sys.stderr), Status() as status:
         return judge_all(
             clusters,

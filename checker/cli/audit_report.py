@@ -13,7 +13,7 @@ from splitbrain.audit.junit import to_junit
 from splitbrain.audit.markdown import to_markdown
 from splitbrain.audit.plain import to_plain
 from splitbrain.audit.sarif import to_sarif
-from splitbrain.cli.output import counted, json_text
+from splitbrain.cli.output import json_text
 from splitbrain.cli.table_report import (
     TablePrinter,
     common_reason,
@@ -25,6 +25,7 @@ from splitbrain.cli.table_report import (
 from splitbrain.configuration.diagnostics import Cause
 from splitbrain.configuration.discovery.logs import BROKEN_CLUSTER
 from splitbrain.failures.preparation import Prepared
+from splitbrain.traces.scope import counted
 
 #: With more clusters than this, only the worst get details.
 _MANY = 5
@@ -53,7 +54,7 @@ def print_audit(audit: Audit, printer: TablePrinter) -> None:
     rows = _distinct_rows(audit.clusters)
     printer.grid([(verdict, *row) for verdict, row in zip(verdicts, rows, strict=True)], indent=0)
     if not audit.clusters:
-        printer.line(f"no cluster was found in {counted(audit.files, 'file')}", indent=0)
+        printer.line(f"no cluster was found in {counted(audit.files, 'files')}", indent=0)
     if not (audit.judgements or audit.skipped):
         printer.line((f"For an outage or a log, see {BROKEN_CLUSTER}.", "dim"), indent=0)
     shown = [j for j in audit.clusters if printer.verbose or not _is_single(j)]
@@ -73,11 +74,11 @@ def print_audit(audit: Audit, printer: TablePrinter) -> None:
         printer.omitted(audit.clusters, indent=0)
     if brief:
         hint = "for their details, name their files or use --verbose"
-        printer.line((f"{counted(len(brief), 'more cluster')}; {hint}", "dim"), indent=0)
+        printer.line((f"{counted(len(brief), 'more clusters')}; {hint}", "dim"), indent=0)
     _print_unread(audit, [j for j in brief if j.verdict == NO_VERDICT], printer)
     counts = {verdict: sum(j.verdict == verdict for j in audit.clusters) for verdict in EXIT}
     found = ", ".join(f"{number} {verdict}" for verdict, number in counts.items() if number)
-    total = f"{counted(audit.files, 'file')}, {counted(len(audit.clusters), 'cluster')}"
+    total = f"{counted(audit.files, 'files')}, {counted(len(audit.clusters), 'clusters')}"
     printer.line(f"{total}: {found}" if found else total, indent=0)
 
 
@@ -94,7 +95,7 @@ def print_list(clusters: Sequence[Prepared], audit: Audit, printer: TablePrinter
         for remark in judgement.remarks:
             printer.line(remark)
     _print_unread(audit, (), printer)
-    printer.line(f"{counted(audit.files, 'file')}, {counted(len(clusters), 'cluster')}", indent=0)
+    printer.line(f"{counted(audit.files, 'files')}, {counted(len(clusters), 'clusters')}", indent=0)
 
 
 def _worst(judgements: Sequence[Judgement]) -> tuple[list[Judgement], list[Judgement]]:
@@ -184,7 +185,7 @@ def _print_unread(audit: Audit, rows: Sequence[Judgement], printer: TablePrinter
         for hint in hints[:_FEW]:
             printer.line(f"not audited: {hint}", indent=0, wrap=False)
     if (skipped := [p for p in audit.skipped if p not in hints[:_FEW]]) and not printer.verbose:
-        count = counted(len({problem.location.file for problem in skipped}), "unrelated file")
+        count = counted(len({problem.location.file for problem in skipped}), "unrelated files")
         printer.line((f"skipped {count}; --verbose lists them", "dim"), indent=0)
     if audit.settings:
         printer.line((f"settings: {', '.join(audit.settings)}", "dim"), indent=0)
@@ -222,7 +223,7 @@ def _print_causes(judgements: Sequence[Judgement], printer: TablePrinter) -> Non
         printer.line(f"to resolve: {Remedy(cause, remedy.text, patterns)}", wrap=False)
     accepted = sum(bool(judgement.accepted) for judgement in judgements)
     also = f", of which {accepted} accepted" if accepted else ""
-    total = f"{counted(len(judgements), 'input')} without a verdict{also}"
+    total = f"{counted(len(judgements), 'inputs')} without a verdict{also}"
     printer.line((f"{total}; --verbose gives the reason for each", "dim"), indent=0)
 
 

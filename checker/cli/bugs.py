@@ -16,12 +16,13 @@ from splitbrain.catalogue.catalogue import KINDS, Bug, Catalogue, find_row, mode
 from splitbrain.cli.bug_search import Answer, Query, models_of
 from splitbrain.cli.commands import LazyGroup
 from splitbrain.cli.guides import installed_guides
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.host import files
 from splitbrain.loading.registry import find, installed
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
+from splitbrain.traces.scope import counted
 
 model_option = click.option(
     "--model", metavar="MODEL", help="Use only this model (a name or path/to/file.py:Class)."
@@ -83,7 +84,7 @@ def bugs(ctx: click.Context, model: str | None, as_json: bool) -> int:
             tags = filter(None, (bug.kind, *catalogue.references(bug), reproduces))
             ids = "".join(f" · {escape(tag)}" for tag in tags)
             name = f"[bold]{escape(catalogue.full_name(bug))}[/]"
-            console.print(f"{name}  [dim]{counted(bug.depth, 'step')}{ids}[/]")
+            console.print(f"{name}  [dim]{counted(bug.depth, 'steps')}{ids}[/]")
             about = f"{escape(bug.title)} [dim]({bug.property})[/]"
             console.print(Padding(about, (0, 0, 0, 4)))
     return 0
@@ -148,12 +149,16 @@ def _print_answer(answer: Answer, query: Query) -> None:
         click.echo(f"{id}  {meaning} (rule)")
     if rows:
         doubt = " that the release may have" if query.release else ""
-        click.echo(f"{counted(len(rows), 'bug')}{doubt}; `splitbrain bugs show NAME` describes one")
+        click.echo(
+            f"{counted(len(rows), 'bugs')}{doubt}; `splitbrain bugs show NAME` describes one"
+        )
     elif not (answer.rules or answer.messages):
         hint = "" if query.system else ", or name the system"
         click.echo(f"0 bugs; try fewer words{hint}")
     if answer.rules:
-        click.echo(f"{counted(len(answer.rules), 'rule')}; `splitbrain audit` checks your settings")
+        click.echo(
+            f"{counted(len(answer.rules), 'rules')}; `splitbrain audit` checks your settings"
+        )
     for system in (guide.system for guide in answer.helpful if guide.system.state_commands):
         click.echo(
             f"To see the state, give `splitbrain audit -` the output of {system.state_commands}."
@@ -205,8 +210,8 @@ def show_bug(
         facts.add_row("fixed in", escape(", ".join(bug.fixed_in)))
     if bug.messages:
         facts.add_row("messages", escape("\n".join(bug.messages)))
-    facts.add_row("violates", f"{bug.property}, after {counted(bug.depth, 'step')}")
-    facts.add_row("control", f"holds, {counted(bug.control_distinct, 'state')}")
+    facts.add_row("violates", f"{bug.property}, after {counted(bug.depth, 'steps')}")
+    facts.add_row("control", f"holds, {counted(bug.control_distinct, 'states')}")
     if bug.reproduced_on:
         facts.add_row("reproduced on", escape(", ".join(bug.reproduced_on)))
     console.print(facts)

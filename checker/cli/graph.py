@@ -18,13 +18,14 @@ from splitbrain.cli.options import (
     single_plan,
     writable_place,
 )
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError
 from splitbrain.search.api import Limits
 from splitbrain.search.request import Engine
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.watchdog import Watchdog
 from splitbrain.traces.files import write_whole
+from splitbrain.traces.scope import counted
 
 PICTURES = (".svg", ".png", ".pdf", ".dot", ".gv")
 DATA = (".graphml", ".json")
@@ -89,7 +90,7 @@ def graph(
 
     made = state_graph(plan)
     counts = {"states": len(made), "transitions": made.number_of_edges()}
-    size = f"{counted(len(made), 'state')}, {counted(made.number_of_edges(), 'transition')}"
+    size = f"{counted(len(made), 'states')}, {counted(made.number_of_edges(), 'transitions')}"
     if merge_by is not None:
         made = merged_graph(made, [field.strip() for field in merge_by.split(",")])
         if len(made) > largest:
@@ -98,7 +99,7 @@ def graph(
                 " fields, or raise --max-states"
             )
         counts["merged_states"] = len(made)
-        size += f", merged into {counted(len(made), 'state')}"
+        size += f", merged into {counted(len(made), 'states')}"
     write_whole(out, WRITERS[ending](made, ending))
     if as_json:
         print_json(0, {"command": "graph", **counts, "file": out})

@@ -7,11 +7,12 @@ import attrs
 import click
 
 from splitbrain.cli.completion import complete_model
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import ModelError
 from splitbrain.loading.drafts import draft_errors
 from splitbrain.loading.lint import lint as findings_in
 from splitbrain.loading.registry import Model, find_all
+from splitbrain.traces.scope import counted
 
 #: The exit code if there are findings, as in ruff.
 FOUND = 1
@@ -36,7 +37,7 @@ def lint(files: tuple[str, ...], as_json: bool) -> int:
         return code
     for each in found:
         click.echo(f"{each.file}:{each.line}: {each.text}")
-    click.echo(counted(len(found), "finding") if found else "no findings")
+    click.echo(counted(len(found), "findings") if found else "no findings")
     return code
 
 

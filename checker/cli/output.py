@@ -123,8 +123,3 @@ def json_text(exit_code: int, facts: dict[str, Any]) -> str:
 def print_json(exit_code: int, facts: dict[str, Any]) -> None:
     """Print the object of --json."""
     click.echo(json_text(exit_code, facts), nl=False)
-
-
-def counted(number: int, noun: str) -> str:
-    """The number with its noun: 1 node, 3 nodes, 12,345 nodes."""
-    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"

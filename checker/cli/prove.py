@@ -12,7 +12,7 @@ import click
 from splitbrain.cli.commands import Command
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.options import BUDGETS, Times, given_knobs, given_rules, writable_place
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.cli.search_options import Seconds
 from splitbrain.cli.status import Status
 from splitbrain.errors import UsageError
@@ -20,6 +20,7 @@ from splitbrain.loading.registry import find_with_settings
 from splitbrain.proofs import Counterexample, ProofReport, Scope, Verdict, prove
 from splitbrain.traces.characters import printable
 from splitbrain.traces.files import write_whole
+from splitbrain.traces.scope import counted
 from splitbrain.traces.text import trace_text
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -129,15 +130,15 @@ def _lines(model: str, report: ProofReport, written: list[str]) -> Iterator[str]
     yield from (f"  {line}" for line in (report.reason, *report.notes) if line)
     if report.verdict is Verdict.PROVED and report.scope:
         yield from _scope_lines(report.scope)
-        lemmas = counted(len(report.lemmas), "lemma")
+        lemmas = counted(len(report.lemmas), "lemmas")
         title = (
             f"Inductive invariant: {report.property} and {lemmas}, {_SOURCES[str(report.source)]}"
         )
         yield from _section(title, report.lemmas)
         yield ""
         yield (
-            f"Z3 discharged {counted(report.obligations, 'obligation')}. The translation agreed with"
-            f" Python on {counted(report.validated_steps, 'sampled step')}."
+            f"Z3 discharged {counted(report.obligations, 'obligations')}. The translation agreed with"
+            f" Python on {counted(report.validated_steps, 'sampled steps')}."
         )
         yield from (f"Wrote {file}" for file in written)
         yield "Proofs are experimental."

@@ -15,12 +15,13 @@ from splitbrain.catalogue.regression import RowResult, run_all
 from splitbrain.cli.bugs import catalogues, model_option
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place
-from splitbrain.cli.output import counted, json_option, print_json, reader_left
+from splitbrain.cli.output import json_option, print_json, reader_left
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
 from splitbrain.traces.console import open_console
 from splitbrain.traces.files import read_text, write_whole
 from splitbrain.traces.schedule import load
+from splitbrain.traces.scope import counted
 
 #: The exit code when a row did not turn out as expected.
 UNEXPECTED = 30
@@ -158,10 +159,10 @@ def _print(console: Console, result: RowResult, width: int) -> None:
     found = result.found
     what = ""
     if result.ok and isinstance(row, Scope):
-        what = f"{row.verdict}, {counted(found['distinct'], 'state')}"
+        what = f"{row.verdict}, {counted(found['distinct'], 'states')}"
     elif result.ok and isinstance(row, Bug):
-        steps = counted(row.depth, "step")
-        states = counted(found["control_distinct"], "state")
+        steps = counted(row.depth, "steps")
+        states = counted(found["control_distinct"], "states")
         what = f"{row.property} fails in {steps}; control holds, {states}"
     name = escape(result.name.ljust(width))
     line = f"{word}  [bold]{name}[/]  {result.seconds:6.1f} s  {what}"

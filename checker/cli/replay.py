@@ -12,7 +12,7 @@ from splitbrain.cli.compare import compare_option, named_control
 from splitbrain.cli.completion import complete_model
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import writable_place
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import UsageError
 from splitbrain.loading.registry import Model, find, find_named_by_trace
 from splitbrain.runs.recording import plan_of, replayed, upgraded
@@ -21,6 +21,7 @@ from splitbrain.runs.stored import plan_of as plan_of_schedule
 from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable
 from splitbrain.traces.schedule import Schedule, read
+from splitbrain.traces.scope import counted
 from splitbrain.traces.text import whole_trace
 from splitbrain.traces.trace import Trace
 
@@ -110,7 +111,7 @@ def replay(
     for name in written:
         console.print(f"written: {escape(name)}", soft_wrap=True)
     if outcome.ok:
-        rest = f"all {counted(stored.length, 'step')} are steps of {found.name}"
+        rest = f"all {counted(stored.length, 'steps')} are steps of {found.name}"
         if outcome.claim:
             claim = ": ".join(filter(None, (stored.property, outcome.claim.reason)))
             rest += f", and confirm the result for {claim}"

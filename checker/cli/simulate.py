@@ -13,12 +13,13 @@ from splitbrain.checks.check import EXIT
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import attempt, failure_of
 from splitbrain.cli.options import GROUPS, choose, model_options, single_plan, writable_place
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.errors import CallError, UsageError
 from splitbrain.runs.simulation import Simulation
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.console import open_console
 from splitbrain.traces.render import render, writable
+from splitbrain.traces.scope import counted
 from splitbrain.traces.text import whole_trace
 
 
@@ -72,7 +73,7 @@ def simulate(seed: int, steps: int, out: tuple[str, ...], as_json: bool, **optio
         console.print()
         for name in written:
             console.print(f"written: {escape(name)}", soft_wrap=True)
-        console.print(f"seed {seed}, {counted(trace.length, 'step')}: {ended}", soft_wrap=True)
+        console.print(f"seed {seed}, {counted(trace.length, 'steps')}: {ended}", soft_wrap=True)
     if error:
         failure_of(error).tell()
     return code

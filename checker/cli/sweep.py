@@ -30,7 +30,7 @@ from splitbrain.cli.options import (
     single_plan,
     writable_place,
 )
-from splitbrain.cli.output import counted, json_option, json_text
+from splitbrain.cli.output import json_option, json_text
 from splitbrain.cli.search_options import search_options, take_request
 from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
@@ -43,6 +43,7 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.files import write_whole
+from splitbrain.traces.scope import counted
 
 MAX_POINTS = 10_000
 #: The default time limit of each point, in seconds.
@@ -160,7 +161,7 @@ def _run(
     try:
         with Status() as status:
             for values, plan in zip(combinations, plans, strict=True):
-                status.show(f"{len(points)} of {counted(len(plans), 'point')} checked")
+                status.show(f"{len(points)} of {counted(len(plans), 'points')} checked")
                 if isinstance(plan, Plan):
                     points.append(_point(values, evolve(plan, request=request), status, may_reduce))
                 else:
@@ -222,4 +223,4 @@ def _print(grid: Grid) -> None:
     printer.line(grid.scope(), indent=0)
     for cause, points in causes.items():
         first = " ".join(f"{name}={value}" for name, value in points[0].values.items())
-        printer.line(f"{cause} ({counted(len(points), 'point')}, first at {first})", indent=0)
+        printer.line(f"{cause} ({counted(len(points), 'points')}, first at {first})", indent=0)

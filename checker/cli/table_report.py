@@ -9,7 +9,6 @@ from rich.text import Text
 
 from splitbrain.audit.digest import Group, first_line, grouped
 from splitbrain.audit.judgement import Judgement
-from splitbrain.cli.output import counted
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
@@ -21,6 +20,7 @@ from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename
+from splitbrain.traces.scope import counted
 from splitbrain.traces.story import story
 from splitbrain.traces.summary import decisive_steps, outcome
 from splitbrain.traces.text import Steps
@@ -169,8 +169,8 @@ class TablePrinter:
         assumptions = {text for judgement in judgements for text in judgement.assumptions}
         targets = (table.check.target for j in judgements for table in j.tables)
         names = {e.setting.name for t in targets for e in unmodelled(t.cluster, t.system.schema)}
-        counts = {"assumption": len(assumptions), "unmodelled setting": len(names)}
-        parts = [counted(number, noun) for noun, number in counts.items() if number]
+        counts = {"assumptions": len(assumptions), "unmodelled settings": len(names)}
+        parts = [counted(number, plural) for plural, number in counts.items() if number]
         if parts and not self.verbose:
             self.line((f"--verbose lists {' and '.join(parts)}", "dim"), indent=indent)
 
@@ -276,7 +276,7 @@ class TablePrinter:
         assert trace is not None
         if whole or not is_drawn:
             self.console.print()
-        steps = counted(trace.length, "step")
+        steps = counted(trace.length, "steps")
         self.line(f"counterexample to {trace.property} in {cell.scenario}: {steps}", indent=0)
         trace = rename(trace, finding.lane_names)
         if whole:

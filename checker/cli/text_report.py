@@ -16,7 +16,6 @@ from splitbrain.checks.kinds import Figures
 from splitbrain.checks.summary import bounding_knobs, conclusion, remarks, size_text
 from splitbrain.cli.answers import hosts, print_answer
 from splitbrain.cli.json_report import settings_of
-from splitbrain.cli.output import counted
 from splitbrain.cli.pictures import has_diagram
 from splitbrain.cli.selection import Selection
 from splitbrain.search.livelock import Livelock, Unsought
@@ -27,6 +26,7 @@ from splitbrain.spec.panics import is_panic_name
 from splitbrain.traces.characters import printable
 from splitbrain.traces.console import open_console
 from splitbrain.traces.naming import rename, rename_text, role_names
+from splitbrain.traces.scope import counted
 
 if TYPE_CHECKING:
     from splitbrain.failures.sweeping import Sweep
@@ -57,7 +57,7 @@ def print_report(
         file, steps = selected.start
         console.print(
             f"[yellow]from {escape(file)}[/]: the verdicts cover only the continuations of its"
-            f" {counted(steps, 'step')}",
+            f" {counted(steps, 'steps')}",
             soft_wrap=True,
         )
     if sweep:
@@ -233,7 +233,7 @@ def _print_livelock(console: Console, report: Report, names: Mapping[str, str]) 
     if isinstance(found, Unsought):
         console.print(f"livelock detection was skipped: {found.reason}")
     if isinstance(found, Livelock):
-        states = counted(found.states, "state")
+        states = counted(found.states, "states")
         console.print(
             f"\n[yellow]possible livelock: from {states} no execution becomes quiescent.[/] Only a"
             " fault, the end of a fault or a client request leaves them."
@@ -260,7 +260,7 @@ def _undetermined(report: Report) -> bool:
 
 
 def _steps(result: Result) -> str:
-    return counted(len(result.run or ()) - 1, "step")
+    return counted(len(result.run or ()) - 1, "steps")
 
 
 def _print_settings(console: Console, selected: Selection) -> None:
@@ -301,7 +301,7 @@ def _took(report: Report) -> str:
 def _print_reductions(console: Console, report: Report) -> None:
     if report.reduced_after:
         console.print(
-            f"changed to reductions after {counted(report.reduced_after, 'state')}"
+            f"changed to reductions after {counted(report.reduced_after, 'states')}"
             " (--no-reduce prevents this)"
         )
     several = report.searches[1:] or {*report.reductions} - {SYMMETRY}
@@ -311,7 +311,7 @@ def _print_reductions(console: Console, report: Report) -> None:
             if search.passes > 1:
                 line += f" ({search.passes} passes)"
             if report.searches[1:]:
-                line += f"; {counted(search.distinct, 'state')} for {', '.join(search.properties)}"
+                line += f"; {counted(search.distinct, 'states')} for {', '.join(search.properties)}"
             console.print(line)
     for name, why in report.dropped.items():
         console.print(f"not applied: {name}, because {escape(why)}")
@@ -321,8 +321,8 @@ def _print_figures(console: Console, report: Report) -> None:
     exploration = report.exploration
     counts = report.exploration.counts
     orbits = report.reductions == [SYMMETRY]
-    kind = "orbit" if orbits else "stored state" if report.reductions else "distinct state"
-    figures = [counted(counts.distinct, kind), counted(counts.transitions, "transition")]
+    kind = "orbits" if orbits else "stored states" if report.reductions else "distinct states"
+    figures = [counted(counts.distinct, kind), counted(counts.transitions, "transitions")]
     figures += [f"depth {counts.depth}", _took(report)]
     if exploration.stored is not None:
         figures.append(f"{exploration.stored / max(counts.distinct, 1):.0f} bytes per state")
@@ -337,12 +337,12 @@ def _print_search(console: Console, report: Report) -> None:
         how = "ended early"
         if not _undetermined(report) and not exploration.interrupted:
             how += f": {exploration.stopped}"
-    states = counted(counts.distinct, "state" if report.reductions else "distinct state")
+    states = counted(counts.distinct, "states" if report.reductions else "distinct states")
     if report.reductions == [SYMMETRY]:
         states += " (with symmetry reduction)"
     if report.tally.states > counts.distinct:
         if exploration.complete:
             how += f" ({report.tally.states:,} in all passes)"
         else:
-            states = f"{counted(report.tally.states, 'state')} in all passes"
+            states = f"{counted(report.tally.states, 'states')} in all passes"
     console.print(f"searched {states}, {escape(how)}")

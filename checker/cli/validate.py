@@ -12,7 +12,7 @@ from splitbrain.checks.summary import scope_line
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import attempt
 from splitbrain.cli.options import GROUPS, choose, model_options, writable_place
-from splitbrain.cli.output import counted, json_option, print_json
+from splitbrain.cli.output import json_option, print_json
 from splitbrain.cli.search_options import SHARE, Seconds, Size
 from splitbrain.errors import UsageError
 from splitbrain.host.memory import obtainable, resident
@@ -21,6 +21,7 @@ from splitbrain.runs.validation import Validation, validate
 from splitbrain.search.api import Limits
 from splitbrain.traces.characters import printable
 from splitbrain.traces.render import render, writable
+from splitbrain.traces.scope import counted
 
 EXIT = {"accepted": 0, "rejected": 12, "undetermined": 20}
 #: The maximum number of steps that are printed before a blocked line.
@@ -130,8 +131,8 @@ def _text(found: Validation, verdict: str) -> list[str]:
         f"{number:>4}. {step.label}  [{', '.join(line.place for line in lines) or 'unobserved'}]"
         for number, (step, lines) in enumerate(found.run, 1)
     ]
-    totals = f"{found.matched:,} of {counted(found.lines, 'line')} matched by"
-    totals += f" {counted(len(steps), 'step')}; {counted(found.states, 'state')} searched"
+    totals = f"{found.matched:,} of {counted(found.lines, 'lines')} matched by"
+    totals += f" {counted(len(steps), 'steps')}; {counted(found.states, 'states')} searched"
     if not found.blocked:
         return [*steps, "", f"{verdict}: {found.limit or 'the log is a run of the model'}", totals]
     text = ["the end of a longest run:", *steps[-LAST_STEPS:], ""] if steps else []

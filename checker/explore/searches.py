@@ -21,6 +21,7 @@ from splitbrain.runs.recording import record
 from splitbrain.search.api import HUNTING, Counts
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.runs import Run
+from splitbrain.traces.scope import amount
 from splitbrain.traces.trace import Trace
 
 #: The state limit of the first search.
@@ -96,8 +97,7 @@ class Search:
         steps = len(self.found) - len(self.run)
         what = "The model fails" if failed else f"{result.property.name} is violated"
         why = f": {self.trace.reason}" if self.trace.reason else ""
-        noun = "step" if steps == 1 else "steps"
-        return f"{what} after {steps} more {noun}{why}."
+        return f"{what} after {amount(steps, 'more steps')}{why}."
 
 
 class Searches:

@@ -21,6 +21,7 @@ from splitbrain.traces.drawing import draw
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.html import step_details, templates, to_html
 from splitbrain.traces.naming import rename_text
+from splitbrain.traces.scope import amount
 from splitbrain.traces.story import with_senders
 from splitbrain.traces.svg import to_svg
 
@@ -162,8 +163,7 @@ class ExplorerApp:
             message = f"Stopped: {error}."
         else:
             steps = simulation.length - before
-            noun = "step" if steps == 1 else "steps"
-            message = f"Took {steps} {noun}. " if steps else ""
+            message = f"Took {amount(steps, 'steps')}. " if steps else ""
             if simulation.quiescent:
                 message += "The cluster is quiescent."
             elif timers:
