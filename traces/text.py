@@ -36,7 +36,7 @@ _ACTION = 30
 ABRIDGED = "these are the decisive steps; the diagram and --verbose show all"
 
 
-class Steps:
+class StepListing:
     """The steps of a trace and how they end, to be printed by rich.
 
     Args:
@@ -82,7 +82,7 @@ def whole_trace(trace: Trace) -> RenderableType:
     if told.property:
         sentence = f": {told.sentence}" if told.sentence else ""
         head.append(Text.assemble((told.property, "bold"), sentence))
-    return Group(*head, Text(), Steps(trace))
+    return Group(*head, Text(), StepListing(trace))
 
 
 def trace_text(trace: Trace) -> str:

@@ -26,7 +26,7 @@ from splitbrain.traces.console import open_console
 from splitbrain.traces.errors import TraceError
 from splitbrain.traces.render import render
 from splitbrain.traces.scope import listed
-from splitbrain.traces.text import Steps
+from splitbrain.traces.text import StepListing
 
 _CELLS = {
     Grade.HOLDS: Text("ok", "green"),
@@ -149,7 +149,7 @@ def _print_bugs(console: Console, selected: Selection, table: FaultTable) -> Non
             console.print(Text(_MARK_LEADERSHIP))
         if number == 0:
             console.print()
-            console.print(Steps(cell.trace))
+            console.print(StepListing(cell.trace))
 
 
 def _print_limits(console: Console, selected: Selection, table: FaultTable) -> None:

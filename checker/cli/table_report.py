@@ -23,7 +23,7 @@ from splitbrain.traces.naming import rename
 from splitbrain.traces.scope import counted
 from splitbrain.traces.story import story
 from splitbrain.traces.summary import decisive_steps, outcome
-from splitbrain.traces.text import Steps
+from splitbrain.traces.text import StepListing
 
 STYLES = {
     **dict.fromkeys(("violated", "vacuous", "error"), "bold red"),
@@ -280,7 +280,7 @@ class TablePrinter:
         self.line(f"counterexample to {trace.property} in {cell.scenario}: {steps}", indent=0)
         trace = rename(trace, finding.lane_names)
         if whole:
-            self.console.print(Steps(trace))
+            self.console.print(StepListing(trace))
         elif not is_drawn:
             told = story(trace)
             for number, text in decisive_steps(told, effects=False):

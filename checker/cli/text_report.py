@@ -177,7 +177,7 @@ def _print_runs(
     for result in whole:
         # Imported lazily, because many checks have no trace.
         from splitbrain.runs.comparison import record_compared
-        from splitbrain.traces.text import Steps
+        from splitbrain.traces.text import StepListing
 
         console.print(
             f"\n{_kind_of_run(report, result)}: {_steps(result)}{_shortened(report, result)}"
@@ -185,7 +185,7 @@ def _print_runs(
         reason, details = _parts(result)
         trace = rename(record_compared(report, evolve(result, reason=reason), controls), names)
         is_drawn = has_diagram(written.get(result.property.name, ()))
-        console.print(Steps(trace, abridged=is_drawn and not verbose))
+        console.print(StepListing(trace, abridged=is_drawn and not verbose))
         if details:
             # A driver's request must stay on one line, so that it can be copied.
             console.print(escape(rename_text(details, names)), soft_wrap=True)
@@ -249,10 +249,10 @@ def _print_livelock(console: Console, report: Report, names: Mapping[str, str]) 
     shown = any(run.lasso and run.lasso.loop is not None for run in report.decisive)
     if report.endless and not shown:
         from splitbrain.runs.recording import record
-        from splitbrain.traces.text import Steps
+        from splitbrain.traces.text import StepListing
 
         console.print()
-        console.print(Steps(rename(record(report, report.endless), names)))
+        console.print(StepListing(rename(record(report, report.endless), names)))
 
 
 def _undetermined(report: Report) -> bool:

@@ -15,7 +15,7 @@ Rule = Literal[
 
 
 @attrs.frozen
-class Finding:
+class LintFinding:
     """A likely mistake and its location."""
 
     file: str
@@ -24,15 +24,15 @@ class Finding:
     text: str
 
 
-def finding_at(function: Callable[..., Any], node: Any, rule: Rule, text: str) -> Finding:
+def finding_at(function: Callable[..., Any], node: Any, rule: Rule, text: str) -> LintFinding:
     """A finding at a node in the syntax tree of a function."""
-    return Finding(inspect.getfile(function), node.lineno, rule, text)
+    return LintFinding(inspect.getfile(function), node.lineno, rule, text)
 
 
-def finding_in(cls: type, member: str, rule: Rule, text: str) -> Finding:
+def finding_in(cls: type, member: str, rule: Rule, text: str) -> LintFinding:
     """A finding at a member of a class, or at the class if the member is ""."""
     location = class_location(cls, member)
     if not has_location(location):
-        return Finding(location, 1, rule, text)
+        return LintFinding(location, 1, rule, text)
     file, _, line = location.rpartition(":")
-    return Finding(file, int(line), rule, text)
+    return LintFinding(file, int(line), rule, text)

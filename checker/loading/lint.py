@@ -9,7 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from splitbrain.errors import is_engine
-from splitbrain.loading.findings import Finding, finding_at
+from splitbrain.loading.findings import LintFinding, finding_at
 from splitbrain.loading.lint_functions import function_errors
 from splitbrain.loading.lint_values import value_errors
 from splitbrain.loading.source import names_used, reachable, tree_of, value_of
@@ -21,7 +21,7 @@ from splitbrain.spec.subject import subject_class
 from splitbrain.spec.views import classes_in
 
 
-def lint(protocol: type[Protocol]) -> tuple[Finding, ...]:
+def lint(protocol: type[Protocol]) -> tuple[LintFinding, ...]:
     """The findings for a model, in line order."""
     table = handlers(protocol)
     found = chain(
@@ -36,7 +36,7 @@ def lint(protocol: type[Protocol]) -> tuple[Finding, ...]:
     return tuple(sorted(dict.fromkeys(found), key=lambda each: (each.file, each.line, each.text)))
 
 
-def errors_in(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def errors_in(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """The mistakes in values and functions that end a check which reaches them."""
     if not subject_class(protocol).has_plain_states:
         return
@@ -51,7 +51,7 @@ def errors_in(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[
 # -- bounds ----------------------------------------------------------------------------------
 
 
-def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def _bounds(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """Bounds of the scope that are written as guards or in handlers, instead of as limits."""
     # Rules of the algorithm also read `nodes`.
     bounds = {knob.name for knob in knobs_of(protocol) if knob.bounds} - {"nodes"}
@@ -154,7 +154,7 @@ def _capped(guard: ast.AST) -> set[str]:
 # -- participants of a step ---------------------------------------------------------------
 
 
-def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """Changes to a component or peer that no outcome returns."""
     for handler in table:
         function = getattr(protocol, handler.name)
@@ -173,14 +173,14 @@ def _forgotten(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator
                 yield finding_at(function, name, "outcome", f"{text}: {remedy}")
 
 
-def _untaken(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def _untaken(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """Components that no handler takes."""
     taken = {share.name for handler in table for share in handler.shares}
     for component in components(protocol):
         if component.name not in taken:
             function = getattr(protocol, component.name)
             text = f"no handler takes the component {component.name}: name it in a signature"
-            yield Finding(
+            yield LintFinding(
                 inspect.getfile(function), function.__code__.co_firstlineno, "component", text
             )
 
@@ -188,7 +188,7 @@ def _untaken(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[F
 # -- handlers --------------------------------------------------------------------------------
 
 
-def _undecorated(protocol: type[Protocol]) -> Iterator[Finding]:
+def _undecorated(protocol: type[Protocol]) -> Iterator[LintFinding]:
     """Unused methods that return outcomes, and so probably lack a decorator."""
     decorated = {handler.name for handler in handlers(protocol)}
     own = [cls for cls in protocol.__mro__ if not is_engine(cls.__module__) and cls is not object]
@@ -224,7 +224,7 @@ def _makes_outcome(protocol: type[Protocol], function: Any) -> bool:
 # -- messages --------------------------------------------------------------------------------
 
 
-def unreceived(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def unreceived(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """Messages that are sent and that no method handles."""
     received = {handler.message for handler in table}
     for function, tree in reachable(protocol, *(getattr(protocol, h.name) for h in table)):
@@ -265,7 +265,7 @@ def _sent(protocol: type[Protocol], function: Any, tree: ast.AST) -> Iterator[tu
 # -- roles -----------------------------------------------------------------------------------
 
 
-def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[Finding]:
+def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Iterator[LintFinding]:
     """Handlers for a role that no annotation of `initial` or of a component names."""
     begins = classes_in(protocol.initial)
     shared = [classes_in(getattr(protocol, each.name)) for each in components(protocol)]

@@ -9,7 +9,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import is_engine
-from splitbrain.loading.findings import Finding, finding_at, finding_in
+from splitbrain.loading.findings import LintFinding, finding_at, finding_in
 from splitbrain.loading.source import own_nodes, returned, tree_of, value_of
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Protocol, Send, to
@@ -30,7 +30,7 @@ _MUTATORS = {
 }
 
 
-def function_errors(protocol: type[Protocol], table: Sequence[Handler]) -> Iterator[Finding]:
+def function_errors(protocol: type[Protocol], table: Sequence[Handler]) -> Iterator[LintFinding]:
     """The errors in the handlers, the properties and `initial`."""
     for handler in table:
         method = getattr(protocol, handler.name)
@@ -55,7 +55,7 @@ def _own_tree(function: Any) -> ast.FunctionDef | None:
     return tree if is_own else None
 
 
-def _missing_returns(function: Any, remedy: str) -> Iterator[Finding]:
+def _missing_returns(function: Any, remedy: str) -> Iterator[LintFinding]:
     tree = _own_tree(function)
     if tree is None or inspect.isgeneratorfunction(function):
         return
@@ -88,7 +88,7 @@ def _can_complete(block: Sequence[ast.stmt]) -> bool:
 
 def _wrong_results(
     protocol: type[Protocol], method: Any, tree: ast.FunctionDef
-) -> Iterator[Finding]:
+) -> Iterator[LintFinding]:
     """Local states and sends that are returned outside an Outcome."""
     state = [argument.arg for argument in tree.args.args[1:2]]
     for result in returned(tree):
@@ -101,7 +101,9 @@ def _wrong_results(
                 yield finding_at(method, result, "return", text)
 
 
-def _mixed_sends(protocol: type[Protocol], method: Any, tree: ast.FunctionDef) -> Iterator[Finding]:
+def _mixed_sends(
+    protocol: type[Protocol], method: Any, tree: ast.FunctionDef
+) -> Iterator[LintFinding]:
     for node in own_nodes(tree):
         match node:
             case ast.BinOp(ast.List() | ast.ListComp(), ast.Add(), other) | ast.BinOp(
@@ -115,7 +117,7 @@ def _callee(protocol: type[Protocol], method: Any, node: ast.AST) -> Any:
     return value_of(protocol, method, node.func) if isinstance(node, ast.Call) else None
 
 
-def _mutations(method: Any, tree: ast.FunctionDef) -> Iterator[Finding]:
+def _mutations(method: Any, tree: ast.FunctionDef) -> Iterator[LintFinding]:
     """Statements that change a field of an argument in place."""
     arguments = {argument.arg for argument in tree.args.args[1:]}
     for node in own_nodes(tree):

@@ -10,7 +10,7 @@ from typing import Any, get_args, get_origin
 import attrs
 
 from splitbrain.errors import is_engine
-from splitbrain.loading.findings import Finding, finding_at, finding_in
+from splitbrain.loading.findings import LintFinding, finding_at, finding_in
 from splitbrain.loading.source import own_nodes, returned, tree_of, value_of
 from splitbrain.spec.components import components
 from splitbrain.spec.dataclass_values import objections
@@ -27,7 +27,7 @@ _LITERALS: dict[type, type] = {
 
 def value_errors(
     protocol: type[Protocol], messages: Iterable[type], handlers: Iterable[Any]
-) -> Iterator[Finding]:
+) -> Iterator[LintFinding]:
     """The errors in the classes of a model's values, and in those that their fields name."""
     starts = ["initial", "boot", *(component.name for component in components(protocol))]
     states = [cls for name in starts for cls in _returned_classes(protocol, name)]
@@ -52,7 +52,7 @@ def value_errors(
 
 def _mutable_arguments(
     protocol: type[Protocol], method: Any, classes: list[type]
-) -> Iterator[Finding]:
+) -> Iterator[LintFinding]:
     """Literals such as that of `evolve(s, votes={s.id})`."""
     tree = tree_of(method)
     for call in own_nodes(tree) if tree else ():
@@ -93,7 +93,7 @@ def _returned_classes(protocol: type[Protocol], name: str) -> Iterator[type]:
                 yield callee
 
 
-def _class_errors(cls: type) -> Iterator[Finding]:
+def _class_errors(cls: type) -> Iterator[LintFinding]:
     if is_value_class(cls):
         return
     if is_dataclass(cls):

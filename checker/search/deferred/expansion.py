@@ -14,7 +14,7 @@ from splitbrain.search.monitor import Monitor
 from splitbrain.spec.properties import Property
 
 
-class Finding(NamedTuple):
+class DecisionPath(NamedTuple):
     """The path from a stored state to a decision: these legs, then perhaps steps of `actor`."""
 
     legs: Sequence[Leg]
@@ -22,7 +22,7 @@ class Finding(NamedTuple):
 
 
 class Expansion:
-    """findings: the first `Finding` for each property or vacuity condition."""
+    """decision_paths: the first `DecisionPath` for each property or vacuity condition."""
 
     def __init__(self, cells: Cells, monitor: Monitor, loud: LoudChanges) -> None:
         self._cells = cells
@@ -32,7 +32,7 @@ class Expansion:
         self.quiescence: Quiescence | None = None
         if resting:
             self.quiescence = Quiescence(cells, self._closures, monitor.sharing(resting))
-        self.findings: dict[Property, Finding] = {}
+        self.decision_paths: dict[Property, DecisionPath] = {}
         #: The changes of the histories that transitions have made.
         self.history_changes: set[tuple[int, int]] = set()
         #: The sum, over the expanded states, of an upper bound on the states that each stands for.
@@ -71,8 +71,10 @@ class Expansion:
             )
             represented *= reached
             for prop, needed in decided.items():
-                if prop not in self.findings:
-                    self.findings[prop] = Finding(next(self._supplies(state, needed)), actor)
+                if prop not in self.decision_paths:
+                    self.decision_paths[prop] = DecisionPath(
+                        next(self._supplies(state, needed)), actor
+                    )
             for end, last in moves:
                 if self.steps.joint_steps:
                     self._examine_step(state, actor, end)
@@ -118,7 +120,7 @@ class Expansion:
         for index, column in enumerate(zip(*numbers, strict=True)):
             prop = self.steps.joint_states[index]
             history = state.history if prop.folds else -1
-            if prop in self.findings or (prop, history, column) in self._examined:
+            if prop in self.decision_paths or (prop, history, column) in self._examined:
                 continue
             places = range(len(column))
             for group in combinations(places, 2) if prop.over == "pair" else [places]:
@@ -136,7 +138,7 @@ class Expansion:
                     Leg(at, cells.cells.number((options[at][key], 0)), 0)
                     for at, key in zip(options, keys, strict=True)
                 ]
-                self.findings.setdefault(prop, Finding(legs))
+                self.decision_paths.setdefault(prop, DecisionPath(legs))
                 return
 
     def _make_options(
@@ -168,7 +170,9 @@ class Expansion:
         after = (*before[:actor], view, *before[actor + 1 :])
         if view is not before[actor]:
             for prop in self.steps.joint_steps:
-                if prop not in self.findings and self.steps.decides(
+                if prop not in self.decision_paths and self.steps.decides(
                     prop, state.history, before, after
                 ):
-                    self.findings[prop] = Finding(next(self._supplies(state, end.needed)), actor)
+                    self.decision_paths[prop] = DecisionPath(
+                        next(self._supplies(state, end.needed)), actor
+                    )

@@ -11,7 +11,7 @@ from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
-from splitbrain.search.deferred.expansion import Expansion, Finding
+from splitbrain.search.deferred.expansion import DecisionPath, Expansion
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
@@ -118,7 +118,7 @@ class DeferringExplorer:
                     if (key := canonical[after]) not in parents:
                         parents[key] = state
                         following.append(key)
-                if len(self._expansion.findings) > len(self._deciding):
+                if len(self._expansion.decision_paths) > len(self._deciding):
                     self._decide(state)
             if not following:
                 counts.frontier = 0
@@ -154,7 +154,7 @@ class DeferringExplorer:
         )
 
     def _decide(self, state: State) -> None:
-        for found in self._expansion.findings:
+        for found in self._expansion.decision_paths:
             self._deciding.setdefault(found, state)
         for prop in self._monitor.properties:
             if prop in self._deciding:
@@ -185,12 +185,16 @@ class DeferringExplorer:
                         (orbits.exchanged_leg(leg, *pair), orbits.exchanged(end, *pair))
                         for leg, end in hops
                     ]
-        finding = self._expansion.findings[prop]
-        hops += [(leg, line[0]) for leg in finding.legs]
-        return partial(self._walk, prop, start, hops, finding)
+        decision_path = self._expansion.decision_paths[prop]
+        hops += [(leg, line[0]) for leg in decision_path.legs]
+        return partial(self._walk, prop, start, hops, decision_path)
 
     def _walk(
-        self, prop: Property, start: State, hops: Sequence[tuple[Leg, State]], finding: Finding
+        self,
+        prop: Property,
+        start: State,
+        hops: Sequence[tuple[Leg, State]],
+        decision_path: DecisionPath,
     ) -> Run:
         begin = next((s for s in self._system.initial_states() if self._is_start(s, start)), None)
         if begin is None:
@@ -199,8 +203,8 @@ class DeferringExplorer:
         for leg, end in hops:
             run += self._steps(run[-1][1], leg.process, partial(self._ends_leg, leg, end))
         decides = partial(self._decides, prop)
-        if finding.actor is not None:
-            run += self._steps(run[-1][1], finding.actor, decides)
+        if decision_path.actor is not None:
+            run += self._steps(run[-1][1], decision_path.actor, decides)
         for at, move in enumerate(run):
             if decides(run[at - 1][1] if at else None, move):
                 return tuple(run[: at + 1])

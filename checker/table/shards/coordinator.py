@@ -19,7 +19,7 @@ from splitbrain.table.shards.expander import Blocked, Expanded, Task
 from splitbrain.table.shards.fleet import Fleet
 from splitbrain.table.shards.host import Committed
 from splitbrain.table.shards.storage import Handle
-from splitbrain.table.shards.window import Finding, WindowedSearch
+from splitbrain.table.shards.window import ScreeningOutcome, WindowedSearch
 from splitbrain.table.tabulate.tables import Miss
 
 
@@ -242,14 +242,16 @@ class Coordinator:
         limit = self.request.limits.states
         size = self.search.pages.size
         if task[0].first in wave.decisive or (limit and size + _size(new.pages) >= limit):
-            finding = Finding.DECISION
+            outcome = ScreeningOutcome.DECISION
         else:
-            finding = search.screen_states(new.suspects) if new.suspects else Finding.NOTHING
-        if finding is Finding.DECISION:
+            outcome = (
+                search.screen_states(new.suspects) if new.suspects else ScreeningOutcome.NOTHING
+            )
+        if outcome is ScreeningOutcome.DECISION:
             self._replay(task, new)
             return
         self._count(task, wave.results[task[0].first], new)
-        if finding is Finding.WITNESS:
+        if outcome is ScreeningOutcome.WITNESS:
             search.record_witnesses(size)
 
     def _count(self, task: Task, result: Expanded, new: Committed) -> None:

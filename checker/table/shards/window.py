@@ -32,7 +32,7 @@ from splitbrain.table.shards.storage import Bits, Held, Rows, joined
 CHUNK = 1 << 12
 
 
-class Finding(Enum):
+class ScreeningOutcome(Enum):
     """The most significant outcome of evaluating some states."""
 
     NOTHING = auto()
@@ -165,7 +165,7 @@ class WindowedSearch(BreadthFirst):
         with self.window(self.pages.between(state, state + 1)):
             list(self._parts())
 
-    def screen_states(self, suspects: Rows) -> Finding:
+    def screen_states(self, suspects: Rows) -> ScreeningOutcome:
         """Evaluate the properties on states, without recording any result."""
         self._load(suspects.read(self.bits))
         evaluation = self.workspace.evaluation
@@ -173,7 +173,7 @@ class WindowedSearch(BreadthFirst):
         at = 0
         end = self.level_end
         open_ = evaluation.open_properties
-        finding = Finding.NOTHING
+        outcome = ScreeningOutcome.NOTHING
         while any(open_.flat):
             self.poll()
             answer = evaluate.evaluate_states(*evaluation.arguments(worker, at, end, open_))
@@ -185,15 +185,15 @@ class WindowedSearch(BreadthFirst):
                     if evaluation.respond(answer, worker, at, end):
                         at += 1
                 except ModelError:
-                    return Finding.DECISION
-            elif finding is Finding.NOTHING:
+                    return ScreeningOutcome.DECISION
+            elif outcome is ScreeningOutcome.NOTHING:
                 # Continue without the `about` conditions: they cannot end the search.
-                finding = Finding.WITNESS
+                outcome = ScreeningOutcome.WITNESS
                 open_ = Block.from_values("int64", open_.flat)
                 open_.flat[evaluate.NOW] = open_.flat[evaluate.NOW] % (1 << HALF) | NO_BIT
             else:
-                return Finding.DECISION
-        return finding
+                return ScreeningOutcome.DECISION
+        return outcome
 
     def record_witnesses(self, begin: int) -> None:
         """Record the properties that the states from this number on show not to be vacuous."""
