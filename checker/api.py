@@ -19,7 +19,7 @@ from splitbrain.loading.registry import Model, model_of
 from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.controls import Controls, control_plan
 from splitbrain.runs.saved_findings import hunt_with_findings
-from splitbrain.search.api import ENDLESS, WALKS, Limits, Search
+from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, Limits, Search
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import Engine, SearchRequest, Until
 from splitbrain.spec.properties import Property
@@ -256,9 +256,9 @@ def check_model(
     if isinstance(model, type):
         call = ".model()" if hasattr(model, "__protocol__") else "()"
         raise UsageError(f"{model.__name__} is a class: write check({model.__name__}{call})")
-    named = {"--seed": seed != 0, "--walks": walks not in (None, WALKS)}
+    named = {"--seed": seed != 0, "--walks": walks not in (None, DEFAULT_WALKS)}
     if walks is None:
-        walks = ENDLESS if search == "hunt" else WALKS
+        walks = ENDLESS if search == "hunt" else DEFAULT_WALKS
     limits = Limits(max_states, depth, time_limit, max_memory, walks)
     until: Until = "decided" if go_on else "violated"
     request = SearchRequest(search, engine, symmetry, seed, workers, limits, until)

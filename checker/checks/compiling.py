@@ -20,11 +20,11 @@ from splitbrain.table.native.kernel import reload_kernels
 T = TypeVar("T")
 
 #: Kernels are optimised once one search has spent this many CPU seconds on drafts.
-ONE_SEARCH = 3.0
+ONE_SEARCH_SECONDS = 3.0
 #: Kernels are also optimised once earlier processes have spent this many CPU seconds on drafts.
-ALL_SEARCHES = 12.0
+ALL_SEARCHES_SECONDS = 12.0
 #: A search with a shorter time limit never stops for the optimiser.
-LEAST_LIMIT = 30.0
+MIN_TIME_LIMIT_SECONDS = 30.0
 
 
 def may_draft(request: SearchRequest) -> bool:
@@ -35,7 +35,7 @@ def may_draft(request: SearchRequest) -> bool:
 def is_optimisation_due() -> bool:
     """Whether earlier processes have searched on drafts for long enough."""
     with suppress(KernelError):
-        return cache.earlier_seconds_on_drafts() > ALL_SEARCHES
+        return cache.earlier_seconds_on_drafts() > ALL_SEARCHES_SECONDS
     return False
 
 
@@ -81,8 +81,8 @@ def search_and_optimise(task: Task, search: Callable[[Task], T]) -> tuple[T, flo
     begun = process_time()
     limit = task.request.limits.seconds
     waited = 0.0
-    patience = 0.0 if is_optimisation_due() else ONE_SEARCH
-    is_pending = limit is None or limit >= LEAST_LIMIT
+    patience = 0.0 if is_optimisation_due() else ONE_SEARCH_SECONDS
+    is_pending = limit is None or limit >= MIN_TIME_LIMIT_SECONDS
 
     def progress(counts: Counts) -> None:
         nonlocal is_pending, waited

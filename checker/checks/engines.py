@@ -26,11 +26,11 @@ if TYPE_CHECKING:
     from splitbrain.table.search.table_files import TableFile
 
 #: The states, or random steps, before the table engine takes over. Loading it takes about as long.
-SMALL = 200
+STATES_BEFORE_TABLE_ENGINE = 200
 #: Seconds of searching before missing kernels are compiled in the background.
 COMPILE_AFTER_SECONDS = 0.3
 #: Beyond this many states, a search without a time limit waits for the compiler.
-LARGE = 10_000
+STATES_BEFORE_WAITING = 10_000
 
 
 class SearchResult(NamedTuple):
@@ -57,7 +57,7 @@ def search(task: Task) -> SearchResult:
     begun = monotonic()
     if not either:
         return _large_search(task, begun, either)
-    part = task.part(SMALL)
+    part = task.part(STATES_BEFORE_TABLE_ENGINE)
     if part is None:
         return _reference(task)
     limits, ending = part
@@ -165,7 +165,10 @@ def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
                 return
             try:
                 if compilation is not None:
-                    waits = counts.distinct > LARGE and task.request.limits.seconds is None
+                    waits = (
+                        counts.distinct > STATES_BEFORE_WAITING
+                        and task.request.limits.seconds is None
+                    )
                     if wait_for(compilation, task) if waits else compilation.is_done():
                         raise _CompiledError
                 elif monotonic() - begun > COMPILE_AFTER_SECONDS:

@@ -9,7 +9,7 @@ from splitbrain.checks.engines import SearchResult, search
 from splitbrain.checks.task import Task
 from splitbrain.errors import NotApplicableError
 from splitbrain.search.api import Exploration
-from splitbrain.search.deferred.explorer import COST, DeferringExplorer
+from splitbrain.search.deferred.explorer import RELATIVE_STATE_COST, DeferringExplorer
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.fair_lassos import lasso_objection
 from splitbrain.search.lifting import lift, lift_lasso
@@ -64,7 +64,7 @@ def _one_pass(task: Task, loud: LoudChanges) -> tuple[SearchResult, DeferringExp
     monitor = task.monitor()
     explorer = DeferringExplorer(task.system, monitor, task.request, task.symmetry, loud)
     explorer.counts.coverage.update(dict.fromkeys(task.coverage, 0))
-    companion = task.companion(monitor, COST)
+    companion = task.companion(monitor, RELATIVE_STATE_COST)
     task.tally.counts = explorer.counts
     enough = companion.find_end if companion else None
     exploration = explorer.explore(task.watchdog, task.progress_of(monitor), enough)

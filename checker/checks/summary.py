@@ -21,7 +21,7 @@ from splitbrain.traces.plain import short
 from splitbrain.traces.scope import amount, counted, listed, scope_text
 
 #: More properties than this are counted instead of named.
-_MOST_NAMED = 3
+_MAX_NAMED_PROPERTIES = 3
 #: The comment of a parameter that is a maximum for the whole cluster. Other numbers may be exact.
 _MAXIMUM = r"(?i)(the )?(highest|maximum)\b(?!.*\b(per|each|a process)\b)"
 
@@ -98,7 +98,7 @@ def _outcome(report: Report) -> str:
     if report.verdict is Verdict.VIOLATED:
         return f"{_subject(worst, 'fails', 'fail')} for"
     if report.verdict is Verdict.HOLDS:
-        prefix = "All " if len(worst) > _MOST_NAMED else ""
+        prefix = "All " if len(worst) > _MAX_NAMED_PROPERTIES else ""
         return f"{prefix}{_subject(worst, 'holds', 'hold')} for"
     if report.verdict is Verdict.VACUOUS:
         subject = _subject(
@@ -115,7 +115,7 @@ def _outcome(report: Report) -> str:
 
 def _subject(results: Sequence[Result], singular: str, plural: str) -> str:
     names = [result.property.name for result in results]
-    subject = listed(names) if len(names) <= _MOST_NAMED else f"{len(names)} properties"
+    subject = listed(names) if len(names) <= _MAX_NAMED_PROPERTIES else f"{len(names)} properties"
     return f"{subject} {plural if names[1:] else singular}"
 
 
@@ -163,7 +163,7 @@ def coverage(report: Report) -> Iterator[str]:
             yield f"covered: no length of runs, because {_why_uncovered(report, undecided)}"
         return
     which = "a property" if len(steps) == len(names) else listed([*steps], "or")
-    if _MOST_NAMED < len(steps) < len(names):
+    if _MAX_NAMED_PROPERTIES < len(steps) < len(names):
         which = f"a property other than {listed([n for n in names if n not in steps], 'or')}"
     text = (
         f"covered: all runs of up to {amount(min(steps.values()), 'steps')}; none violates {which}"

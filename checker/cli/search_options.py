@@ -10,7 +10,7 @@ import click
 from splitbrain.checks.planner import options_of, refuse
 from splitbrain.host.memory import obtainable, resident
 from splitbrain.host.processors import cores
-from splitbrain.search.api import ENDLESS, HUNT_SECONDS, WALK_DEPTH, WALKS, Limits, Search
+from splitbrain.search.api import DEFAULT_WALKS, ENDLESS, HUNT_SECONDS, WALK_DEPTH, Limits, Search
 from splitbrain.search.request import REDUCTIONS, SYMMETRY, SearchRequest
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -136,7 +136,7 @@ _OPTIONS = [
         "--walks",
         type=click.IntRange(1),
         metavar="N",
-        help=f"Number of walks.  [default: {WALKS}; no limit for a hunt]",
+        help=f"Number of walks.  [default: {DEFAULT_WALKS}; no limit for a hunt]",
     ),
     click.option(
         "--max-states",
@@ -187,7 +187,7 @@ def take_request(options: dict[str, Any]) -> tuple[SearchRequest, set[str]]:
         named.add("--no-reduce")
     for name in ("reduce", "reduce_when_large"):
         given[name] = frozenset(REDUCTIONS if given.get(name) else ()) - excluded
-    limits.setdefault("walks", ENDLESS if given["search"] == "hunt" else WALKS)
+    limits.setdefault("walks", ENDLESS if given["search"] == "hunt" else DEFAULT_WALKS)
     given.setdefault("workers", cores())
     limits.setdefault("memory", resident() + int(obtainable() * SHARE))
     request = SearchRequest(**given, limits=Limits(**limits))

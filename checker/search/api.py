@@ -20,7 +20,7 @@ Enough = Callable[[int], StopReason | None]
 
 
 #: The default number of random walks.
-WALKS = 100
+DEFAULT_WALKS = 100
 #: The default maximum length of a random walk.
 WALK_DEPTH = 100
 #: The phase of a hunt, in `Counts`.
@@ -69,7 +69,7 @@ class Limits:
     depth: int | None = None
     seconds: float | None = None
     memory: int | None = None
-    walks: int = WALKS
+    walks: int = DEFAULT_WALKS
 
 
 @attrs.define

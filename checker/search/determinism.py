@@ -27,15 +27,15 @@ from splitbrain.spec.protocol import NAMED
 from splitbrain.spec.values import Id, Reordered, value_type
 
 #: The number of each function's first calls, which are all repeated.
-ALL = 64
+FIRST_CALLS = 64
 #: The sampling interval of each function's later calls.
-SHARE = 16
+CALLS_PER_SAMPLE = 16
 #: The minimum number of repetitions with copies for each function, which exposes a coin toss.
-COPIES = 24
+COPIED_CALLS = 24
 #: The maximum number of values in those repetitions: there may be thousands of initial states.
-VALUES = 12_000
+MAX_COPIED_VALUES = 12_000
 #: The number of distinct calls that are watched for clocks, which is several times slower.
-WATCHED = 6
+WATCHED_CALLS = 6
 
 
 class Copies:
@@ -82,7 +82,7 @@ def ask_again(system: System, monitor: Monitor) -> None:
         ask = partial(_effects, system, call)
         found = [*call.results.values(), *call.sampled]
         values = len(found[0][-1]) if found and call.is_start else 0
-        least = min(COPIES, VALUES // max(values, 1) + 2)
+        least = min(COPIED_CALLS, MAX_COPIED_VALUES // max(values, 1) + 2)
         for copy, watched, (*args, word) in _share(found, least):
             where = partial(place_of, system, call, args)
             _compare(ask, args, behaviour(system, word), copies if copy else None, where, watched)
@@ -92,15 +92,15 @@ def ask_again(system: System, monitor: Monitor) -> None:
             call.results.popitem()
 
 
-def _share(calls: Sequence[Any], least: int = COPIES) -> Iterator[tuple[bool, bool, Any]]:
+def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bool, bool, Any]]:
     """Choose the calls to repeat, last first, and whether each uses copies or is watched for
     clocks. least: the minimum number of repetitions."""
     if not calls:
         return
-    count = min(len(calls), ALL + len(calls) // SHARE)
+    count = min(len(calls), FIRST_CALLS + len(calls) // CALLS_PER_SAMPLE)
     for at in range(max(count, least)):
-        watched = at < count and at % max(count // WATCHED, 1) == 0
-        yield at < COPIES, watched, calls[-1 - at % count * len(calls) // count]
+        watched = at < count and at % max(count // WATCHED_CALLS, 1) == 0
+        yield at < COPIED_CALLS, watched, calls[-1 - at % count * len(calls) // count]
 
 
 def _compare(
@@ -127,7 +127,7 @@ def _compare(
     if again == word:
         return
     shown = ", ".join(map(str, args))
-    for _ in range(COPIES):
+    for _ in range(COPIED_CALLS):
         later = ask(*args)
         if later != word:
             raise ModelError(

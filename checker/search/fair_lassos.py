@@ -20,7 +20,7 @@ from splitbrain.spec.protocol import Envelope
 #: step leaves the graph, or cannot be taken.
 Edge = tuple[int, Label | None]
 #: How often a cycle that raises the epochs is repeated to test it.
-REPETITIONS = 3
+CYCLE_REPETITIONS = 3
 
 
 class Demand(NamedTuple):
@@ -240,7 +240,7 @@ def _repeats(system: System, cycle: Sequence[ClusterState], shift: int) -> bool:
         return ClusterState(state.locals, (), state.world, state.history)
 
     current = {cycle[-1]} if seen(shifted(cycle[0], shift)) == seen(cycle[-1]) else set()
-    for rounds in range(shift, shift * (REPETITIONS + 1), shift):
+    for rounds in range(shift, shift * (CYCLE_REPETITIONS + 1), shift):
         for state in cycle[1:]:
             wanted = seen(shifted(state, rounds))
             following = (after for each in current for _, after in system.successors(each))

@@ -17,7 +17,7 @@ from splitbrain.semantics.system import System
 from splitbrain.spec.values import same_items
 
 #: How often a cycle may be repeated until the dead messages repeat too.
-ROUNDS = 3
+MAX_CYCLE_REPETITIONS = 3
 
 
 def lift(system: System, run: Run, *, settled: bool = False) -> Run:
@@ -38,7 +38,7 @@ def lift_lasso(system: System, lasso: Lasso) -> Lasso:
     if lasso.loop is None:
         return attrs.evolve(lasso, run=_drained(system, run, reduced[-1][1]), trapped=trapped)
     run = _drained(system, run, reduced[begin][1])
-    for _ in range(ROUNDS):
+    for _ in range(MAX_CYCLE_REPETITIONS):
         loop = len(run) - 1
         for step in pairwise(reduced[begin:]):
             run = _drained(system, _continued(system, run, step), step[1][1])

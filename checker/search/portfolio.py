@@ -43,7 +43,7 @@ MAX_LAST_STEPS = 5_000
 #: projected to complete within the same factor.
 GROWTH_AFTER_FINDING = 4
 #: How many levels ahead the size of a search is projected.
-HORIZON = 100
+HORIZON_LEVELS = 100
 
 
 def projected(totals: Sequence[int]) -> float:
@@ -59,7 +59,7 @@ def projected(totals: Sequence[int]) -> float:
     decay = min(ratio * sizes[0] / sizes[1], 1.0)
     size = float(sizes[2])
     total = float(totals[-1])
-    for _ in range(HORIZON):
+    for _ in range(HORIZON_LEVELS):
         ratio *= decay
         size *= ratio
         total += size

@@ -23,7 +23,14 @@ import attrs
 
 from splitbrain.errors import CallError
 from splitbrain.search.api import Counts
-from splitbrain.search.effort import BOUNDED, DELIVERED, OF, STEPS, STUBBORN, TRIES
+from splitbrain.search.effort import (
+    DELIVERY_SHARE,
+    FIXED_CHOICE_WALKS,
+    MAX_WALK_STEPS,
+    MAX_WALKS,
+    SHARE_DENOMINATOR,
+    WITHIN_BOUNDS_SHARE,
+)
 from splitbrain.search.graphs import Path, breadth_first, leading_to
 from splitbrain.search.lasso import Recovery, close
 from splitbrain.search.monitor import Monitor
@@ -141,26 +148,26 @@ class BeyondBounds:
 
     def reaches(self, state: ClusterState) -> bool:
         """Whether such a run was found."""
-        return any(self._walk(state, walk) for walk in range(TRIES))
+        return any(self._walk(state, walk) for walk in range(MAX_WALKS))
 
     def _walk(self, state: ClusterState, walk: int) -> bool:
         system = self._goal.system
         restarts = self._goal.restarts
         draws = Draws(0, walk)
-        for _ in range(STEPS):
+        for _ in range(MAX_WALK_STEPS):
             try:
                 if self._goal.is_met(state):
                     return True
-                chance = draws.below(OF)
-                moves = system.arrivals(state) if chance < DELIVERED else []
-                if not moves and chance < BOUNDED:
+                chance = draws.below(SHARE_DENOMINATOR)
+                moves = system.arrivals(state) if chance < DELIVERY_SHARE else []
+                if not moves and chance < WITHIN_BOUNDS_SHARE:
                     moves = system.unaided(state, restarts=restarts)
                 moves = moves or system.unaided(state, limited=False, restarts=restarts)
             except CallError:
                 return False
             if not moves:
                 return False
-            at = walk % len(moves) if walk < STUBBORN else draws.below(len(moves))
+            at = walk % len(moves) if walk < FIXED_CHOICE_WALKS else draws.below(len(moves))
             state = moves[at][1]
         return False
 
@@ -176,7 +183,7 @@ class BeyondBounds:
 
 
 #: The stop reasons after which time and memory remain to look for traps.
-JUDGED = ("states", "violated", "decided", "depth")
+ANALYSED_STOP_REASONS = ("states", "violated", "decided", "depth")
 
 
 def is_bounded(system: System, stopped: StopReason | None, counts: Counts) -> bool:
@@ -198,7 +205,7 @@ def judge(
     search ended early, if it did. A limit that is reached here leaves only these properties
     undetermined. depth: the search's depth limit.
     """
-    if stopped is not None and stopped.kind not in JUDGED:
+    if stopped is not None and stopped.kind not in ANALYSED_STOP_REASONS:
         return
     limit: StopReason | None = None
     for prop in monitor.recoverable:

@@ -26,9 +26,9 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Envelope
 
 #: The most states that `rearrange` expands. A limit on time would make the result vary.
-MOST_EXPANDED = 3_000
+MAX_EXPANDED_STATES = 3_000
 #: The most messages that are delivered before a step that they hold up.
-MOST_DELIVERED = 8
+MAX_DELIVERED_MESSAGES = 8
 
 #: How a message of the original run is identified in a changed one: by its content, by the step that
 #: sends it, or by its type and channel.
@@ -47,7 +47,7 @@ class Symptom(NamedTuple):
 
 
 class _SpentError(Exception):
-    """MOST_EXPANDED is reached."""
+    """MAX_EXPANDED_STATES is reached."""
 
 
 def shorten(system: System, prop: Property, run: Run) -> Run:
@@ -208,7 +208,7 @@ class Shortener:
     def _way_to(self, step: tuple[Any, ...], state: ClusterState) -> list[Move]:
         """The step, and before it the deliveries without which it is not possible; [] if it is not."""
         way: list[Move] = []
-        while len(way) <= MOST_DELIVERED:
+        while len(way) <= MAX_DELIVERED_MESSAGES:
             pending: Move | None = None
             for move in self._moves(state):
                 if _label(move[0]) == step:
@@ -231,7 +231,7 @@ class Shortener:
 
     def _moves(self, state: ClusterState) -> Sequence[Move]:
         self._expanded += 1
-        if self._expanded > MOST_EXPANDED:
+        if self._expanded > MAX_EXPANDED_STATES:
             raise _SpentError
         return self._system.successors(state, self._partitions)
 

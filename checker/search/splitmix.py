@@ -6,19 +6,19 @@ Fast random integer generation in an interval, ACM TOMACS 29, 2019). Each walk h
 does not depend on the others.
 """
 
-WORD = 2**64
-HALF = 2**32
+WORD_MODULUS = 2**64
+HALF_WORD_MODULUS = 2**32
 #: The increment of the state.
-STEP = 0x9E3779B97F4A7C15
+STATE_INCREMENT = 0x9E3779B97F4A7C15
 #: The two multipliers that mix the state into a number.
-FIRST = 0xBF58476D1CE4E5B9
-SECOND = 0x94D049BB133111EB
+FIRST_MULTIPLIER = 0xBF58476D1CE4E5B9
+SECOND_MULTIPLIER = 0x94D049BB133111EB
 
 
 def mixed(state: int) -> int:
     """The random number for a generator state."""
-    state = (state ^ (state >> 30)) * FIRST % WORD
-    state = (state ^ (state >> 27)) * SECOND % WORD
+    state = (state ^ (state >> 30)) * FIRST_MULTIPLIER % WORD_MODULUS
+    state = (state ^ (state >> 27)) * SECOND_MULTIPLIER % WORD_MODULUS
     return state ^ (state >> 31)
 
 
@@ -27,25 +27,25 @@ class Draws:
 
     def __init__(self, seed: int, walk: int = 0) -> None:
         """walk: counted from 0."""
-        self._state = mixed((seed + (walk + 1) * STEP) % WORD)
+        self._state = mixed((seed + (walk + 1) * STATE_INCREMENT) % WORD_MODULUS)
 
     def number(self) -> int:
         """The next number, of 64 bits."""
-        self._state = (self._state + STEP) % WORD
+        self._state = (self._state + STATE_INCREMENT) % WORD_MODULUS
         return mixed(self._state)
 
     def below(self, n: int) -> int:
         """A uniform choice among 0, 1 ... n - 1."""
-        if n > HALF:
+        if n > HALF_WORD_MODULUS:
             # Only the reference engine supports this many successors.
             while True:
                 number = 0
                 for _ in range(-(-n.bit_length() // 64)):
-                    number = number * WORD + self.number()
+                    number = number * WORD_MODULUS + self.number()
                 number >>= -n.bit_length() % 64
                 if number < n:
                     return number
         while True:
             product = (self.number() >> 32) * n
-            if product % HALF >= HALF % n:
-                return product // HALF
+            if product % HALF_WORD_MODULUS >= HALF_WORD_MODULUS % n:
+                return product // HALF_WORD_MODULUS

@@ -25,7 +25,7 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 #: The calls of each function that are verified if no verdict depends on the symmetry.
-SAMPLE = 256
+SAMPLED_CALLS = 256
 
 
 class Symmetry:
@@ -91,7 +91,7 @@ class Symmetry:
                 self._verify_start(call)
         if exhaustive and system.folds:
             self._verify_history_order()
-        most = None if exhaustive else SAMPLE
+        most = None if exhaustive else SAMPLED_CALLS
         tables: list[dict[Any, Any]] = []
         for call in system.model_cache.calls:
             if not call.is_start:
@@ -111,7 +111,7 @@ class Symmetry:
         if exhaustive or not total:
             return 1.0
         # Rounded, because workers evaluate a varying number of calls ahead of time.
-        return 2.0 ** floor(log2(sum(min(len(table), SAMPLE) for table in tables) / total))
+        return 2.0 ** floor(log2(sum(min(len(table), SAMPLED_CALLS) for table in tables) / total))
 
     def _verify_start(self, call: MemoisedCall) -> None:
         for _, (*args, alternatives) in _growing(call.results):

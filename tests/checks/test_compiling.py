@@ -30,7 +30,7 @@ from pathlib import Path
 from splitbrain.checks import compiling, engines
 from splitbrain.table.native import kernel_cache
 kernel_cache.folders = lambda: (Path(__file__).parent,)
-compiling.ONE_SEARCH, engines.COMPILE_AFTER_SECONDS, engines.LARGE = {}, 0, 0
+compiling.ONE_SEARCH_SECONDS, engines.COMPILE_AFTER_SECONDS, engines.STATES_BEFORE_WAITING = {}, 0, 0
 """
 
 
@@ -48,7 +48,7 @@ def drafts(monkeypatch):
     monkeypatch.setattr(cache, "Compilation", lambda _, draft: started.append(draft) or MagicMock())
     monkeypatch.setattr(cache, "earlier_seconds_on_drafts", lambda: 0.0)
     monkeypatch.setattr(cache, "add_seconds_on_drafts", MagicMock())
-    monkeypatch.setattr(compiling, "ONE_SEARCH", 3600)
+    monkeypatch.setattr(compiling, "ONE_SEARCH_SECONDS", 3600)
     monkeypatch.setattr("splitbrain.table.search.clock.REPORT_INTERVAL_SECONDS", -1)
     return started
 
@@ -60,20 +60,22 @@ def test_a_short_search_stays_on_drafts_and_adds_its_time(drafts):
 
 @pytest.mark.parametrize(("seconds", "started"), [(None, [False]), (3600, [False]), (29, [])])
 def test_a_long_search_optimises_once_if_its_limit_allows(drafts, monkeypatch, seconds, started):
-    monkeypatch.setattr(compiling, "ONE_SEARCH", 0)
+    monkeypatch.setattr(compiling, "ONE_SEARCH_SECONDS", 0)
     report = check(plan(seconds))
     assert report.exploration.counts.distinct == 2855 and drafts == started
     assert report.seconds.searching > 0
 
 
 def test_many_short_searches_lead_to_optimisation(drafts, monkeypatch):
-    monkeypatch.setattr(cache, "earlier_seconds_on_drafts", lambda: compiling.ALL_SEARCHES + 1)
+    monkeypatch.setattr(
+        cache, "earlier_seconds_on_drafts", lambda: compiling.ALL_SEARCHES_SECONDS + 1
+    )
     check(plan())
     assert drafts == [False]
 
 
 def test_the_drafts_continue_if_the_optimiser_fails(drafts, monkeypatch):
-    monkeypatch.setattr(compiling, "ONE_SEARCH", 0)
+    monkeypatch.setattr(compiling, "ONE_SEARCH_SECONDS", 0)
     monkeypatch.setattr(cache, "Compilation", MagicMock(side_effect=KernelError("refused")))
     report = check(plan())
     assert (report.engine, report.exploration.counts.distinct) == ("table", 2855)

@@ -13,7 +13,7 @@ from splitbrain import Id, Outcome, check, ids, invariant
 from splitbrain.checks.confirmation import confirm
 from splitbrain.checks.confirmation.set_order import hash_seeds
 from splitbrain.checks.confirmation.set_order.loop_free import loop_free
-from splitbrain.checks.confirmation.set_order.orders import ORDERS, Order
+from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.errors import ModelError
 from tests.support.counting import engines, variant
 
@@ -218,7 +218,7 @@ def test_a_function_that_can_iterate_is_not_loop_free(body, other):
 @pytest.mark.parametrize("nodes", range(2, 7))
 def test_each_node_comes_first_in_some_order(nodes):
     members = ids("n", nodes)
-    assert {Order(number)([*members])[0] for number in range(ORDERS)} == {*members}
+    assert {Order(number)([*members])[0] for number in range(ORDER_COUNT)} == {*members}
 
 
 @pytest.mark.slow

@@ -25,7 +25,7 @@ N1, N2 = sb.ids("n", 2)
 
 @pytest.fixture(autouse=True)
 def always_deferring(monkeypatch):
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL", 10**9)
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
     monkeypatch.setattr("splitbrain.checks.shortcuts.MIN_DEFERRED_STATES", 0)
 
 

@@ -31,7 +31,7 @@ def deterministic(monkeypatch):
 @pytest.fixture(autouse=True)
 def always_deferring(monkeypatch):
     """Test the reduction also if another search would be faster."""
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL", 10**9)
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.TRIAL_STATES", 10**9)
 
 
 class Outcome(NamedTuple):
@@ -94,7 +94,7 @@ def test_a_seeded_share():
 
 @pytest.mark.parametrize("models", [2, pytest.param(300, marks=pytest.mark.slow)])
 def test_a_refuted_pass_that_skips_states_decides_nothing(monkeypatch, models):
-    monkeypatch.setattr("splitbrain.search.deferred.explorer.SURVEY_AFTER", 0)
+    monkeypatch.setattr("splitbrain.search.deferred.explorer.STATES_BEFORE_SURVEY", 0)
     assert_agreement(12, models)
 
 

@@ -7,7 +7,13 @@ from random import Random
 
 import pytest
 
-from splitbrain.search.splitmix import HALF, STEP, WORD, Draws, mixed
+from splitbrain.search.splitmix import (
+    HALF_WORD_MODULUS,
+    STATE_INCREMENT,
+    WORD_MODULUS,
+    Draws,
+    mixed,
+)
 from splitbrain.table.kernels.random_walks import begin_walk, randbelow
 from splitbrain.table.native.buffer import Block
 from splitbrain.table.native.compiler import object_code
@@ -21,13 +27,13 @@ from splitbrain.table.native.translation import translate
 def test_the_numbers_are_those_of_splitmix64() -> None:
     """The first of seed 1234567, as Rosetta Code lists them for this generator."""
     published = [6457827717110365317, 3203168211198807973, 9817491932198370423]
-    assert [mixed((1234567 + k * STEP) % WORD) for k in (1, 2, 3)] == published
+    assert [mixed((1234567 + k * STATE_INCREMENT) % WORD_MODULUS) for k in (1, 2, 3)] == published
 
 
 def test_each_walk_begins_with_a_number_of_the_seed() -> None:
     """Walk k draws from the generator whose seed is number k of the seed."""
     for walk, begin in enumerate([6457827717110365317, 3203168211198807973]):
-        assert Draws(1234567, walk).number() == mixed((begin + STEP) % WORD)
+        assert Draws(1234567, walk).number() == mixed((begin + STATE_INCREMENT) % WORD_MODULUS)
 
 
 def numbers(wanted: list[int]) -> Draws:
@@ -42,12 +48,17 @@ def numbers(wanted: list[int]) -> Draws:
 
 def test_a_draw_that_would_cause_bias_is_repeated() -> None:
     """Of 2**32 numbers, 3 get 1431655765 each; the one left over, 0, is thrown away."""
-    assert HALF % 3 == 1
-    third = HALF // 3
+    assert HALF_WORD_MODULUS % 3 == 1
+    third = HALF_WORD_MODULUS // 3
     assert numbers([0, third + 1]).below(3) == 1
     # The least that is kept: three times this is 1 more than twice 2**32.
     assert numbers([2 * third + 1, 1]).below(3) == 2
-    assert [numbers([x]).below(3) for x in (1, third, third + 1, HALF - 1)] == [0, 0, 1, 2]
+    assert [numbers([x]).below(3) for x in (1, third, third + 1, HALF_WORD_MODULUS - 1)] == [
+        0,
+        0,
+        1,
+        2,
+    ]
 
 
 @pytest.mark.parametrize("n", [1, 2, 3, 7, 100])
@@ -76,7 +87,18 @@ def drawn(draws: Uint64_1D, sizes: Int64_1D, codes: Int64_1D, walk: int) -> None
 def test_compiled_code_draws_the_same() -> None:
     """Of 2**31 + 1 choices nearly every second number is thrown away, and another drawn."""
     random = Random(5)
-    sizes = [1, 2, 3, 20, 1000, HALF - 1, HALF, HALF // 2 + 1, HALF // 2 + 1, HALF // 2 + 1]
+    sizes = [
+        1,
+        2,
+        3,
+        20,
+        1000,
+        HALF_WORD_MODULUS - 1,
+        HALF_WORD_MODULUS,
+        HALF_WORD_MODULUS // 2 + 1,
+        HALF_WORD_MODULUS // 2 + 1,
+        HALF_WORD_MODULUS // 2 + 1,
+    ]
     asked = [
         (random.randrange(-(2**70), 2**70), random.randrange(10**7), random.choices(sizes, k=20))
         for _ in range(200)
@@ -86,7 +108,7 @@ def test_compiled_code_draws_the_same() -> None:
     for seed, walk, most in asked:
         codes = Block("int64", len(most))
         seeds, sizes_asked = (
-            Block.from_values("uint64", [seed % WORD]),
+            Block.from_values("uint64", [seed % WORD_MODULUS]),
             Block.from_values("int64", most),
         )
         draw(seeds.head, sizes_asked.head, codes.head, walk)

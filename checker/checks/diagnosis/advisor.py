@@ -8,7 +8,7 @@ from time import monotonic
 from splitbrain.checks.diagnosis.growth import Growth, find_growth
 from splitbrain.checks.diagnosis.likeness import find_likeness
 from splitbrain.checks.diagnosis.variety import Variety
-from splitbrain.checks.diagnosis.walks import STYLES
+from splitbrain.checks.diagnosis.walks import STYLE_COUNT
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import Counts
 from splitbrain.search.sources import is_shipped
@@ -18,7 +18,7 @@ TIME_SHARE = 0.025
 SAMPLED_STATES = 300
 #: A pass with fewer states says little about the search.
 MIN_STATES = 3_000
-_WALKS = 3 * STYLES
+_WALK_COUNT = 3 * STYLE_COUNT
 
 
 class Advisor:
@@ -71,7 +71,7 @@ class Advisor:
     def _walk(self) -> Iterator[None]:
         # If the model fails within the scope, the search reports that with a trace.
         with suppress(Exception):
-            self.growth = yield from find_growth(self._plan.system(), _WALKS)
+            self.growth = yield from find_growth(self._plan.system(), _WALK_COUNT)
             for growth in self.growth:
                 self._tell(growth.text)
             if not is_shipped(type(self._plan.protocol)):

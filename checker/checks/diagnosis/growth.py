@@ -7,7 +7,7 @@ from itertools import islice
 from typing import Any, NamedTuple
 
 from splitbrain.checks.diagnosis.parts import Part, fields_of, parts_of
-from splitbrain.checks.diagnosis.walks import STYLES, walk
+from splitbrain.checks.diagnosis.walks import STYLE_COUNT, walk
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
@@ -16,7 +16,7 @@ from splitbrain.spec.values import Id
 from splitbrain.traces.scope import listed
 
 #: A part grows if it reaches a new maximum before each of these steps, and after the previous one.
-_MILESTONES = (40, 80, 140, 200, 300)
+_MILESTONE_STEPS = (40, 80, 140, 200, 300)
 #: A part that doubles would fill the memory before that. It grows after so many maxima, at this size.
 _EXPLOSIVE_MAXIMA = 16
 _EXPLOSIVE_SIZE = 50_000
@@ -35,7 +35,7 @@ class Growth(NamedTuple):
 
 def growing(system: System) -> tuple[Growth, ...]:
     """The result of a few walks, after a search."""
-    search = find_growth(system, STYLES)
+    search = find_growth(system, STYLE_COUNT)
     try:
         with Watchdog(_SECONDS) as watchdog:
             while not watchdog.stop_reason():
@@ -69,9 +69,9 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
     timers = list[str]()
     is_greedy = number % 3 == 2
     moves = walk(system, number, sizes.of_locals if is_greedy else None)
-    for step, (action, state) in enumerate(islice(moves, _MILESTONES[-1]), 1):
+    for step, (action, state) in enumerate(islice(moves, _MILESTONE_STEPS[-1]), 1):
         yield
-        if action.kind in _TIMERS and step > _MILESTONES[-2]:
+        if action.kind in _TIMERS and step > _MILESTONE_STEPS[-2]:
             timers.append(action.name)
         for part, size in sizes.of_parts(state).items():
             if size <= maxima[part]:
@@ -82,14 +82,14 @@ def _examine_walk(system: System, number: int) -> Generator[None, None, list[Gro
             raised.add(part)
             if has_jumped and size > _EXPLOSIVE_SIZE and len(causes[part]) > _EXPLOSIVE_MAXIMA:
                 return _describe(system, {part: causes[part]}, timers, state, step)
-        if step == _MILESTONES[0]:
+        if step == _MILESTONE_STEPS[0]:
             raised = set()
-        elif step in _MILESTONES:
+        elif step in _MILESTONE_STEPS:
             candidates = raised if candidates is None else candidates & raised
             raised = set()
             if not candidates:
                 break
-            if step == _MILESTONES[-1]:
+            if step == _MILESTONE_STEPS[-1]:
                 return _describe(
                     system, {part: causes[part] for part in candidates}, timers, state, step
                 )

@@ -4,7 +4,7 @@ from collections.abc import Generator
 from itertools import islice
 from math import factorial, prod
 
-from splitbrain.checks.diagnosis.walks import STYLES, walk
+from splitbrain.checks.diagnosis.walks import STYLE_COUNT, walk
 from splitbrain.checks.plan import Plan
 from splitbrain.errors import ModelError, UnsoundError
 from splitbrain.search.monitor import Monitor
@@ -14,8 +14,8 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import Id
 from splitbrain.traces.scope import listed
 
-_WALKS = 2 * STYLES
-_STEPS = 40
+_WALK_COUNT = 2 * STYLE_COUNT
+_STEPS_PER_WALK = 40
 
 
 def find_likeness(plan: Plan) -> Generator[None, None, str]:
@@ -25,9 +25,9 @@ def find_likeness(plan: Plan) -> Generator[None, None, str]:
         return ""
     system = plan.system()
     monitor = Monitor(system, plan.properties, system.folds)
-    for number in range(_WALKS):
+    for number in range(_WALK_COUNT):
         before = None
-        for action, state in islice(walk(system, number), _STEPS):
+        for action, state in islice(walk(system, number), _STEPS_PER_WALK):
             monitor.on_state(state)
             if before:
                 monitor.on_step(before, state, action)

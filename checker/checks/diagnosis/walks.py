@@ -11,7 +11,7 @@ from splitbrain.semantics.system import System
 #: A calm opening elects a leader, whose timers may then pile messages up.
 _TIMER_PROBABILITIES = ((0.0, 1.0), (0.0, 0.0), (1.0, 1.0), (0.3, 0.3), (0.1, 0.9), (0.1, 0.1))
 #: The walks after which each pair has been used.
-STYLES = len(_TIMER_PROBABILITIES)
+STYLE_COUNT = len(_TIMER_PROBABILITIES)
 _OPENING_STEPS_PER_PROCESS = 8
 #: The probability that a step of the opening chooses among all successors, which include the faults.
 _FAULT_PROBABILITY = 0.1
@@ -29,7 +29,7 @@ def walk(
     size: prefer the step with the largest result. A random choice would soon stop or reset a counter.
     """
     random = Random(number)
-    opening, later = _TIMER_PROBABILITIES[number % STYLES]
+    opening, later = _TIMER_PROBABILITIES[number % STYLE_COUNT]
     state = random.choice([*islice(system.initial_states(), _MAX_STARTS)])
     for step in count():
         if not system.is_within(state):
@@ -37,7 +37,7 @@ def walk(
         is_opening = step < _OPENING_STEPS_PER_PROCESS * len(system.ids)
         prefers_timer = random.random() < (opening if is_opening else later)
         moves: Sequence[Move]
-        if is_opening and number >= STYLES and random.random() < _FAULT_PROBABILITY:
+        if is_opening and number >= STYLE_COUNT and random.random() < _FAULT_PROBABILITY:
             moves = ()
         elif system.environment.timing == "synchronous":
             moves = _delivery(system, state, random) or system.unaided(state)

@@ -13,7 +13,7 @@ Table = Memo[int, int]
 #: Pairs of members that exchange their names, in this order.
 Path = tuple[tuple[int, int], ...]
 #: The signatures of all members share one integer, with this many bits each.
-LANE = 64
+SIGNATURE_BITS = 64
 
 
 class Canonical:
@@ -42,7 +42,7 @@ class Canonical:
         total = self._signed_world[state.world] + self._signed_history[state.history]
         total += sum(map(self._signed_cell.__getitem__, state.cells))
         ranks = [
-            (group, total >> LANE * p & (1 << LANE) - 1)
+            (group, total >> SIGNATURE_BITS * p & (1 << SIGNATURE_BITS) - 1)
             for p, (_, group, _) in enumerate(self._members)
         ]
         path: Path = ()
@@ -86,7 +86,9 @@ class Canonical:
 
     def _signed(self, value: Callable[[int], Any]) -> Table:
         signatures = self._symmetry.orbits.signatures
-        return Table(lambda x: sum(s << LANE * p for p, s in enumerate(signatures(value(x)))))
+        return Table(
+            lambda x: sum(s << SIGNATURE_BITS * p for p, s in enumerate(signatures(value(x))))
+        )
 
     def _sign_cell(self, cell: int) -> int:
         local, inbox = self._cells.cells[cell]

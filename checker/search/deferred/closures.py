@@ -16,7 +16,7 @@ from splitbrain.spec.properties import Property
 T = TypeVar("T")
 
 #: The limit on one process's paths to local states, per stored state.
-MOST_NODES = 20_000
+MAX_PATHS = 20_000
 
 #: For each local state, the maximal sets of messages that are sent on the way there.
 Closure = dict[int, list[int]]
@@ -256,5 +256,5 @@ def _earliest(items: Sequence[T], covers: Callable[[T, T], bool]) -> list[T]:
 
 
 def _limit(nodes: Sequence[object]) -> None:
-    if len(nodes) > MOST_NODES:
+    if len(nodes) > MAX_PATHS:
         raise NotApplicableError(DEFERRED_REPLIES, "a node has too many quiet steps")

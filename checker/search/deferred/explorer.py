@@ -26,15 +26,15 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.values import same_items
 
 #: The approximate cost of a state, relative to the compiled search.
-COST = 100
+RELATIVE_STATE_COST = 100
 #: Beyond this many states, a pass continues only if the reduction can make up for that.
-TRIAL = 1_000
+TRIAL_STATES = 1_000
 #: Beyond this many states, a pass tests its dead messages after each level.
-SURVEY_AFTER = 1_000
+STATES_BEFORE_SURVEY = 1_000
 #: The gain grows exponentially with the number of peers that reply.
 LEAST_PROCESSES = 4
 #: The states for which a stored state must stand, on average.
-LEAST_REPRESENTED = 10
+MIN_REPRESENTED_STATES = 10
 
 
 class DeferringExplorer:
@@ -106,7 +106,7 @@ class DeferringExplorer:
                 stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
-                if len(parents) > TRIAL and not self._is_refuted:
+                if len(parents) > TRIAL_STATES and not self._is_refuted:
                     self._require_gain()
                 if progress and not at % 64:
                     progress(counts)
@@ -128,7 +128,7 @@ class DeferringExplorer:
             if enough and (stopped := enough(len(parents))):
                 return stopped
             dead = self._system.dead_messages
-            if dead and len(parents) > SURVEY_AFTER and not self._is_refuted:
+            if dead and len(parents) > STATES_BEFORE_SURVEY and not self._is_refuted:
                 self._is_refuted = dead.is_refuted()
 
     def _is_novel(self, state: State) -> bool:
@@ -145,7 +145,7 @@ class DeferringExplorer:
         expanded = self.counts.distinct - self.counts.frontier
         if len(self._system.ids) < LEAST_PROCESSES:
             few = "nodes"
-        elif self._expansion.represented < LEAST_REPRESENTED * expanded:
+        elif self._expansion.represented < MIN_REPRESENTED_STATES * expanded:
             few = "deferred steps"
         else:
             return

@@ -1,6 +1,13 @@
 """Compiled `BeyondBounds`: unbounded walks from states in which a bound may block the goal."""
 
-from splitbrain.search.effort import BOUNDED, DELIVERED, OF, STEPS, STUBBORN, TRIES
+from splitbrain.search.effort import (
+    DELIVERY_SHARE,
+    FIXED_CHOICE_WALKS,
+    MAX_WALK_STEPS,
+    MAX_WALKS,
+    SHARE_DENOMINATOR,
+    WITHIN_BOUNDS_SHARE,
+)
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.evaluate import state_word
 from splitbrain.table.kernels.fields import field
@@ -89,11 +96,11 @@ def seek_goal(
     here = to.here
     words = here.shape[1]
     missing = scratch.status[MISSES]
-    for walk in range(TRIES):
+    for walk in range(MAX_WALKS):
         draws = begin_walk(unsigned(0), walk)
         for x in range(words):
             here[0, x] = rows[at, x]
-        for _ in range(STEPS):
+        for _ in range(MAX_WALK_STEPS):
             word = state_word(tables, scratch, here, 0)
             if word < 0:
                 for x in range(words):
@@ -102,10 +109,10 @@ def seek_goal(
                 return OPEN
             if word & bit:
                 return REACHED
-            chance, draws = randbelow(draws, OF)
+            chance, draws = randbelow(draws, SHARE_DENOMINATOR)
             arrived = expand_deliveries(tables, scratch, here, 0)
-            many = arrived if chance < DELIVERED else 0
-            if many == 0 and chance < BOUNDED:
+            many = arrived if chance < DELIVERY_SHARE else 0
+            if many == 0 and chance < WITHIN_BOUNDS_SHARE:
                 many = expand_unaided(tables, scratch, here, 0, restarts, 0, arrived)
             if many == 0:
                 many = expand_unaided(tables, scratch, here, 0, restarts, 1, arrived)
@@ -114,7 +121,7 @@ def seek_goal(
             if many == 0:
                 break
             k = walk % many
-            if walk >= STUBBORN:
+            if walk >= FIXED_CHOICE_WALKS:
                 k, draws = randbelow(draws, many)
             for x in range(words):
                 here[0, x] = scratch.successors.rows[k, x]

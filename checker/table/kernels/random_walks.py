@@ -4,7 +4,12 @@ Each state passes through the phases `meet`, `look`, `end` and `move`. status[DO
 phase, so a walk can resume after a miss. The generator advances only when a step is taken.
 """
 
-from splitbrain.search.splitmix import FIRST, HALF, SECOND, STEP
+from splitbrain.search.splitmix import (
+    FIRST_MULTIPLIER,
+    HALF_WORD_MODULUS,
+    SECOND_MULTIPLIER,
+    STATE_INCREMENT,
+)
 from splitbrain.table.encoding.schema import Tables
 from splitbrain.table.kernels.canonical import write_canonical_form
 from splitbrain.table.kernels.enabled import expand
@@ -40,7 +45,7 @@ EXHAUSTED, PAUSED, STATES, DECIDED, STORE, UNSEEN_STEP = range(10, 16)
 # Indices into `bounds`. MOST_STATES is -1 for no limit; TIMES is the number of phases per call.
 MOST_STATES, MOST_WALKS, MOST_STEPS, TIMES, ALL_DECIDED = range(5)
 
-HALF_MASK = HALF - 1
+HALF_MASK = HALF_WORD_MODULUS - 1
 
 
 class Walk(Record):
@@ -60,15 +65,15 @@ class Walk(Record):
 @device
 def mix(state: int) -> int:
     """`splitbrain.search.splitmix.mixed` with native 64-bit wraparound."""
-    state = (state ^ (state >> unsigned(30))) * unsigned(FIRST)
-    state = (state ^ (state >> unsigned(27))) * unsigned(SECOND)
+    state = (state ^ (state >> unsigned(30))) * unsigned(FIRST_MULTIPLIER)
+    state = (state ^ (state >> unsigned(27))) * unsigned(SECOND_MULTIPLIER)
     return state ^ (state >> unsigned(31))
 
 
 @device
 def begin_walk(seed: int, walk: int) -> int:
     """The state of the generator at the start of a walk; see `splitbrain.search.splitmix.Draws`."""
-    return mix(seed + unsigned(walk + 1) * unsigned(STEP))
+    return mix(seed + unsigned(walk + 1) * unsigned(STATE_INCREMENT))
 
 
 @device
@@ -76,9 +81,9 @@ def randbelow(state: int, n: int) -> tuple[int, int]:
     """A number in range(n) and the next generator state, as in `splitmix.Draws.below`."""
     most = unsigned(n)
     while True:
-        state = state + unsigned(STEP)
+        state = state + unsigned(STATE_INCREMENT)
         product = (mix(state) >> unsigned(32)) * most
-        if (product & unsigned(HALF_MASK)) >= unsigned(HALF) % most:
+        if (product & unsigned(HALF_MASK)) >= unsigned(HALF_WORD_MODULUS) % most:
             return signed(product >> unsigned(32)), state
 
 

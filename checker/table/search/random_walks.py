@@ -6,7 +6,7 @@ from typing import Any
 from splitbrain.errors import SplitbrainError
 from splitbrain.search.api import WALK_DEPTH, Counts
 from splitbrain.search.runs import Run
-from splitbrain.search.splitmix import WORD, Draws
+from splitbrain.search.splitmix import WORD_MODULUS, Draws
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.table.encoding.packing import RowLayout
 from splitbrain.table.kernels import evaluate
@@ -36,7 +36,7 @@ class RandomWalks:
         limits = workspace.limits
         self._seed = workspace.request.seed
         self._depth = WALK_DEPTH if limits.depth is None else limits.depth
-        self._draws = Block.from_values("uint64", (self._seed % WORD, 0))
+        self._draws = Block.from_values("uint64", (self._seed % WORD_MODULUS, 0))
         most = -1 if limits.states is None else limits.states
         self._bounds = Block.from_values("int64", (most, limits.walks, self._depth, TIMES, 0))
         #: (views, processes): 1 if the process has had this view.

@@ -18,11 +18,11 @@ from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.values import order_key, same
 
 #: Calls of each function that are repeated in every order. The others are repeated in one.
-IN_ALL_ORDERS = 256
+CALLS_IN_ALL_ORDERS = 256
 #: Calls of a function that cannot see an order. They only show whether the copy is faithful.
-FEW = 4
+CALLS_WITHOUT_ORDER = 4
 #: The most differing calls that are examined.
-SUSPECTS = 64
+MAX_SUSPECT_CALLS = 64
 
 #: A key of `named_calls`, or an index of `conditions`.
 Function = str | int
@@ -70,7 +70,7 @@ def sampled_calls(
     shared: list[Call] = []
     dealt: list[Call] = []
     for calls in _calls(system, monitor, blind):
-        stride = len(calls) // IN_ALL_ORDERS + 1
+        stride = len(calls) // CALLS_IN_ALL_ORDERS + 1
         shared += calls[::stride]
         dealt += (call for at, call in enumerate(calls) if at % stride)
     return shared, dealt
@@ -79,7 +79,9 @@ def sampled_calls(
 def _calls(system: System, monitor: Monitor, blind: Collection[Function]) -> Iterator[list[Call]]:
     def sample(function: Function, items: list[Any]) -> list[Any]:
         return items[
-            :: len(items) // ((FEW if function in blind else MemoisedCall.SAMPLES) + 1) + 1
+            :: len(items)
+            // ((CALLS_WITHOUT_ORDER if function in blind else MemoisedCall.SAMPLES) + 1)
+            + 1
         ]
 
     for name, memoised in named_calls(system).items():

@@ -12,7 +12,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from subprocess import DEVNULL, PIPE, Popen, TimeoutExpired
 
 from splitbrain.checks.confirmation.set_order.calls import (
-    SUSPECTS,
+    MAX_SUSPECT_CALLS,
     Differences,
     blame_order,
     given_parameters,
@@ -60,7 +60,7 @@ def _verify(system: System, monitor: Monitor, watchdog: Watchdog) -> None:
     )  # fmt: skip
     differing = {at for found in run(SEEDS, job) for at in found}
     calls = [*job.shared, *job.dealt]
-    if suspects := [calls[at] for at in sorted(differing)[:SUSPECTS]]:
+    if suspects := [calls[at] for at in sorted(differing)[:MAX_SUSPECT_CALLS]]:
         results = run((*SEEDS, *MORE_SEEDS), job._replace(shared=suspects, dealt=[]))
         blame_order(system, monitor, suspects, results)
         raise TransferError(

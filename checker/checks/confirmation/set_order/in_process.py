@@ -7,7 +7,7 @@ from splitbrain.checks.confirmation.set_order import calls as c
 from splitbrain.checks.confirmation.set_order.libraries import NotCopyable
 from splitbrain.checks.confirmation.set_order.loop_free import loop_free
 from splitbrain.checks.confirmation.set_order.module_copies import ModuleCopies
-from splitbrain.checks.confirmation.set_order.orders import ORDERS, Order
+from splitbrain.checks.confirmation.set_order.orders import ORDER_COUNT, Order
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.sources import model_files
 from splitbrain.semantics.system import System
@@ -25,16 +25,16 @@ def verify_in_process(system: System, monitor: Monitor) -> None:
     shared, dealt = c.sampled_calls(system, monitor, {*copy.blind_functions()})
     calls = [*enumerate((*shared, *dealt))]
     differing = copy.repeat(calls[: len(shared)])
-    for number in range(ORDERS):
-        share = calls[len(shared) + number :: ORDERS]
+    for number in range(ORDER_COUNT):
+        share = calls[len(shared) + number :: ORDER_COUNT]
         # If no set is iterated, one order suffices.
         if number and copy.order.was_used:
             copy = _Copy(system, monitor, files, number)
             share = calls[: len(shared)] + share
             copy.order.was_used = True
         differing |= copy.repeat(share)
-    if suspects := [calls[at][1] for at in sorted(differing)[: c.SUSPECTS]]:
-        copies = (_Copy(system, monitor, files, number) for number in range(ORDERS))
+    if suspects := [calls[at][1] for at in sorted(differing)[: c.MAX_SUSPECT_CALLS]]:
+        copies = (_Copy(system, monitor, files, number) for number in range(ORDER_COUNT))
         c.blame_order(system, monitor, suspects, [x.repeat(enumerate(suspects)) for x in copies])
         raise NotCopyable
 

@@ -11,7 +11,7 @@ from splitbrain.spec.values import SET_ORDER, Reordered, order_key
 #: Each salt gives an order and its reverse, so any two members occur in both orders. 0 stands for
 #: ascending order. With these salts, each of up to six nodes comes first in some order.
 SALTS = (0, 6, 41)
-ORDERS = 2 * len(SALTS)
+ORDER_COUNT = 2 * len(SALTS)
 
 
 class Order:
