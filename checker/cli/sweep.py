@@ -49,7 +49,7 @@ MAX_POINTS = 10_000
 #: The default time limit of each point, in seconds.
 SECONDS = 60.0
 #: The number of states from which the reductions pay.
-LARGE = 1_000_000
+STATES_BEFORE_REDUCTIONS = 1_000_000
 _WRITERS: dict[str, Callable[[int, Grid], str]] = {
     ".csv": lambda code, grid: grid.csv(),
     ".json": lambda code, grid: json_text(code, {"command": "sweep", **grid.data()}),
@@ -174,15 +174,23 @@ def _run(
 
 
 def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Report]:
-    """Check a point. One that proves large begins again with --reduce, unless --max-states is given."""
+    """Check a point. One that proves large begins again with --reduce, unless --max-states is given.
+
+    `checks/auto_reduction.py` reduces much earlier if a model is symmetric. A grid reports the sizes of
+    its points, which are comparable only if all use one threshold.
+    """
     request = plan.request
     reduced = plan.searched(reduce=named_reductions(True))
     if not may_reduce or request.limits.states or not further_reductions(plan):
         return plan, check(plan, progress)
     begun = monotonic()
-    report = check(plan.searched(limits=evolve(request.limits, states=LARGE)), progress, begun)
+    report = check(
+        plan.searched(limits=evolve(request.limits, states=STATES_BEFORE_REDUCTIONS)),
+        progress,
+        begun,
+    )
     if (
-        report.exploration.stopped != StopReason("states", LARGE)
+        report.exploration.stopped != StopReason("states", STATES_BEFORE_REDUCTIONS)
         or report.verdict is Verdict.VIOLATED
     ):
         return plan, report

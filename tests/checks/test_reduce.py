@@ -122,7 +122,7 @@ def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
 
 
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
-    monkeypatch.setattr(sweep, "LARGE", 5_000)
+    monkeypatch.setattr(sweep, "STATES_BEFORE_REDUCTIONS", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0
     points = json.loads(command.out)["points"]
     assert ["--reduce" in point["command"] for point in points] == [False, True]
