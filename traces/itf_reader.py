@@ -205,8 +205,9 @@ def read_trap(
 ) -> Trap | None:
     """The trap in which a run of `last` steps ends, if it does. Only a fair lasso has a shift."""
     if first is None:
-        for node in filter(None, (loop, bounds, shift)):
-            raise node.wrong('is valid only in a trace with a "trap"')
+        for node in (loop, bounds, shift):
+            if node:
+                raise node.wrong('is valid only in a trace with a "trap"')
         return None
     if bounds is not None:
         if loop is not None:

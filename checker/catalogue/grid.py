@@ -56,9 +56,10 @@ class Grid:
 
     def scope(self) -> str:
         """Describe the scope of the first point that was checked."""
-        for point in (point for point in self.points if point.scope):
-            values = " ".join(f"{name}={value}" for name, value in point.values.items())
-            return f"scope at {values}: {point.scope}"
+        for point in self.points:
+            if point.scope:
+                values = " ".join(f"{name}={value}" for name, value in point.values.items())
+                return f"scope at {values}: {point.scope}"
         return ""
 
     def data(self) -> dict[str, Any]:

@@ -48,7 +48,9 @@ def uses_write_back(instances: list[Protocol], changes: Mapping[str, Any]) -> bo
                 )
         is_cut = "cuts" in changes or changes.get("partitions", environment.budget.partitions)
         if is_cut and _ONE_WAY_CUTS & set(changes.get("cuts", environment.cuts)):
-            for handler in unanswered_meetings(handlers(cls)).values():
+            meetings = unanswered_meetings(handlers(cls))
+            if meetings:
+                handler = next(iter(meetings.values()))
                 raise RefusedError(
                     location_of(getattr(cls, handler.name)),
                     "a proof does not cover one-way cuts in a @meet: use symmetric cuts",

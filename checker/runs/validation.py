@@ -273,8 +273,9 @@ class _Search:
             wrong_type(".".join(field), [values.get(field) for values in held], data, ids)
             for field, data in line.fields.items()
         ]
-        for problem in filter(None, problems):
-            raise UsageError(f"{line.place}: {problem}")
+        for problem in problems:
+            if problem:
+                raise UsageError(f"{line.place}: {problem}")
 
     def find_scope_limit(self) -> None:
         """Look for a step that the log allows and only the scope excludes. Raises Stopped.

@@ -150,11 +150,14 @@ class Fairness:
         known = [handler.name for handler in self._handlers]
         ids = {*self._model.ids, *self._model.components}
         for condition in conditions:
-            for name in (name for name in condition.handlers if name not in known):
-                raise ModelError(
-                    f"{where}: {name!r} is not a handler that can be fair{did_you_mean(name, known)}:"
-                    " name the methods of deliveries, timers, polls, joint steps or detector reports"
-                )
-            for id in sorted(map(str, (condition.processes or frozenset()) - ids)):
-                raise ModelError(f"{where}: {id} is not a node of this cluster")
+            for name in condition.handlers:
+                if name not in known:
+                    raise ModelError(
+                        f"{where}: {name!r} is not a handler that can be fair"
+                        f"{did_you_mean(name, known)}: name the methods of deliveries, timers, polls,"
+                        " joint steps or detector reports"
+                    )
+            unknown = (condition.processes or frozenset()) - ids
+            if unknown:
+                raise ModelError(f"{where}: {min(map(str, unknown))} is not a node of this cluster")
         return tuple(conditions)

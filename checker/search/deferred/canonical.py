@@ -50,7 +50,7 @@ class Canonical:
             if ranks[p] != rank:
                 q = ranks.index(rank, p)
                 state = self.exchanged(state, p, q)
-                ranks[p], ranks[q] = rank, ranks[p]
+                ranks[p], ranks[q] = ranks[q], ranks[p]
                 path += ((p, q),)
         ties = [p for p in range(len(ranks) - 1) if ranks[p] == ranks[p + 1]]
         if not ties:

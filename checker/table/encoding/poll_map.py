@@ -54,7 +54,8 @@ def insert_polls(entries: Int64_2D, polls: Int64_2D) -> None:
             replies = entries[x, 0]
             key = entries[x, 1] >> EFFECT_BITS
             at = place_of(polls, replies, key, home_of(polls, replies, key))
-            polls[at, 0], polls[at, 1] = entries[x, 0], entries[x, 1]
+            polls[at, 0] = entries[x, 0]
+            polls[at, 1] = entries[x, 1]
 
 
 class PollMap:
