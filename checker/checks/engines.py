@@ -165,10 +165,8 @@ def _meanwhile(task: Task, draft: bool) -> SearchResult | None:
                 return
             try:
                 if compilation is not None:
-                    waits = (
-                        counts.distinct > STATES_BEFORE_WAITING
-                        and task.request.limits.seconds is None
-                    )
+                    is_large = counts.distinct > STATES_BEFORE_WAITING
+                    waits = is_large and task.request.limits.seconds is None
                     if wait_for(compilation, task) if waits else compilation.is_done():
                         raise _CompiledError
                 elif monotonic() - begun > COMPILE_AFTER_SECONDS:

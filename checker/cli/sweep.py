@@ -176,19 +176,16 @@ def _run(
 def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Report]:
     """Check a point. One that proves large begins again with --reduce, unless --max-states is given.
 
-    `checks/auto_reduction.py` reduces much earlier if a model is symmetric. A grid reports the sizes of
-    its points, which are comparable only if all use one threshold.
+    The rule of `checks/auto_reduction.py` would change the state counts in a grid: it reduces a
+    symmetric model much earlier, and never a search that is about to end.
     """
     request = plan.request
     reduced = plan.searched(reduce=named_reductions(True))
     if not may_reduce or request.limits.states or not further_reductions(plan):
         return plan, check(plan, progress)
     begun = monotonic()
-    report = check(
-        plan.searched(limits=evolve(request.limits, states=STATES_BEFORE_REDUCTIONS)),
-        progress,
-        begun,
-    )
+    limits = evolve(request.limits, states=STATES_BEFORE_REDUCTIONS)
+    report = check(plan.searched(limits=limits), progress, begun)
     if (
         report.exploration.stopped != StopReason("states", STATES_BEFORE_REDUCTIONS)
         or report.verdict is Verdict.VIOLATED

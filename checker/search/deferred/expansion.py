@@ -72,9 +72,8 @@ class Expansion:
             represented *= reached
             for prop, needed in decided.items():
                 if prop not in self.decision_paths:
-                    self.decision_paths[prop] = DecisionPath(
-                        next(self._supplies(state, needed)), actor
-                    )
+                    supply = next(self._supplies(state, needed))
+                    self.decision_paths[prop] = DecisionPath(supply, actor)
             for end, last in moves:
                 if self.steps.joint_steps:
                     self._examine_step(state, actor, end)
@@ -170,9 +169,8 @@ class Expansion:
         after = (*before[:actor], view, *before[actor + 1 :])
         if view is not before[actor]:
             for prop in self.steps.joint_steps:
-                if prop not in self.decision_paths and self.steps.decides(
-                    prop, state.history, before, after
-                ):
-                    self.decision_paths[prop] = DecisionPath(
-                        next(self._supplies(state, end.needed)), actor
-                    )
+                if prop in self.decision_paths:
+                    continue
+                if self.steps.decides(prop, state.history, before, after):
+                    supply = next(self._supplies(state, end.needed))
+                    self.decision_paths[prop] = DecisionPath(supply, actor)

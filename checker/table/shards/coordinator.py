@@ -243,10 +243,10 @@ class Coordinator:
         size = self.search.pages.size
         if task[0].first in wave.decisive or (limit and size + _size(new.pages) >= limit):
             outcome = ScreeningOutcome.DECISION
+        elif new.suspects:
+            outcome = search.screen_states(new.suspects)
         else:
-            outcome = (
-                search.screen_states(new.suspects) if new.suspects else ScreeningOutcome.NOTHING
-            )
+            outcome = ScreeningOutcome.NOTHING
         if outcome is ScreeningOutcome.DECISION:
             self._replay(task, new)
             return

@@ -78,11 +78,9 @@ def sampled_calls(
 
 def _calls(system: System, monitor: Monitor, blind: Collection[Function]) -> Iterator[list[Call]]:
     def sample(function: Function, items: list[Any]) -> list[Any]:
-        return items[
-            :: len(items)
-            // ((CALLS_WITHOUT_ORDER if function in blind else MemoisedCall.SAMPLES) + 1)
-            + 1
-        ]
+        most = CALLS_WITHOUT_ORDER if function in blind else MemoisedCall.SAMPLES
+        stride = len(items) // (most + 1) + 1
+        return items[::stride]
 
     for name, memoised in named_calls(system).items():
         made = sample(name, [*memoised.results.values(), *memoised.sampled])
