@@ -30,7 +30,7 @@ from splitbrain.cli.options import (
     single_plan,
     writable_place,
 )
-from splitbrain.cli.output import counted, json_option, json_text
+from splitbrain.cli.output import json_option, json_text
 from splitbrain.cli.search_options import search_options, take_request
 from splitbrain.cli.selection import split_assignments
 from splitbrain.cli.status import Status
@@ -43,12 +43,13 @@ from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SearchRequest
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.traces.files import write_whole
+from splitbrain.traces.scope import counted
 
 MAX_POINTS = 10_000
 #: The default time limit of each point, in seconds.
 SECONDS = 60.0
 #: The number of states from which the reductions pay.
-LARGE = 1_000_000
+STATES_BEFORE_REDUCTIONS = 1_000_000
 _WRITERS: dict[str, Callable[[int, Grid], str]] = {
     ".csv": lambda code, grid: grid.csv(),
     ".json": lambda code, grid: json_text(code, {"command": "sweep", **grid.data()}),
@@ -160,7 +161,7 @@ def _run(
     try:
         with Status() as status:
             for values, plan in zip(combinations, plans, strict=True):
-                status.show(f"{len(points)} of {counted(len(plans), 'point')} checked")
+                status.show(f"{len(points)} of {counted(len(plans), 'points')} checked")
                 if isinstance(plan, Plan):
                     points.append(_point(values, evolve(plan, request=request), status, may_reduce))
                 else:
@@ -173,15 +174,20 @@ def _run(
 
 
 def _checked(plan: Plan, progress: Progress, may_reduce: bool) -> tuple[Plan, Report]:
-    """Check a point. One that proves large begins again with --reduce, unless --max-states is given."""
+    """Check a point. One that proves large begins again with --reduce, unless --max-states is given.
+
+    The rule of `checks/auto_reduction.py` would change the state counts in a grid: it reduces a
+    symmetric model much earlier, and never a search that is about to end.
+    """
     request = plan.request
     reduced = plan.searched(reduce=named_reductions(True))
     if not may_reduce or request.limits.states or not further_reductions(plan):
         return plan, check(plan, progress)
     begun = monotonic()
-    report = check(plan.searched(limits=evolve(request.limits, states=LARGE)), progress, begun)
+    limits = evolve(request.limits, states=STATES_BEFORE_REDUCTIONS)
+    report = check(plan.searched(limits=limits), progress, begun)
     if (
-        report.exploration.stopped != StopReason("states", LARGE)
+        report.exploration.stopped != StopReason("states", STATES_BEFORE_REDUCTIONS)
         or report.verdict is Verdict.VIOLATED
     ):
         return plan, report
@@ -222,4 +228,4 @@ def _print(grid: Grid) -> None:
     printer.line(grid.scope(), indent=0)
     for cause, points in causes.items():
         first = " ".join(f"{name}={value}" for name, value in points[0].values.items())
-        printer.line(f"{cause} ({counted(len(points), 'point')}, first at {first})", indent=0)
+        printer.line(f"{cause} ({counted(len(points), 'points')}, first at {first})", indent=0)

@@ -11,7 +11,7 @@ from splitbrain.errors import CallError, NotApplicableError, SplitbrainError
 from splitbrain.search.api import Counts, Enough, Exploration, Progress
 from splitbrain.search.deferred.canonical import Canonical
 from splitbrain.search.deferred.cells import Cells, Leg, Memo, State, bits
-from splitbrain.search.deferred.expansion import Expansion, Finding
+from splitbrain.search.deferred.expansion import DecisionPath, Expansion
 from splitbrain.search.deferred.steps import LoudChanges
 from splitbrain.search.graphs import breadth_first
 from splitbrain.search.monitor import Monitor
@@ -26,15 +26,15 @@ from splitbrain.spec.properties import Property
 from splitbrain.spec.values import same_items
 
 #: The approximate cost of a state, relative to the compiled search.
-COST = 100
+RELATIVE_STATE_COST = 100
 #: Beyond this many states, a pass continues only if the reduction can make up for that.
-TRIAL = 1_000
+TRIAL_STATES = 1_000
 #: Beyond this many states, a pass tests its dead messages after each level.
-SURVEY_AFTER = 1_000
+STATES_BEFORE_SURVEY = 1_000
 #: The gain grows exponentially with the number of peers that reply.
 LEAST_PROCESSES = 4
 #: The states for which a stored state must stand, on average.
-LEAST_REPRESENTED = 10
+MIN_REPRESENTED_STATES = 10
 
 
 class DeferringExplorer:
@@ -106,7 +106,7 @@ class DeferringExplorer:
                 stopped = self._request.find_end(self._monitor, len(parents), level_done=True)
                 if stopped := stopped or watchdog.stop_reason():
                     return stopped
-                if len(parents) > TRIAL and not self._is_refuted:
+                if len(parents) > TRIAL_STATES and not self._is_refuted:
                     self._require_gain()
                 if progress and not at % 64:
                     progress(counts)
@@ -118,7 +118,7 @@ class DeferringExplorer:
                     if (key := canonical[after]) not in parents:
                         parents[key] = state
                         following.append(key)
-                if len(self._expansion.findings) > len(self._deciding):
+                if len(self._expansion.decision_paths) > len(self._deciding):
                     self._decide(state)
             if not following:
                 counts.frontier = 0
@@ -128,7 +128,7 @@ class DeferringExplorer:
             if enough and (stopped := enough(len(parents))):
                 return stopped
             dead = self._system.dead_messages
-            if dead and len(parents) > SURVEY_AFTER and not self._is_refuted:
+            if dead and len(parents) > STATES_BEFORE_SURVEY and not self._is_refuted:
                 self._is_refuted = dead.is_refuted()
 
     def _is_novel(self, state: State) -> bool:
@@ -145,7 +145,7 @@ class DeferringExplorer:
         expanded = self.counts.distinct - self.counts.frontier
         if len(self._system.ids) < LEAST_PROCESSES:
             few = "nodes"
-        elif self._expansion.represented < LEAST_REPRESENTED * expanded:
+        elif self._expansion.represented < MIN_REPRESENTED_STATES * expanded:
             few = "deferred steps"
         else:
             return
@@ -154,7 +154,7 @@ class DeferringExplorer:
         )
 
     def _decide(self, state: State) -> None:
-        for found in self._expansion.findings:
+        for found in self._expansion.decision_paths:
             self._deciding.setdefault(found, state)
         for prop in self._monitor.properties:
             if prop in self._deciding:
@@ -185,12 +185,16 @@ class DeferringExplorer:
                         (orbits.exchanged_leg(leg, *pair), orbits.exchanged(end, *pair))
                         for leg, end in hops
                     ]
-        finding = self._expansion.findings[prop]
-        hops += [(leg, line[0]) for leg in finding.legs]
-        return partial(self._walk, prop, start, hops, finding)
+        decision_path = self._expansion.decision_paths[prop]
+        hops += [(leg, line[0]) for leg in decision_path.legs]
+        return partial(self._walk, prop, start, hops, decision_path)
 
     def _walk(
-        self, prop: Property, start: State, hops: Sequence[tuple[Leg, State]], finding: Finding
+        self,
+        prop: Property,
+        start: State,
+        hops: Sequence[tuple[Leg, State]],
+        decision_path: DecisionPath,
     ) -> Run:
         begin = next((s for s in self._system.initial_states() if self._is_start(s, start)), None)
         if begin is None:
@@ -199,8 +203,8 @@ class DeferringExplorer:
         for leg, end in hops:
             run += self._steps(run[-1][1], leg.process, partial(self._ends_leg, leg, end))
         decides = partial(self._decides, prop)
-        if finding.actor is not None:
-            run += self._steps(run[-1][1], finding.actor, decides)
+        if decision_path.actor is not None:
+            run += self._steps(run[-1][1], decision_path.actor, decides)
         for at, move in enumerate(run):
             if decides(run[at - 1][1] if at else None, move):
                 return tuple(run[: at + 1])
