@@ -14,13 +14,13 @@ node receives those inputs again. This requires the code to be deterministic.
 **One step:**
 
 1. A handler of the model turns a message, timeout, request or restart into an `Input` (`node.py`).
-2. A table of `Steps` (`steps.py`) obtains a node in the right state from the `Runtime` (`runtime.py`),
+2. A `StepTable` (`steps.py`) obtains a node in the right state from the `Runtime` (`runtime.py`),
    and gives it the input.
 3. The node returns an `Observation`: its view (`views.py`), its enabled events (`guards.py`), its
    messages, and its answers to clients (`clients.py`).
 4. The handler returns the new key and the messages. The engine supplies the network and the faults.
 
-**There are two tables of steps.** Exhaustive searches use `Histories`. Its keys are digests of the
+**There are two tables of steps.** Exhaustive searches use `HistoryTable`. Its keys are digests of the
 node's memory and disk, so equal states merge, and each step builds a new node. Walks and replay use
 `LiveNodes`. Its keys are digests of the inputs, and a node stays alive to receive only the next one.
 

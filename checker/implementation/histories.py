@@ -16,12 +16,12 @@ from splitbrain.implementation.node import (
     history_text,
 )
 from splitbrain.implementation.runtime import Runtime
-from splitbrain.implementation.steps import Local, NodeState, Steps, history_key
+from splitbrain.implementation.steps import Local, NodeState, StepTable, history_key
 from splitbrain.search.chance import noticed
 from splitbrain.spec.values import Id
 
 
-class Histories(Steps):
+class HistoryTable(StepTable):
     """The graph of the states that nodes have reached. Histories with the same key are one state."""
 
     def __init__(self, runtime: Runtime, setup: ClusterSetup) -> None:

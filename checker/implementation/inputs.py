@@ -5,7 +5,7 @@ from typing import Any, Literal, NamedTuple
 
 from splitbrain.errors import CallError
 from splitbrain.implementation.node import START, Answer, Input
-from splitbrain.implementation.steps import Local, NodeState, Steps
+from splitbrain.implementation.steps import Local, NodeState, StepTable
 from splitbrain.implementation.views import json_value
 from splitbrain.search.runs import Run
 from splitbrain.semantics.state import Action
@@ -24,7 +24,7 @@ class NodeEvent(NamedTuple):
     fault: Literal["crash", "wipe", ""] = ""
 
 
-def node_events(steps: Steps, run: Run) -> Iterator[NodeEvent]:
+def node_events(steps: StepTable, run: Run) -> Iterator[NodeEvent]:
     """The events of all nodes, in the order of the run. Steps of the network are left out."""
     _, before = run[0]
     for local in before.locals:
@@ -36,7 +36,7 @@ def node_events(steps: Steps, run: Run) -> Iterator[NodeEvent]:
         before = after
 
 
-def _node_event(steps: Steps, number: int, local: Local, action: Action) -> NodeEvent | None:
+def _node_event(steps: StepTable, number: int, local: Local, action: Action) -> NodeEvent | None:
     state = local.node_state
     match action.kind:
         case "deliver":
@@ -55,7 +55,7 @@ def _node_event(steps: Steps, number: int, local: Local, action: Action) -> Node
     return None
 
 
-def exported_lines(steps: Steps, run: Run) -> Iterator[dict[str, Any]]:
+def exported_lines(steps: StepTable, run: Run) -> Iterator[dict[str, Any]]:
     """The lines of a `.jsonl` file after its header."""
     last_step = len(run) - 1
     for event in node_events(steps, run):
@@ -68,7 +68,7 @@ def exported_lines(steps: Steps, run: Run) -> Iterator[dict[str, Any]]:
             yield {**position, "input": input, **_exported_result(steps, event)}
 
 
-def _exported_result(steps: Steps, event: NodeEvent) -> dict[str, Any]:
+def _exported_result(steps: StepTable, event: NodeEvent) -> dict[str, Any]:
     try:
         result = steps.recall(event.state, event.input)
     except CallError:

@@ -4,7 +4,7 @@ from random import Random
 
 from splitbrain.errors import CallError, ModelError
 from splitbrain.implementation.differences import difference
-from splitbrain.implementation.histories import Histories
+from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.node import START, Input, InputHistory, history_text
 from splitbrain.implementation.steps import NodeState
 
@@ -14,12 +14,12 @@ WALK_STEPS = 30
 LEAST_STEPS = 3_000
 
 
-def check_keys(histories: Histories) -> int:
+def check_keys(histories: HistoryTable) -> int:
     """Raise ModelError if two histories of a key behave differently. Returns the comparisons made."""
     return _every_history(histories) + _random_walks(histories)
 
 
-def _every_history(histories: Histories) -> int:
+def _every_history(histories: HistoryTable) -> int:
     """Apply every input that was tried in a state to every other history of that state."""
     comparisons = 0
     for state, reaching in histories.reaching.items():
@@ -31,7 +31,7 @@ def _every_history(histories: Histories) -> int:
     return comparisons
 
 
-def _random_walks(histories: Histories) -> int:
+def _random_walks(histories: HistoryTable) -> int:
     """Follow known steps on one node, to expose hidden state that takes several inputs to matter."""
     random = Random(0)
     starts = [state for state, results in histories.results.items() if results]
@@ -52,7 +52,7 @@ def _random_walks(histories: Histories) -> int:
 class _Probe:
     """A node that reaches a state by a given history, and must then behave as the search recorded."""
 
-    def __init__(self, histories: Histories, state: NodeState, history: InputHistory) -> None:
+    def __init__(self, histories: HistoryTable, state: NodeState, history: InputHistory) -> None:
         self._histories = histories
         self._state = state
         self._history = history

@@ -14,11 +14,11 @@ from splitbrain.implementation.node import (
     PanicError,
 )
 from splitbrain.implementation.runtime import LiveNode, Runtime
-from splitbrain.implementation.steps import Local, NodeState, Steps, history_key
+from splitbrain.implementation.steps import Local, NodeState, StepTable, history_key
 from splitbrain.spec.panics import Panicked, with_panic
 
 
-class LiveNodes(Steps):
+class LiveNodes(StepTable):
     """A state is the sequence of its inputs, so states form a tree and never merge.
 
     The `disk` of a state is its position in that tree, whether the node is up or down. A step from

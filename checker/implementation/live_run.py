@@ -9,7 +9,7 @@ from splitbrain.implementation.differences import difference
 from splitbrain.implementation.inputs import NodeEvent, node_events
 from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.node import InputHistory, Message, Node, PanicError, history_text
-from splitbrain.implementation.steps import Steps
+from splitbrain.implementation.steps import StepTable
 from splitbrain.search.repeating import step_text
 from splitbrain.search.runs import Run
 from splitbrain.spec.panics import Panicked, panic_group
@@ -19,7 +19,7 @@ from splitbrain.spec.values import Id
 class LiveRun:
     """One repetition of a run. It relies on no state key and no stored payload."""
 
-    def __init__(self, steps: Steps, run: Run) -> None:
+    def __init__(self, steps: StepTable, run: Run) -> None:
         """steps: the table in which the search has found the run."""
         self._steps = steps
         self._run = run

@@ -4,7 +4,7 @@ from splitbrain.errors import CallError, ModelError
 from splitbrain.implementation.inputs import NodeEvent, node_events
 from splitbrain.implementation.log_capture import LogBuffer
 from splitbrain.implementation.node import Node, Observation, PanicError
-from splitbrain.implementation.steps import Steps
+from splitbrain.implementation.steps import StepTable
 from splitbrain.search.runs import Run
 from splitbrain.spec.panics import Panicked
 from splitbrain.spec.values import Id
@@ -13,7 +13,7 @@ from splitbrain.spec.values import Id
 MAX_LOG_CHARACTERS = 1_000_000
 
 
-def collect_log(steps: Steps, run: Run) -> dict[int, list[str]]:
+def collect_log(steps: StepTable, run: Run) -> dict[int, list[str]]:
     """The lines of each step that has any. Each line begins with the name of its node."""
     script = _script(steps, run)
     # A used driver was not asked for a log, and could log the end of its earlier nodes.
@@ -24,7 +24,7 @@ def collect_log(steps: Steps, run: Run) -> dict[int, list[str]]:
         steps.runtime.close()
 
 
-def _script(steps: Steps, run: Run) -> list[tuple[NodeEvent, Observation | None]]:
+def _script(steps: StepTable, run: Run) -> list[tuple[NodeEvent, Observation | None]]:
     """The events, each with its result in the run. A fault or a failed input has none."""
     script = []
     for event in node_events(steps, run):
@@ -40,7 +40,7 @@ def _script(steps: Steps, run: Run) -> list[tuple[NodeEvent, Observation | None]
 
 
 def _repeat(
-    steps: Steps, script: list[tuple[NodeEvent, Observation | None]]
+    steps: StepTable, script: list[tuple[NodeEvent, Observation | None]]
 ) -> dict[int, list[str]]:
     nodes: dict[Id, Node] = {}
     log: dict[int, list[str]] = {}

@@ -1,4 +1,4 @@
-"""Generates the model of an adapter. Its handlers pass each event to a table of `Steps`."""
+"""Generates the model of an adapter. Its handlers pass each event to a `StepTable`."""
 
 from collections.abc import Callable, Iterator
 from functools import cache, cached_property
@@ -13,10 +13,10 @@ from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.declarations import Declarations, read_declarations, variants_of
 from splitbrain.implementation.durability import counting_voters
 from splitbrain.implementation.events import Event
-from splitbrain.implementation.histories import Histories
+from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.node import START, Input, Message, with_inputs
 from splitbrain.implementation.parameters import check_option_values, model_field
-from splitbrain.implementation.steps import Local, Steps
+from splitbrain.implementation.steps import Local, StepTable
 from splitbrain.implementation.subject import RealCode
 from splitbrain.spec.clients import linearizability
 from splitbrain.spec.events import DiskLost, Restart
@@ -52,12 +52,12 @@ class AdapterModel(Protocol[Any]):
     given_parameters: ClassVar[tuple[str, ...]] = ()
 
     @cached_property
-    def __steps__(self) -> Steps:
+    def __steps__(self) -> StepTable:
         """The table for exhaustive searches, unless `RealCode` has installed another."""
         declarations = self.__adapter__
         varies_draws = self.__harness__.random == "varied"
         runtime = declarations.adapter.__runtime__(declarations, varies_draws)
-        return Histories(runtime, ClusterSetup(declarations, self))
+        return HistoryTable(runtime, ClusterSetup(declarations, self))
 
     @cached_property
     def __handlers__(self) -> tuple[Handler, ...]:
@@ -123,7 +123,7 @@ class AdapterModelWithClients(AdapterModel):
 
 
 def _step(
-    steps: Steps, local: Local, input: Input, is_counted: bool = False, calls: ClientEvents = ()
+    steps: StepTable, local: Local, input: Input, is_counted: bool = False, calls: ClientEvents = ()
 ) -> Outcome:
     """Give a node an input. is_counted: whether it has `times`. calls: the operation that it makes."""
     result = steps.step(local.node_state, input)
@@ -141,7 +141,7 @@ def _step(
     return Outcome(Local(local.id, result.key, result.disk, fired, events), result.sends, note)
 
 
-def _invalid_answer_error(steps: Steps, local: Local, input: Input, problem: str) -> CallError:
+def _invalid_answer_error(steps: StepTable, local: Local, input: Input, problem: str) -> CallError:
     history = (*steps.history_of(local.node_state), input)
     error = CallError(steps.setup.declarations.location, f"{local.id} {problem}")
     request_text = steps.runtime.request_text(steps.setup, local.id, history)

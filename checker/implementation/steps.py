@@ -56,7 +56,7 @@ def history_key(state: NodeState, input: Input) -> str:
     return blake2b(text.encode(), digest_size=16).hexdigest()
 
 
-class Steps(ABC):
+class StepTable(ABC):
     """Runs the code, and keeps its results. A key is valid only in a table that has reached it."""
 
     def __init__(self, runtime: Runtime, setup: ClusterSetup) -> None:

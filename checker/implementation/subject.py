@@ -12,14 +12,14 @@ from splitbrain.implementation.declarations import Declarations
 from splitbrain.implementation.driver_runtime import DriverRuntime
 from splitbrain.implementation.driver_walk import DriverWalk
 from splitbrain.implementation.durability import VoterDurability
-from splitbrain.implementation.histories import Histories
+from splitbrain.implementation.histories import HistoryTable
 from splitbrain.implementation.inputs import exported_lines
 from splitbrain.implementation.key_test import check_keys
 from splitbrain.implementation.live_nodes import LiveNodes
 from splitbrain.implementation.live_run import LiveRun
 from splitbrain.implementation.logged_run import collect_log
 from splitbrain.implementation.parameters import default_bounds
-from splitbrain.implementation.steps import Local, Steps
+from splitbrain.implementation.steps import Local, StepTable
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.panics import is_panic_name, no_panic
 from splitbrain.spec.properties import Property
@@ -42,7 +42,7 @@ HUNT_NODE_COUNTS = (3, 3, 5)
 
 
 class RealCode(Subject):
-    """The subject of an `AdapterModel`, whose local states are keys into that model's `Steps`."""
+    """The subject of an `AdapterModel`, whose local states are keys into that model's `StepTable`."""
 
     has_plain_states = False
     is_pure = False
@@ -61,8 +61,8 @@ class RealCode(Subject):
         self.merges_states = not isinstance(vars(model).get("__steps__"), LiveNodes)
 
     @property
-    def _steps(self) -> Steps:
-        steps: Steps = self.model.__steps__
+    def _steps(self) -> StepTable:
+        steps: StepTable = self.model.__steps__
         return steps
 
     def prepare(self, since: float) -> float:
@@ -160,7 +160,7 @@ class RealCode(Subject):
     def requiring_keys(self) -> Iterator[None]:
         """Raises at once if an earlier step had no key."""
         steps = self._steps
-        if not isinstance(steps, Histories):
+        if not isinstance(steps, HistoryTable):
             raise UnsoundError(
                 "the run of a panic has no state keys, so an exhaustive search cannot continue it:"
                 " use --search hunt, or start from the adapter"
@@ -192,7 +192,7 @@ class RealCode(Subject):
             LiveRun(steps, run).confirm()
         if runs:
             notes.append("traces were confirmed on long-lived nodes")
-        if exhaustive and isinstance(steps, Histories):
+        if exhaustive and isinstance(steps, HistoryTable):
             comparisons = check_keys(steps)
             running_states = [state for state in steps.reaching if state.key]
             step_count = sum(map(len, steps.results.values()))
