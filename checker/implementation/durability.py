@@ -8,17 +8,15 @@ Views do not show which configuration that was, because a node may apply entries
 therefore accepts each one that some node has used since a log first reached the entry's index.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 import attrs
 
-from splitbrain.errors import ModelError
-from splitbrain.semantics.invoke import call, place
+from splitbrain.semantics.voters import declared_voter_sets, has_majorities
 from splitbrain.spec.locality import is_shipped_function
 from splitbrain.spec.properties import Fold, Property, make_property
 from splitbrain.spec.recovery import Recovery
-from splitbrain.spec.values import Id
 
 #: The sets of node names of which a quorum needs a majority. A joint configuration has two.
 Configuration = frozenset[frozenset[str]]
@@ -85,7 +83,7 @@ def _voter_durability(original: Property, recovery: Recovery) -> VoterDurability
             holders = [name for name, log in logs.items() if entry in log[index - 1 : index]]
             former = {each for each, last_index in past.replaced if index <= last_index}
             candidates = _among_members(present | former, frozenset(logs))
-            if not any(_is_quorum(holders, configuration) for configuration in candidates):
+            if not any(has_majorities(holders, configuration) for configuration in candidates):
                 return _reason(index, entry, holders, candidates)
         return True
 
@@ -96,19 +94,7 @@ def _voter_durability(original: Property, recovery: Recovery) -> VoterDurability
 
 def _configuration(recovery: Recovery, view: Any) -> Configuration:
     assert recovery.voters
-    result = call(recovery.voters, view)
-    voter_sets = list(result) if _is_collection(result) else [result]
-    if not all(map(_is_collection, voter_sets)):
-        raise ModelError(
-            f"{place(recovery.voters)}, given as `voters`, returned {result!r}: return a list of"
-            ' sets of nodes, such as [{"n1", "n2", "n3"}]'
-        )
-    return frozenset(frozenset(map(str, voters)) for voters in voter_sets)
-
-
-def _is_collection(value: Any) -> bool:
-    # A name and an `Id` are iterable too.
-    return isinstance(value, Iterable) and not isinstance(value, str | Id)
+    return frozenset(map(frozenset, declared_voter_sets(recovery.voters, view)))
 
 
 def _among_members(
@@ -121,10 +107,6 @@ def _among_members(
         if restricted:
             known.add(restricted)
     return known or {frozenset({members})}
-
-
-def _is_quorum(nodes: Sequence[str], configuration: Configuration) -> bool:
-    return all(2 * len(voters.intersection(nodes)) > len(voters) for voters in configuration)
 
 
 def _reason(index: int, entry: Any, holders: Sequence[str], candidates: set[Configuration]) -> str:

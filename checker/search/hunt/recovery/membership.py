@@ -1,13 +1,13 @@
 """The voters and learners of a cluster, as its adapter declares them."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 from typing import Any, Protocol
 
 from splitbrain.errors import ModelError
 from splitbrain.search.hunt.view_fields import is_member, reported
 from splitbrain.semantics.invoke import call, place
 from splitbrain.semantics.system import System
-from splitbrain.spec.values import Id
+from splitbrain.semantics.voters import declared_voter_sets, has_majorities, is_collection
 
 
 class Observable(Protocol):
@@ -36,14 +36,8 @@ class Membership:
         if function is None:
             views = map(self._walk.view, self._walk.nodes)
             return [{str(view.id) for view in views if is_member(view)}]
-        result = call(function, self._walk.view(node))
-        sets = list(result) if _is_collection(result) else [result]
-        if not all(self._is_set_of_nodes(each) for each in sets):
-            raise ModelError(
-                f"{place(function)}, given as `voters`, returned {result!r}: return a list of sets"
-                ' of nodes, such as [{"n1", "n2", "n3"}]'
-            )
-        return [set(map(str, each)) for each in sets if each]
+        sets = declared_voter_sets(function, self._walk.view(node), self._is_set_of_nodes)
+        return [each for each in sets if each]
 
     def voters(self, node: int) -> set[int]:
         """The nodes that vote in a node's configuration."""
@@ -55,7 +49,7 @@ class Membership:
         if function is None:
             return None
         result = call(function, self._walk.view(node))
-        learners = list(result) if _is_collection(result) else result
+        learners = list(result) if is_collection(result) else result
         if not self._is_set_of_nodes(learners):
             raise ModelError(
                 f"{place(function)}, given as `learners`, returned {result!r}: return a set of"
@@ -76,7 +70,7 @@ class Membership:
     def has_majority(self, group: Collection[int], node: int) -> bool:
         """Whether a group has a majority in the configuration of one node."""
         names = {self._names[member] for member in group}
-        return all(2 * len(voters & names) > len(voters) for voters in self.voter_sets(node))
+        return has_majorities(names, self.voter_sets(node))
 
     def _is_outdated_non_voter(self, node: int, group: Collection[int]) -> bool:
         """Such a node never campaigns, and need not: another has applied more than its whole log."""
@@ -93,12 +87,7 @@ class Membership:
         return {node for node, name in enumerate(self._names) if name in names}
 
     def _is_set_of_nodes(self, value: Any) -> bool:
-        if not (_is_collection(value) and isinstance(value, Collection)):
+        if not (is_collection(value) and isinstance(value, Collection)):
             return False
         # A configuration may name a server that was never started, but not only such servers.
         return not value or any(str(item) in self._names for item in value)
-
-
-def _is_collection(value: Any) -> bool:
-    # An `Id` is a tuple.
-    return isinstance(value, Iterable) and not isinstance(value, str | Id)
