@@ -39,7 +39,7 @@ from splitbrain.search.hunt.testbeds import Testbed
 from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import SavedRun, Unrepeated
 from splitbrain.search.portfolio import with_findings
-from splitbrain.search.repeating import TRIES
+from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.runs import Run
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.system import System
@@ -351,7 +351,7 @@ class _Coordinator:
         names = [name]
         if is_stall_group(name):
             names = self._recovery_names()
-        tries = TRIES if self._mode.has_live_nodes else 1
+        tries = FRESH_NODE_TRIES if self._mode.has_live_nodes else 1
         for _ in range(tries):
             if finding := self._hunter.walk(number, names, counts=False).get(name):
                 return finding

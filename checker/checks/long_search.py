@@ -12,7 +12,7 @@ from splitbrain.checks.combinations import CHECKPOINT, CLUSTER, SPILL
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import plan_searches
 from splitbrain.errors import AssumptionError, UsageError
-from splitbrain.search.checkpoint import EVERY, CheckpointPolicy
+from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS, CheckpointPolicy
 from splitbrain.search.model_code import ModelCode
 from splitbrain.search.request import SYMMETRY
 from splitbrain.search.sharding import Sharding
@@ -116,7 +116,7 @@ def _checkpoints(
         directory,
         identity(plan),
         code,
-        every or EVERY,
+        every or DEFAULT_INTERVAL_SECONDS,
         resume is not None,
         defaults,
         declares_fields=_declares_fields(plan),

@@ -34,7 +34,7 @@ from splitbrain.cli.search_options import Seconds, leaves_search_open, search_op
 from splitbrain.cli.selection import Selection
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.loading.registry import find_with_settings
-from splitbrain.search.checkpoint import EVERY
+from splitbrain.search.checkpoint import DEFAULT_INTERVAL_SECONDS
 from splitbrain.search.request import REDUCTIONS, SearchRequest
 
 if TYPE_CHECKING:
@@ -65,7 +65,7 @@ Search = Callable[..., Report]
 @click.option(
     "--checkpoint-every",
     type=Seconds(),
-    help=f"Interval between checkpoints.  [default: {EVERY:g}]",
+    help=f"Interval between checkpoints.  [default: {DEFAULT_INTERVAL_SECONDS:g}]",
 )
 @click.option(
     "--resume",

@@ -16,7 +16,7 @@ from splitbrain.runs.recording import Recorder, claimed, for_replay, progress, t
 from splitbrain.runs.simulation import Simulation
 from splitbrain.runs.stored import plan_of
 from splitbrain.search.failure import NO_FAILURE
-from splitbrain.search.repeating import TRIES
+from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.runs import Run
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.system import System
@@ -69,7 +69,7 @@ def _best_attempt(systems: Sequence[System], schedule: Schedule, plan: Plan) -> 
             return attempts[-1]
     if not plan.subject.merges_states:
         # Threaded code may diverge now and then, so live nodes get further tries.
-        for _ in range(TRIES - 1):
+        for _ in range(FRESH_NODE_TRIES - 1):
             plan = plan.for_single_runs()
             attempts.append(_rerun_on(next(plan.replay_systems()), schedule, plan))
             if attempts[-1].outcome.ok:

@@ -9,7 +9,7 @@ import attrs
 from splitbrain.search.model_code import ModelCode
 
 #: The default interval between checkpoints, in seconds.
-EVERY = 180.0
+DEFAULT_INTERVAL_SECONDS = 180.0
 #: Increase this when a change to the engine alters the states, their numbering or a verdict. The
 #: search of a checkpoint with another revision is repeated. Release 9680424 has revision 1.
 REVISION = 2
@@ -35,7 +35,7 @@ class CheckpointPolicy:
     directory: Path
     identity: Mapping[str, Any]
     sources: ModelCode
-    every: float = EVERY
+    every: float = DEFAULT_INTERVAL_SECONDS
     resume: bool = False
     #: The model's default parameters, in the format of `identity`.
     default_knobs: Mapping[str, str] = attrs.Factory(dict)

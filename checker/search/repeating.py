@@ -12,7 +12,7 @@ from splitbrain.spec.protocol import Envelope
 from splitbrain.traces.plain import plain, short
 
 #: How often a run is tried on fresh nodes. Threaded code may diverge in one run of ten.
-TRIES = 4
+FRESH_NODE_TRIES = 4
 
 
 def repeated(system: System, run: Run) -> Run:

@@ -16,7 +16,7 @@ from splitbrain.checks import hunting
 from splitbrain.implementation import driver
 from splitbrain.implementation.subject import RealCode
 from splitbrain.loading.transfer import MARK
-from splitbrain.search.repeating import TRIES
+from splitbrain.search.repeating import FRESH_NODE_TRIES
 from tests.support.places import ROOT
 from tests.support.processes import HUNG, assert_ended
 from tests.support.toolchains import ENVIRONMENT, require, run
@@ -86,7 +86,7 @@ def test_a_hunt_continues_to_a_finding_that_repeats(hunt, command):
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    ("lapse", "period", "least"), [("fall", 10, TRIES + 1), ("answer", 10**9, 1)]
+    ("lapse", "period", "least"), [("fall", 10, FRESH_NODE_TRIES + 1), ("answer", 10**9, 1)]
 )
 def test_a_worker_keeps_testing_after_findings_that_do_not_repeat(
     adapter, command, monkeypatch, lapse, period, least

@@ -12,13 +12,13 @@ from splitbrain.checks.plan import requested_environment
 from splitbrain.loading.registry import find_installed
 from splitbrain.reproduce.cluster import Cluster
 from splitbrain.reproduce.driver import BASE_KEY, Driver
-from splitbrain.reproduce.prediction import Input, Observation, Prediction
 from splitbrain.reproduce.sandbox import Emit, run_isolated
 from splitbrain.reproduce.script import FAULTS, REPAIRS, key_of, project
 from splitbrain.reproduce.servers import attach, driver_for, locate
 from splitbrain.reproduce.waiting import within
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.system import System
+from tests.reproduce.prediction import Input, Observation, Prediction
 
 
 @frozen

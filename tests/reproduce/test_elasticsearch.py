@@ -15,11 +15,11 @@ from splitbrain.models.elasticsearch_zen2.model import ElasticsearchZen2
 from splitbrain.reproduce import servers, symptoms, waiting
 from splitbrain.reproduce.client import Client
 from splitbrain.reproduce.jobs import prepare
-from splitbrain.reproduce.prediction import Input, Prediction
 from splitbrain.reproduce.sandbox import run_isolated
 from splitbrain.reproduce.script import Milestone
 from splitbrain.semantics.system import System
 from tests.reproduce import samples
+from tests.reproduce.prediction import Input, Prediction
 from tests.support.places import ROOT
 from tests.support.servers import require
 

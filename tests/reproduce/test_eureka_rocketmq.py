@@ -15,10 +15,10 @@ from splitbrain.models.rocketmq.model import RocketMQ
 from splitbrain.reproduce import jvm, servers
 from splitbrain.reproduce.client import Client
 from splitbrain.reproduce.jobs import prepare
-from splitbrain.reproduce.prediction import Input, Prediction
 from splitbrain.reproduce.script import Milestone
 from splitbrain.reproduce.waiting import DivergedError
 from splitbrain.semantics.system import System
+from tests.reproduce.prediction import Input, Prediction
 from tests.reproduce.samples import bug
 
 KEY = "instance (version 1)"

@@ -13,8 +13,8 @@ from splitbrain.models.redis_cluster.model import RedisCluster
 from splitbrain.models.redis_sentinel.driver import SentinelDriver
 from splitbrain.models.redis_sentinel.model import RedisSentinel
 from splitbrain.reproduce.cluster import Cluster
-from splitbrain.reproduce.prediction import Input, Prediction
 from splitbrain.semantics.system import System
+from tests.reproduce.prediction import Input, Prediction
 
 
 def test_a_write_that_reuses_the_id_of_a_lost_one_is_not_tracked():

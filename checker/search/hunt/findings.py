@@ -18,7 +18,7 @@ from splitbrain.search.hunt.scale import Scale
 from splitbrain.search.hunt.testbeds import Testbed
 from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.monitor import Monitor
-from splitbrain.search.repeating import TRIES, repeated
+from splitbrain.search.repeating import FRESH_NODE_TRIES, repeated
 from splitbrain.search.shortening import Shortener, Symptom, transplanted
 from splitbrain.semantics.state import ClusterState
 from splitbrain.semantics.system import System
@@ -79,7 +79,11 @@ class Investigation:
         if finding.objection:
             raise UnrepeatedError(finding.objection)
         is_suspect = self._mode.tolerates_unrepeated and not finding.is_hang
-        if finding.failure and is_suspect and not any(self._fails_again() for _ in range(TRIES)):
+        if (
+            finding.failure
+            and is_suspect
+            and not any(self._fails_again() for _ in range(FRESH_NODE_TRIES))
+        ):
             raise UnrepeatedError(finding.failure.what)
         if not self._adopt(finding, self._testbed):
             raise UnrepeatedError(self._objection)
@@ -241,7 +245,7 @@ class Investigation:
         """
         errors: list[ModelError] = []
         has_recovered = False
-        for _ in range(TRIES):
+        for _ in range(FRESH_NODE_TRIES):
             system = self._hunter.new_system(**finding.settings)
             try:
                 run = repeated(system, finding.run)

@@ -10,7 +10,7 @@ from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.recovery.phase import Stall
 from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt_outcome import SavedRun
-from splitbrain.search.repeating import TRIES, panic_in
+from splitbrain.search.repeating import FRESH_NODE_TRIES, panic_in
 from splitbrain.search.runs import Run
 from splitbrain.semantics.system import System
 from splitbrain.spec.clients import Linearizability
@@ -54,7 +54,7 @@ class Replay(NamedTuple):
 def replay(hunter: Hunter, saved: SavedRun) -> Replay:
     """Follow a saved run as far as possible. One that meets an obstacle has not been tested."""
     # Threaded code may diverge now and then.
-    for _ in range(TRIES):
+    for _ in range(FRESH_NODE_TRIES):
         result = _replay_once(hunter, saved)
         if result.outcome is not ReplayOutcome.NOT_FOLLOWED:
             break

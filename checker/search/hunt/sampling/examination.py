@@ -32,7 +32,7 @@ from splitbrain.search.hunt.statistics import Statistics
 from splitbrain.search.hunt.testbeds import Testbeds
 from splitbrain.search.hunt.trial import Finding, Trial
 from splitbrain.search.hunt.walk import Walk, WalkEndedError
-from splitbrain.search.repeating import TRIES
+from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.search.shortening import spans_to_remove
 from splitbrain.spec.panics import is_panic_group
 from splitbrain.spec.recovery import RECOVERS
@@ -202,7 +202,7 @@ class Examination:
         """A failed driver has not sent its last steps. Returns a result unless it fails again."""
         case = self._case
         is_hang = case.walk.failure is not None and case.walk.failure.is_hang
-        for _ in range(TRIES):
+        for _ in range(FRESH_NODE_TRIES):
             begun = monotonic()
             trial, interpreter = interpreted(self._testbeds, case)
             self.cost += CHECKER_STEP_COST * len(interpreter.trail)
@@ -226,7 +226,7 @@ class Examination:
             is_false = is_false or self._is_explained(repetition)
             # Shortening may have replaced a true violation by a misleading sample.
             self.evidence = self._whole
-        for _ in range(TRIES):
+        for _ in range(FRESH_NODE_TRIES):
             repetition = self._repeat(known, baseline)
             if repetition.trial.found or is_false or self._is_explained(repetition):
                 return repetition.trial.found

@@ -37,7 +37,7 @@ from splitbrain.search.hunt.testbeds import Testbeds
 from splitbrain.search.hunt.trial import Finding
 from splitbrain.search.hunt.view_fields import leads
 from splitbrain.search.hunt.walk import WalkEndedError
-from splitbrain.search.repeating import TRIES
+from splitbrain.search.repeating import FRESH_NODE_TRIES
 from splitbrain.spec.recovery import RECOVERS
 
 #: A walk draws one of these as the steps between two samples, besides those that its strategy takes.
@@ -74,7 +74,7 @@ class Sampler:
         if not can_sample(self._testbeds.get({}).system):
             return False
         # Threaded code may diverge now and then.
-        if any(self._agrees_with_interpreter() for _ in range(TRIES)):
+        if any(self._agrees_with_interpreter() for _ in range(FRESH_NODE_TRIES)):
             return True
         self.warn(
             "the nodes behave differently when the driver runs a whole walk, so the hunt takes each"
