@@ -245,8 +245,8 @@ def source(path: str) -> str:
 
 
 def start(path: str) -> str:
-    """Write the README as the start page. Its last paragraph links to files outside the site."""
-    page = (ROOT / path).read_text(encoding="utf-8").rpartition("\n\n")[0]
+    """Write the README as the start page. The sidebar replaces its list of pages."""
+    page = (ROOT / path).read_text(encoding="utf-8").partition("\n\n## Documentation")[0]
     return re.sub(r'<!-- (made from data.*|end) -->\n\n|(?<=[("])docs/', "", page) + "\n"
 
 
