@@ -11,7 +11,7 @@ theme:
   name: material
   # Nothing is loaded from elsewhere, so the site works without a network.
   font: false
-  features: [navigation.sections, navigation.top, content.code.copy]
+  features: [navigation.top, content.code.copy]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
@@ -25,9 +25,7 @@ nav:
   - Check my algorithm: authors/your-own-model.md
   - Test my library: authors/test-my-library.md
   - Check my lock: authors/check-my-lock.md
-  - For coding agents: skills/splitbrain/SKILL.md
   - Index: contents.md
-  - Gallery: gallery.md
   - Algorithms:
       - Bully: algorithms/bully.md
       - Paxos: algorithms/paxos.md
@@ -35,12 +33,12 @@ nav:
       - ZAB: algorithms/zab.md
       - Atomic commit: algorithms/atomic-commit.md
       - Comparison: algorithms/comparison.md
+      - Gallery of counterexamples: gallery.md
   - For operators:
       - How audit works: operators/audit.md
       - The failure table: operators/failure-table.md
       - Apply a fix: operators/applying-fixes.md
       - My cluster is broken: operators/broken-cluster.md
-      - Check a running cluster: operators/running-clusters.md
       - Guesses and "no verdict": operators/guesses.md
       - Findings without a search: operators/pitfalls.md
       - Compose and Kubernetes: operators/deployment-formats.md
@@ -98,6 +96,7 @@ nav:
       - Rule ids: reference/rules.md
       - Platforms: reference/platforms.md
       - Compatibility: reference/compatibility.md
+      - For coding agents: skills/splitbrain/SKILL.md
   - Development:
       - Architecture: development/how-it-works.md
       - Benchmarks: development/benchmarks.md
@@ -121,6 +120,7 @@ plugins:
         authors/testing.md: authors/python.md
         development/hunt-benchmark.md: development/benchmarks.md
         development/measurements.md: development/benchmarks.md
+        operators/running-clusters.md: operators/broken-cluster.md
         operators/settings.md: reference/settings-file.md
         reference/algorithms.md: reference/catalogue.md
         reference/claims.md: gallery.md
