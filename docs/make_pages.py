@@ -15,6 +15,7 @@ from contextlib import chdir, contextmanager, redirect_stdout
 from importlib import import_module
 from importlib.metadata import entry_points
 from inspect import cleandoc, getdoc
+from itertools import groupby
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from textwrap import fill
@@ -51,6 +52,8 @@ TRACKERS = {
     r"((?:KAFKA|ZOOKEEPER|CASSANDRA)-\d+)": r"https://issues.apache.org/jira/browse/\1",
     r"(SERVER-\d+)": r"https://jira.mongodb.org/browse/\1",
 }
+#: The fewest adjacent options that the command reference names as a range.
+MIN_RANGE = 10
 #: A part of a page that this program writes.
 PART = re.compile(r"(<!-- made from data: (\S+) ([^\n]+) -->\n).*?(<!-- end -->)", re.DOTALL)
 
@@ -137,8 +140,11 @@ def settings(name: str) -> str:
     """Write the settings of a system that can decide a verdict."""
     schema = entry_points(group=GROUP)[name].load().schema
     deciding = (spec for spec in schema.specs if not spec.ignored)
-    rows = ((", ".join(map(code, (s.name, *s.aliases))), _defaults(s)) for s in deciding)
-    return table(("setting", "default"), rows)
+    rows = [(", ".join(map(code, (s.name, *s.aliases))), _defaults(s)) for s in deciding]
+    text = table(("setting", "default"), (row for row in rows if row[1]))
+    if others := [names for names, default in rows if not default]:
+        text += f"\nAlso read: {'; '.join(others)}.\n"
+    return text
 
 
 def _defaults(spec: SettingSpec) -> str:
@@ -330,14 +336,26 @@ def _commands(parent: click.Context, described: dict[tuple[str, str], str]) -> I
                 usage, meaning = option.get_help_record(context)
                 rows.append((code(usage), meaning.replace("[", "(").replace("]", ")")))
             else:
-                shared.setdefault(first, []).append(code(option.opts[0]))
+                shared.setdefault(first, []).append(option.opts[0])
         usage = " ".join((context.command_path, *command.collect_usage_pieces(context)))
         # Click does not rewrap a paragraph that starts with a backspace.
         about = re.sub(r"(?s)\x08\n(.*?)\n\n", r"```text\n\1\n```\n\n", cleandoc(command.help))
         yield f"## {context.command_path}\n\n{code(usage)}\n\n{about}\n"
         yield from [table(("option", "meaning"), rows)] if rows else ()
-        yield from (f"As for `{first}`: {', '.join(flags)}.\n" for first, flags in shared.items())
+        for first, flags in shared.items():
+            table_order = [flag for (flag, _), owner in described.items() if owner == first]
+            yield f"As for `{first}`: {', '.join(_ranges(flags, table_order))}.\n"
         yield from _commands(context, described)
+
+
+def _ranges(flags: list[str], table_order: list[str]) -> Iterator[str]:
+    """Write the flags, and many that are adjacent in their table as a range."""
+    for _, group in groupby(enumerate(flags), lambda pair: table_order.index(pair[1]) - pair[0]):
+        adjacent = [code(flag) for _, flag in group]
+        if len(adjacent) >= MIN_RANGE:
+            yield f"all from {adjacent[0]} to {adjacent[-1]}"
+        else:
+            yield from adjacent
 
 
 @contextmanager
