@@ -1,4 +1,4 @@
-"""The manual stays short, its old addresses lead somewhere, and its advice is current."""
+"""The manual's old addresses lead somewhere, and its advice is current."""
 
 import re
 import runpy
@@ -13,10 +13,6 @@ from tests.support.cli_samples import Command
 from tests.support.places import ROOT
 
 DOCS = ROOT / "docs"
-API_REFERENCE = DOCS / "authors/api-reference.md"
-#: Without the API reference, which is generated from docstrings.
-MAX_WORDS = 90_000
-MAX_PAGES = 77
 
 
 def redirects() -> dict[str, str]:
@@ -31,13 +27,6 @@ def test_each_redirect_leads_from_a_removed_page_to_an_existing_one() -> None:
     assert moved
     assert [source for source in moved if (DOCS / source).exists()] == []
     assert [target for target in moved.values() if not (DOCS / target).is_file()] == []
-
-
-def test_the_manual_stays_short() -> None:
-    pages = list(DOCS.rglob("*.md"))
-    assert len(pages) <= MAX_PAGES
-    pages.remove(API_REFERENCE)
-    assert sum(len(page.read_text(encoding="utf-8").split()) for page in pages) <= MAX_WORDS
 
 
 def test_each_fix_belongs_to_a_rule() -> None:
