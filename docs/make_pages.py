@@ -143,7 +143,7 @@ def settings(name: str) -> str:
     rows = [(", ".join(map(code, (s.name, *s.aliases))), _defaults(s)) for s in deciding]
     text = table(("setting", "default"), (row for row in rows if row[1]))
     if others := [names for names, default in rows if not default]:
-        text += f"\nAlso read: {'; '.join(others)}.\n"
+        text += f"\nFurther settings: {'; '.join(others)}.\n"
     return text
 
 
