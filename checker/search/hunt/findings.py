@@ -79,11 +79,8 @@ class Investigation:
         if finding.objection:
             raise UnrepeatedError(finding.objection)
         is_suspect = self._mode.tolerates_unrepeated and not finding.is_hang
-        if (
-            finding.failure
-            and is_suspect
-            and not any(self._fails_again() for _ in range(FRESH_NODE_TRIES))
-        ):
+        repetitions = (self._fails_again() for _ in range(FRESH_NODE_TRIES))
+        if finding.failure and is_suspect and not any(repetitions):
             raise UnrepeatedError(finding.failure.what)
         if not self._adopt(finding, self._testbed):
             raise UnrepeatedError(self._objection)
