@@ -115,9 +115,36 @@ class Inventory:
                 state.clear()
 
     def _read(self, names: Sequence[str]) -> None:
-        paths = [name for name in names if os.path.exists(name)]
-        roots = _roots([*paths, *filter(None, [self.declared.root])])
-        workspace = Workspace(
+        workspace = self._workspace(names)
+        self.secrets.products = workspace.vocabulary.products
+        discovery = Discovery(self.systems, workspace, self.skipped, platforms=self.platforms)
+        releases = Releases(
+            discovery, self.secrets, self.rendering, self.omitted, self.helm_applied
+        )
+        files = [name for name in names if not os.path.isdir(name)]
+        folders = [Path(name) for name in names if os.path.isdir(name)]
+        named = list(filter(None, map(self._named, files)))
+        texts = self._take_variables(named, workspace)
+        sources = [source for folder in folders for source in self._folder(folder, releases)]
+        deployments = [t for t in texts if is_deployment(t) and not _is_transcript(t, discovery)]
+        sources += deployments
+        everything = self._search(sources, named, releases, in_folders=bool(folders))
+        self._report_provisioning(everything, workspace)
+        self._skip_assertions(names)
+        reported = self.found.origins | self.found.covered
+        self._skip_unused()
+        plain = [text for text in texts if not (text in deployments or text.file in reported)]
+        self._add_settings(plain, texts, discovery)
+        if self.expected and not self.found:
+            self._force_settings(texts, folders, self.expected, discovery)
+        self.sources = [*dict.fromkeys((*everything, *self._auxiliary, *workspace.sources))]
+        self.used = workspace.used
+        self._scan(discovery)
+        self._report_unread(named)
+
+    def _workspace(self, names: Sequence[str]) -> Workspace:
+        roots = _roots([*filter(os.path.exists, names), *filter(None, [self.declared.root])])
+        return Workspace(
             next(iter(roots), None),
             self.environ,
             other_roots=roots[1:],
@@ -126,46 +153,52 @@ class Inventory:
             declared=self.declared,
             vocabulary=union([system.vocabulary for system in self.systems]),
         )
-        self.secrets.products = workspace.vocabulary.products
-        discovery = Discovery(self.systems, workspace, self.skipped, platforms=self.platforms)
-        releases = Releases(
-            discovery, self.secrets, self.rendering, self.omitted, self.helm_applied
-        )
-        named = [self._named(name) for name in names if not os.path.isdir(name)]
-        texts = self._take_variables([source for source in named if source], workspace)
-        folders = [Path(name) for name in paths if os.path.isdir(name)]
-        sources = [source for folder in folders for source in self._folder(folder, releases)]
-        deployments = [t for t in texts if is_deployment(t) and not _is_transcript(t, discovery)]
-        sources += deployments
-        merge = self.expected and not folders and sum(map(compose.is_compose, sources)) > 1
-        everything = list(dict.fromkeys((*sources, *filter(None, named), *self._auxiliary)))
-        discovery.index(everything)
+
+    def _search(
+        self, sources: list[Source], named: list[Source], releases: Releases, *, in_folders: bool
+    ) -> list[Source]:
+        """Add the nodes that the platforms find, and return the texts that they could consult."""
+        # Only the Compose files of `check --config A B` combine, as with `compose -f A -f B`.
+        merge = self.expected and not in_folders and sum(map(compose.is_compose, sources)) > 1
+        everything = list(dict.fromkeys((*sources, *named, *self._auxiliary)))
+        releases.discovery.index(everything)
         self.found.add(releases.declared())
         declared = {str(file) for project in self.declared.compose for file in project.files}
+        undeclared = [source for source in sources if source.file not in declared]
         everything = [s for s in everything if s in named or not s.file.endswith(PROSE)]
-        sources = [source for source in sources if source.file not in declared]
-        self.found.add(discovery.search(sources, everything, bool(merge)))
-        untaken = [
-            s
-            for s in everything
-            if not (s.file in workspace.used or (self.expected and is_lines(s.text)))
-        ]
+        self.found.add(releases.discovery.search(undeclared, everything, merge=bool(merge)))
+        return everything
+
+    def _report_provisioning(self, texts: Sequence[Source], workspace: Workspace) -> None:
+        """Report the provisioning code that no platform has taken."""
+        untaken = [text for text in texts if text.file not in workspace.used]
+        if self.expected:
+            untaken = [text for text in untaken if not is_lines(text.text)]
         self.found.problems += list(provisioning.unread(untaken, self.systems, self.found))
-        self._skip_assertions(names)
-        reported = self.found.origins | self.found.covered
-        self._skip_unused()
-        plain = [text for text in texts if not (text in deployments or text.file in reported)]
-        for text, found in [(text, self._settings(text, discovery)) for text in plain]:
-            if text.file not in workspace.used or all(t.file in workspace.used for t in texts):
+
+    def _add_settings(self, plain: list[Source], texts: list[Source], discovery: Discovery) -> None:
+        """Add the nodes of `plain`. A file that another includes is no node, unless all `texts` are."""
+        # Reading a file marks those that it includes, so all are read before any is added.
+        results = [(text, self._settings(text, discovery)) for text in plain]
+        used = discovery.workspace.used
+        all_used = all(text.file in used for text in texts)
+        for text, found in results:
+            if all_used or text.file not in used:
                 self.found.add(found)
-        if self.expected and not self.found:
-            for text in (text for text in texts if is_lines(text.text)):
+
+    def _force_settings(
+        self, texts: list[Source], folders: list[Path], system: SystemSpec, discovery: Discovery
+    ) -> None:
+        """Read as settings what was not recognised, because the user has named its system."""
+        for text in texts:
+            if is_lines(text.text):
                 self.found.add(self._settings(text, discovery))
-            for folder in folders:
-                self._unrecognised(folder, self.expected, discovery)
-        self.sources = [*dict.fromkeys((*everything, *self._auxiliary, *workspace.sources))]
-        self.used = workspace.used
-        self.secrets.note_stored(workspace.secret_entries)
+        for folder in folders:
+            self._unrecognised(folder, system, discovery)
+
+    def _scan(self, discovery: Discovery) -> None:
+        """Search all that was read for secrets, and for references to a cluster."""
+        self.secrets.note_stored(discovery.workspace.secret_entries)
         for source in filter(is_env_file, self.sources):
             self.secrets.note_variables(source.text)
         for source in self.sources:
@@ -174,11 +207,15 @@ class Inventory:
                 self.found.nodes += discovery.references(source)
         for _, node in self.found.nodes:
             self.secrets.collect(node.document.settings.values())
-            self.secrets.collect(node.process.environment.values() if node.process else ())
-        rest = {path: root for path, root in self.walked.items() if str(path) not in workspace.used}
+            if node.process:
+                self.secrets.collect(node.process.environment.values())
+
+    def _report_unread(self, named: Sequence[Source]) -> None:
+        """Report the files that were overlooked. One that was read after all is not omitted."""
+        rest = {path: root for path, root in self.walked.items() if str(path) not in self.used}
         report_overlooked(rest, self.systems, self.found)
         self.found.drop_repeated_problems()
-        read = {ospath.abspath(file) for file in (*workspace.used, *(s.file for s in named if s))}
+        read = {ospath.abspath(file) for file in (*self.used, *(s.file for s in named))}
         self.omitted = {p: why for p, why in self.omitted.items() if ospath.abspath(p) not in read}
 
     @property

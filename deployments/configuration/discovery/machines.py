@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import product
@@ -40,37 +40,61 @@ Problems = dict[Diagnostic, str | None]
 
 def search(hosts: Sequence[Machine], problems: Problems, discovery: Discovery) -> Found:
     """An unapplied construct on any host makes all nodes of its system unknown."""
-    found, nodes, guesses = Found(), [], list[tuple[SystemSpec, Guess]]()
+    servers, guesses = _servers(hosts, problems, discovery)
+    found = Found(problems=servers.problems)
+    for system in discovery.systems:
+        reasons = [p for p, text in problems.items() if text is None or system.mentioned(text)]
+        if _has_puppet_class(system, hosts):
+            reasons = [reason for reason in reasons if reason.cause is not Cause.UNREAD_PUPPET]
+            guesses[system].append(puppet.GUESS)
+        for owner, node in servers.nodes:
+            if owner is system:
+                doubted = evolve(node, unknown=(*reasons, *node.unknown))
+                found.nodes.append((system, doubted.assuming(*dict.fromkeys(guesses[system]))))
+        found.problems += (p for p in reasons if problems[p] and (p.rule == INVALID or not hosts))
+    return found
+
+
+def _servers(
+    hosts: Sequence[Machine], problems: Problems, discovery: Discovery
+) -> tuple[Found, dict[SystemSpec, list[Guess]]]:
+    """Return what the hosts run, and the guesses that the others are clients. Extends `problems`."""
+    found = Found()
+    guesses: dict[SystemSpec, list[Guess]] = defaultdict(list)
     results = [(host, *_running(host, discovery)) for host in hosts]
     serving = any(not (node.unknown or node.fragment) for _, r, _ in results for _, node in r.nodes)
     for host, started, own_problems in results:
-        workload = host.workload
         if serving and (guess := _as_client(host, started, discovery)):
             concerned = discovery.systems if started.problems else [s for s, _ in started.nodes]
-            guesses += ((system, guess) for system in concerned)
-            started, own_problems = Found(), {}
-        problems |= own_problems
-        nodes += [(s, _on_host(s, node, host)) for s, node in _once(started.nodes)]
-        for problem in started.problems:
-            titles = (system.title for system in discovery.systems if system.is_subject_of(problem))
-            problems.setdefault(problem, " ".join(titles) or None)
+            for system in concerned:
+                guesses[system].append(guess)
+            started = Found()
+        else:
+            problems |= own_problems
+        found.nodes += [(s, _on_host(s, node, host)) for s, node in _once(started.nodes)]
         found.problems += started.problems
-        # A step that was not applied may be the one that starts this host's server.
-        for system in {*discovery.systems} - {system for system, _ in started.nodes}:
-            for problem, text in (dict.fromkeys(host.unapplied, "") | host.doubts).items():
-                if system.is_name(workload.name) or system.is_started_by(text):
-                    problems[problem] = system.title
+        _assign_problems(host, started, problems, discovery.systems)
+    return found, guesses
+
+
+def _assign_problems(
+    host: Machine, started: Found, problems: Problems, systems: Sequence[SystemSpec]
+) -> None:
+    """Note in `problems` which systems those of a host concern."""
+    for problem in started.problems:
+        titles = (system.title for system in systems if system.is_subject_of(problem))
+        problems.setdefault(problem, " ".join(titles) or None)
+    # A step that was not applied may be the one that starts this host's server.
+    steps = dict.fromkeys(host.unapplied, "") | host.doubts
+    for system in {*systems} - {system for system, _ in started.nodes}:
+        for problem, text in steps.items():
+            if system.is_name(host.workload.name) or system.is_started_by(text):
+                problems[problem] = system.title
+
+
+def _has_puppet_class(system: SystemSpec, hosts: Sequence[Machine]) -> bool:
     called = {call.kind for host in hosts for call in host.calls}
-    for system in discovery.systems:
-        reasons = [p for p, text in problems.items() if text is None or system.mentioned(text)]
-        if any(kind.startswith(puppet.CLASS) and kind in called for kind in system.kinds):
-            reasons = [reason for reason in reasons if reason.cause is not Cause.UNREAD_PUPPET]
-            guesses.append((system, puppet.GUESS))
-        own = [evolve(n, unknown=(*reasons, *n.unknown)) for s, n in nodes if s is system]
-        notes = dict.fromkeys(guess for s, guess in guesses if s is system)
-        found.nodes += ((system, node.assuming(*notes)) for node in own)
-        found.problems += (p for p in reasons if p.rule == INVALID or not hosts if problems[p])
-    return found
+    return any(kind.startswith(puppet.CLASS) and kind in called for kind in system.kinds)
 
 
 def _running(host: Machine, discovery: Discovery) -> tuple[Found, Problems]:

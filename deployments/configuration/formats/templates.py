@@ -6,10 +6,10 @@ and nothing is read.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from attrs import evolve
+from attrs import define, evolve, field
 
 from splitbrain.configuration.formats.directives import GROUPS
 from splitbrain.configuration.settings import Document, Setting
@@ -46,56 +46,83 @@ def fill(text: str, directives: bool = False) -> Filled | None:
 
     directives: whether the file has lines of words, and not `name: value` or `name=value`.
     """
-    lines: list[str] = []
-    tags: dict[str, str] = {}
-    chosen: dict[int, str] = {}
-    open: list[str] = []
+    filler = _Filler(directives=directives)
+    lines = []
     for number, line in enumerate(text.split("\n"), 1):
+        filled = filler.line(number, line)
+        if filled is None:
+            return None
+        lines.append(filled)
+    return None if filler.blocks else Filled("\n".join(lines), filler.tags, filler.chosen)
+
+
+@define
+class _Filler:
+    """Fills lines in order. None stands for a line of which more than the value is templated.
+
+    blocks: the tags of the conditions and loops that are open, outermost first.
+    """
+
+    directives: bool
+    tags: dict[str, str] = field(factory=dict)
+    chosen: dict[int, str] = field(factory=dict)
+    blocks: list[str] = field(factory=list)
+
+    def line(self, number: int, line: str) -> str | None:
         found = TAG.findall(line)
-        if line.lstrip().startswith("#") or (not found and not open):
-            lines.append("#" if found else line)
-            continue
+        if line.lstrip().startswith("#") or not (found or self.blocks):
+            return "#" if found else line
         rest = TAG.sub("", line)
-        for tag in found:
-            choice = CHOICE.match(tag)
-            if choice and choice["closes"] is not None:
-                if not open:
-                    return None
-                open.pop()
-            elif choice and choice["between"] is None:
-                open.append(tag)
-            elif not choice and not rest.strip() and not tag.startswith("{#"):
-                return None  # it may print any setting
-        if re.search(r"\{\{|\{%|<%", rest):
+        if not self._follow_blocks(found) or re.search(r"\{\{|\{%|<%", rest):
             return None
         if not rest.strip():
-            lines.append("")
-            continue
-        if directives:
-            choices = [tag for tag in found if CHOICE.match(tag)]
-            for tag in choices:
-                line = line.replace(tag, "", 1)
-            words = DIRECTIVE.fullmatch(line)
-            if not words or words["name"].lower() in GROUPS:
-                return None
-            if choices or open:
-                chosen[number] = (choices or open)[-1]
-            for tag in (tag for tag in found if tag not in choices):
-                name = f"template.{len(tags)}"
-                tags[name] = tag
-                line = line.replace(tag, f"${{{name}}}", 1)
-            lines.append(line)
-            continue
-        setting, element = SETTING.fullmatch(line), ELEMENT.fullmatch(line)
-        if setting and setting[1].endswith(":") and not setting[2].strip() and not found:
-            lines.append(line)  # the name of a group
-        elif setting or element:
-            name = f"template.{number}"
-            tags[name] = found[0] if found else open[-1]
-            lines.append(f"{(setting or element)[1]} ${{{name}}}")  # type: ignore[index]
-        else:
+            # A tag that prints on a line of its own may print any setting.
+            silent = all(CHOICE.match(tag) or tag.startswith("{#") for tag in found)
+            return "" if silent else None
+        if self.directives:
+            return self._words(number, line, found)
+        return self._setting(number, line, found)
+
+    def _follow_blocks(self, found: Sequence[str]) -> bool:
+        """Open and close blocks. Returns False if a tag closes one that is not open."""
+        for tag in found:
+            choice = CHOICE.match(tag)
+            if not choice or choice["between"]:
+                continue
+            if not choice["closes"]:
+                self.blocks.append(tag)
+            elif self.blocks:
+                self.blocks.pop()
+            else:
+                return False
+        return True
+
+    def _words(self, number: int, line: str, found: Sequence[str]) -> str | None:
+        choices = [tag for tag in found if CHOICE.match(tag)]
+        for tag in choices:
+            line = line.replace(tag, "", 1)
+        words = DIRECTIVE.fullmatch(line)
+        if not words or words["name"].lower() in GROUPS:
             return None
-    return None if open else Filled("\n".join(lines), tags, chosen)
+        if deciding := choices or self.blocks:
+            self.chosen[number] = deciding[-1]
+        for tag in found:
+            if tag not in choices:
+                name = f"template.{len(self.tags)}"
+                self.tags[name] = tag
+                line = line.replace(tag, f"${{{name}}}", 1)
+        return line
+
+    def _setting(self, number: int, line: str, found: Sequence[str]) -> str | None:
+        setting = SETTING.fullmatch(line)
+        if setting and setting[1].endswith(":") and not setting[2].strip() and not found:
+            return line  # the name of a group
+        entry = setting or ELEMENT.fullmatch(line)
+        if not entry:
+            return None
+        name = f"template.{number}"
+        self.tags[name] = found[0] if found else self.blocks[-1]
+        return f"{entry[1]} ${{{name}}}"
 
 
 def told(document: Document, filled: Filled) -> Document:
