@@ -126,34 +126,61 @@ def _unless_only_guessed(group: list[Node]) -> list[Node]:
 
 def _without_parts(nodes: Sequence[Node]) -> Sequence[Node]:
     """Leave out the launchers, copies and images that other nodes account for."""
+    nodes = _without_launchers(nodes)
+    nodes = _without_unloaded_files(nodes)
+    nodes = _without_copied_files(nodes)
+    nodes = _without_copied_scripts(nodes)
+    nodes = _without_unmounted_files(nodes)
+    return _without_base_images(nodes)
+
+
+def _without_launchers(nodes: Sequence[Node]) -> Sequence[Node]:
     if any(is_server(node.document) for node in nodes if not node.fragment):
-        nodes = [node for node in nodes if not _only_names_settings(node)]
-    started = {_machine(node) for node in nodes if node.process and is_server(node.document)} - {
-        None
-    }
-    nodes = [n for n in nodes if n.process or n.fragment or _machine(n) not in started]
+        return [node for node in nodes if not _only_names_settings(node)]
+    return nodes
+
+
+def _without_unloaded_files(nodes: Sequence[Node]) -> list[Node]:
+    started = {_machine(node) for node in nodes if node.process and is_server(node.document)}
+    started.discard(None)
+    return [n for n in nodes if n.process or n.fragment or _machine(n) not in started]
+
+
+def _without_copied_files(nodes: Sequence[Node]) -> list[Node]:
     deployed = defaultdict(set)
-    for node in (node for node in nodes if node.count):
-        for essence in _essences(node):
-            deployed[essence].add(literal(node, "datacenter"))
-    nodes = [n for n in nodes if n.count or n.unknown or not _is_copy(n, deployed)]
+    for node in nodes:
+        if node.count:
+            for essence in _essences(node):
+                deployed[essence].add(literal(node, "datacenter"))
+    return [n for n in nodes if n.count or n.unknown or not _is_copy(n, deployed)]
+
+
+def _without_copied_scripts(nodes: Sequence[Node]) -> list[Node]:
     provisioned = {_script(n) for n in nodes if n.workload.platform in DEFINITIONS} - {None}
-    nodes = [n for n in nodes if n.workload.scope != n.place.file or _script(n) not in provisioned]
-    containers = [n for n in nodes if n.contained and not n.fragment]
-    projects = {_folder([n]) for n in containers if n.count}
-    projects |= {
-        Path(n.document.settings["server"].place.file).absolute().parent
-        for n in containers
-        if n.count and _file_name(n)
-    }
-    folders = (_folder([n]) for n in containers if n.unknown)
-    undecided = {near for folder in folders for near in (folder, folder.parent)}
-    nodes = [n for n in nodes if not _is_unmounted(n, projects, undecided)]
+    return [n for n in nodes if n.workload.scope != n.place.file or _script(n) not in provisioned]
+
+
+def _without_unmounted_files(nodes: Sequence[Node]) -> list[Node]:
+    containers = [node for node in nodes if node.contained and not node.fragment]
+    projects: set[Path] = set()
+    undecided: set[Path] = set()
+    for node in containers:
+        folder = _folder([node])
+        if node.count:
+            projects.add(folder)
+            if _file_name(node):
+                projects.add(Path(node.document.settings["server"].place.file).absolute().parent)
+        if node.unknown:
+            undecided |= {folder, folder.parent}
+    return [node for node in nodes if not _is_unmounted(node, projects, undecided)]
+
+
+def _without_base_images(nodes: Sequence[Node]) -> list[Node]:
     built = {_program_file(node) for node in nodes if node.count}
     return [
-        n
-        for n in nodes
-        if n.workload.platform is not Platform.DOCKERFILE or _program_file(n) not in built
+        node
+        for node in nodes
+        if node.workload.platform is not Platform.DOCKERFILE or _program_file(node) not in built
     ]
 
 

@@ -35,41 +35,67 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[Group]:
     """Join the projects of several hosts, and then sentinels to the instances that they monitor."""
     mentions = [node for node in nodes if node.fragment == MENTION]
     nodes = _without_service_copies([node for node in nodes if node.fragment != MENTION])
-    hosts: dict[Hashable, Group] = defaultdict(list)
-    parts = (part for group in shared(nodes) for part in _by_mode(group))
-    for number, group in enumerate(parts):
-        hosts[_host_key(group) or number] += group
-    groups = [_without_stock_image(_without_original(group)) for group in hosts.values()]
+    groups = _with_other_hosts([part for group in shared(nodes) for part in _by_mode(group)])
+    groups = [_without_stock_image(_without_original(group)) for group in groups]
     groups = [_if_connected(group) for group in groups]
     groups = _with_creation(_with_added_nodes(groups))
     groups = _with_state(groups)
     add_mentions([group for group in groups if "cluster" in _roles(group)], mentions)
-    unwatched = [
-        group for group in groups if _roles(group) and _roles(group) <= {"master", "replica"}
-    ]
+    return _with_instances(groups, nodes)
+
+
+def _with_other_hosts(groups: list[Group]) -> list[Group]:
+    """Join the projects that each run one host of a deployment."""
+    hosts: dict[Hashable, Group] = defaultdict(list)
+    for number, group in enumerate(groups):
+        hosts[_host_key(group) or number] += group
+    return list(hosts.values())
+
+
+def _with_instances(groups: list[Group], nodes: Sequence[Node]) -> list[Group]:
+    """Join sentinels to the masters and replicas that they monitor, unless beside a Redis Cluster."""
+    unwatched = [g for g in groups if _roles(g) and _roles(g) <= {"master", "replica"}]
     sharded = {node.workload.scope for node in nodes if node.process and _role(node) == "cluster"}
-    watching = [g for g in groups if "sentinel" in _roles(g) and g[0].workload.scope not in sharded]
-    for group in (g for g in groups if _roles(g) == {"sentinel"} and g not in watching):
-        guess = Guess(
-            "the monitored master is no node of the Redis Cluster beside it",
-            "members/separate-master",
-        )
-        group[:] = [node.assuming(guess) for node in group]
+    watching = []
+    for group in groups:
+        if "sentinel" in _roles(group) and group[0].workload.scope not in sharded:
+            watching.append(group)
+        elif _roles(group) == {"sentinel"}:
+            guess = Guess(
+                "the monitored master is no node of the Redis Cluster beside it",
+                "members/separate-master",
+            )
+            group[:] = [node.assuming(guess) for node in group]
+    joined = _add_instances(watching, unwatched) if len(unwatched) <= _MAX_PARTS else set()
+    return [group for group in groups if "sentinel" in _roles(group) or group[0] not in joined]
+
+
+def _add_instances(watching: Sequence[Group], unwatched: Sequence[Group]) -> set[Node]:
+    """Extend each group of sentinels by its instances, and return the nodes of all these groups."""
+    used = _sentinel_folders(watching)
     joined: set[Node] = set()
-    # A spare file beside those that sentinels use does not belong to another project's containers.
-    lines = (line for g in watching for node in g if node.image for line in named(node, MONITOR))
-    used = {folder for line in lines for folder in Path(line.place.file).parents[:2]}
-    used |= {Path(node.place.file).parent for g in watching for node in g if node.image}
-    # A plain file gets only the instances that no deployed sentinel monitors.
-    watching.sort(key=lambda group: group[0].process is None)
-    for group in watching if len(unwatched) <= _MAX_PARTS else ():
-        free = [other for other in unwatched if group[0].process or other[0] not in joined]
-        if not group[0].process and Path(group[0].place.file).parent in used:
-            free = [other for other in free if not other[0].image]
+    # A plain file comes last, and gets only the instances that no deployed sentinel monitors.
+    for group in sorted(watching, key=lambda group: group[0].process is None):
+        free = unwatched
+        if not group[0].process:
+            free = [other for other in free if other[0] not in joined]
+            # A spare file beside those in use does not belong to another project's containers.
+            if Path(group[0].place.file).parent in used:
+                free = [other for other in free if not other[0].image]
         for role in ("master", "replica"):
             group += _instances(group, free, role)
         joined.update(group)
-    return [group for group in groups if "sentinel" in _roles(group) or group[0] not in joined]
+    return joined
+
+
+def _sentinel_folders(watching: Sequence[Group]) -> set[Path]:
+    """Return the folders of the containers in these groups, and of their `monitor` lines."""
+    containers = [node for group in watching for node in group if node.image]
+    folders = {Path(node.place.file).parent for node in containers}
+    for node in containers:
+        for line in named(node, MONITOR):
+            folders.update(Path(line.place.file).parents[:2])
+    return folders
 
 
 def _if_connected(group: Group) -> Group:
