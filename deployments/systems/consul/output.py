@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from itertools import groupby
+from itertools import chain, groupby
 
 from attrs import frozen
 
@@ -78,33 +78,57 @@ _Entry = _Server | Setting | Observation
 
 def read_output(paste: Paste) -> list[Node] | None:
     """Return the voters and the state of a cluster, or None for any other text."""
-    source, start = paste.source, paste.find(_FIRST_LINE)
+    source = paste.source
+    start = paste.find(_FIRST_LINE)
     if not start or (start["json"] and not _OWN_FIELDS.search(source.text)):
         return None
-    parts = [
-        (bool(_PEER.fullmatch(p.text) or _MEMBER.fullmatch(p.text)), [*_line(p)])
-        if isinstance(p.data, str)
-        else (p.place, [*_json(p)])
-        for p in split_replies(source)
-        if p.data
-    ]
-    entries = [entry for _, own in parts for entry in own]
+    replies = list(_replies(source))
+    entries = list(chain.from_iterable(replies))
     servers = [entry for entry in entries if isinstance(entry, _Server)]
-    facts: list[Observation] = [entry for entry in entries if isinstance(entry, Observation)]
-    for server in (s for s in servers if s.state != "alive" or s.name == _UNKNOWN):
-        state, name = printable(server.state), name_of(server.name, server.address)
-        problem = "is no member" if state == "alive" else f"has the status {state}"
-        facts.append(Down(server.place, name, problem, fix=INSPECT * (state == "unhealthy")))
-    peers = [server for server in servers if server.kind == PEERS]
-    facts += _peer_facts(peers, [s for s in servers if s.kind == MEMBERS and s.state == "alive"])
-    # Each reply is one document, or one run of lines below a header.
-    for _, run in groupby(parts, lambda part: part[0]):
-        own = [s for _, entries in run for s in entries if isinstance(s, _Server)]
-        if listed := frozenset(printable(s.address) for s in own if s.state != "left"):
-            facts.append(View(own[0].place, members=listed, subject=own[0].kind))
     settings = [entry for entry in entries if isinstance(entry, Setting)]
-    found = [_voters(source, peers or servers)] if servers or not (facts or settings) else []
-    return [*found, reply(source.place(), facts, settings)] if facts or settings else found
+    peers = [server for server in servers if server.kind == PEERS]
+    facts: list[Observation] = [entry for entry in entries if isinstance(entry, Observation)]
+    facts += _down(servers)
+    facts += _peer_facts(peers, [s for s in servers if s.kind == MEMBERS and s.state == "alive"])
+    facts += _views(replies)
+    if not (facts or settings):
+        return [_voters(source, peers or servers)]
+    voters = [_voters(source, peers or servers)] if servers else []
+    return [*voters, reply(source.place(), facts, settings)]
+
+
+def _replies(source: Source) -> Iterator[list[_Entry]]:
+    """Yield the entries of each reply, which is one document, or one run of lines below a header."""
+
+    def key(part: Tree) -> bool | Place:
+        if isinstance(part.data, str):
+            return bool(_PEER.fullmatch(part.text) or _MEMBER.fullmatch(part.text))
+        return part.place
+
+    parts = (part for part in split_replies(source) if part.data)
+    for _, run in groupby(parts, key):
+        entries: list[_Entry] = []
+        for part in run:
+            entries += _line(part) if isinstance(part.data, str) else _json(part)
+        yield entries
+
+
+def _down(servers: Sequence[_Server]) -> Iterator[Down]:
+    for server in servers:
+        name = name_of(server.name, server.address)
+        state = printable(server.state)
+        if server.state != "alive":
+            fix = INSPECT if state == "unhealthy" else ""
+            yield Down(server.place, name, f"has the status {state}", fix=fix)
+        elif server.name == _UNKNOWN:
+            yield Down(server.place, name, "is no member")
+
+
+def _views(replies: Sequence[Sequence[_Entry]]) -> Iterator[View]:
+    for entries in replies:
+        servers = [entry for entry in entries if isinstance(entry, _Server)]
+        if listed := frozenset(printable(s.address) for s in servers if s.state != "left"):
+            yield View(servers[0].place, members=listed, subject=servers[0].kind)
 
 
 def _peer_facts(peers: Sequence[_Server], alive: Sequence[_Server]) -> Iterator[Observation]:

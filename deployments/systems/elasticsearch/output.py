@@ -60,29 +60,57 @@ _SIGN = re.compile(
 
 def read_output(paste: Paste) -> Sequence[Node] | None:
     """Return the nodes, fragments and facts in API output, or None for any other text."""
-    source, table = paste.source, paste.find(TABLE)
+    source = paste.source
+    table = paste.find(TABLE)
     is_json = paste.find(_DOCUMENT) and _SIGN.search(source.text)
-    has_header = table and _HEADER.fullmatch(table[0])
     if not (table or is_json):
         return None
-    parts = [part for part in split_replies(source) if part.data]
-    documents = [d for part in parts for d in part.elements or [_row(part) or part]]
-    rows = [document for document in documents if document.get("node.role") and _mark(document)]
-    headed = has_header or is_json
-    if not (any(map(_votes, rows)) and (headed or any(row.get("heap.percent") for row in rows))):
-        rows = []
-    nodes = [node for document in documents for node in _nodes(source, document)]
+    has_header = table and _HEADER.fullmatch(table[0])
+    documents = list(_documents(source))
+    rows = _node_rows(documents, labelled=bool(has_header or is_json))
     distinct = [*{(row.get("name").text or id(row)): row for row in rows}.values()]
-    nodes += _cat_nodes(source, distinct) if rows else []
+    nodes = [node for document in documents for node in _nodes(source, document)]
+    if rows:
+        nodes += _cat_nodes(source, distinct)
     facts: list[Observation] = [*_node_facts(distinct), *map(_member, rows)]
-    facts += (fact for document in documents for fact in _facts(document))
-    ids = [uuid for d in documents if (uuid := d.get("cluster_uuid")).text not in ("", "_na_")]
-    facts += (View(uuid.place, printable(uuid.text)) for uuid in ids if facts or ids[1:])
+    for document in documents:
+        facts += _facts(document)
+    views = list(_cluster_ids(documents))
+    if facts or len(views) > 1:
+        facts += views
     if not (nodes or facts or has_header):
         return None
-    for line in (d for d in documents if d.text and not _HEADER.fullmatch(d.text.strip())):
-        facts.append(Unread(line.place, "expected a row of _cat/nodes with its default columns"))
+    facts += _unread(documents)
     return [*nodes, reply(source.place(), facts)] if facts else nodes
+
+
+def _documents(source: Source) -> Iterator[Tree]:
+    """Yield each JSON document, element of a JSON list, row of a table, and other line."""
+    for part in split_replies(source):
+        if part.elements:
+            yield from part.elements
+        elif part.data:
+            yield _row(part) or part
+
+
+def _node_rows(documents: Sequence[Tree], *, labelled: bool) -> list[Tree]:
+    """Return the rows of `_cat/nodes`. Without names of columns, only statistics identify them."""
+    rows = [document for document in documents if document.get("node.role") and _mark(document)]
+    identified = labelled or any(row.get("heap.percent") for row in rows)
+    return rows if identified and any(map(_votes, rows)) else []
+
+
+def _cluster_ids(documents: Sequence[Tree]) -> Iterator[View]:
+    for document in documents:
+        uuid = document.get("cluster_uuid")
+        if uuid.text not in ("", "_na_"):
+            yield View(uuid.place, printable(uuid.text))
+
+
+def _unread(documents: Sequence[Tree]) -> Iterator[Unread]:
+    for line in documents:
+        if line.text and not _HEADER.fullmatch(line.text.strip()):
+            yield Unread(line.place, "expected a row of _cat/nodes with its default columns")
 
 
 def flatten(tree: Tree, prefix: str = "", form: str = "") -> Iterator[Setting]:

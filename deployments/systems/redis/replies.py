@@ -90,42 +90,79 @@ def read_output(paste: Paste) -> Sequence[Node] | None:
     source = paste.source
     if not _SIGNS.search(source.text):
         return None
-    replies, workload = _parse(deque(_scalars(source))), Workload(source.place())
+    replies = _recognised(_parse(deque(_scalars(source))))
     checked = tuple(_cluster_check(source))
-    servers = [settings for server in replies.servers if (settings := _config_get(server))]
-    records = [r for r in replies.records if "num-other-sentinels" in r or {"ip", "flags"} <= {*r}]
-    # In any other text, lines that look like names and values are strays too.
-    others = [r for r in replies.servers if not _config_get(r)]
-    others += (record for record in replies.records if record not in records)
-    strays = [*replies.strays, *(line for record in others for line in record.values())]
-    listings = (*replies.members, *replies.shards, *(record["name"] for record in records))
-    first = min((line.place.line for line in listings), default=0)
-    leads = first and sum(line.place.line <= first for line in strays) < 2
-    reported = first or state.is_reported(replies.info)
-    is_pure = (servers or reported) and not strays
-    if not (checked or leads or is_pure or (paste.named and reported)):
+    if not (checked or _are_output(replies, is_named=paste.named)):
         return None
-    members = [*{words(line)[0]: line for line in replies.members}.values()]
-    listed = members or [*_cluster_shards(replies.shards)]
+    members = _latest(replies.members)
+    shards = [] if members else list(_cluster_shards(replies.shards))
+    facts: list[Observation] = []
     # nodes.conf shows the state at some time in the past.
     saved = "vars currentEpoch" in source.text or source.basename.endswith(".conf")
-    facts: list[Observation] = (
-        [] if saved else [*state.facts(source, listed, records, replies.info)]
-    )
-    facts += () if saved else _members(paste, replies, replies.members or listed, records)
-    for line in () if checked or outages(with_symptoms(facts)).outages else strays:
-        what = "nodes.conf or CLUSTER NODES" if members else "a reply that splitbrain reads"
-        facts.append(Unread(line.place, f"this is not a line of {what}"))
-    parts = (
-        ("CLUSTER NODES", members if saved else [*map(state.suspected_as_failed, members)]),
-        ("CLUSTER SHARDS", () if members else {words(line)[0]: line for line in listed}.values()),
-        ("cluster check", checked),
-        ("SENTINEL masters", _sentinel_masters(records)),
-        ("INFO", _info(replies.info)),
-        *(("", settings) for settings in servers),
-    )
-    nodes = [make_node(workload, found, kind) for kind, part in parts if (found := tuple(part))]
+    if not saved:
+        facts += state.facts(source, members or shards, replies.records, replies.info)
+        facts += _members(paste, replies, replies.members or shards, replies.records)
+        members = list(map(state.suspected_as_failed, members))
+    if not (checked or outages(with_symptoms(facts)).outages):
+        facts += _unread(replies)
+    nodes = _nodes(source, replies, members, _latest(shards), checked)
     return [*nodes, reply(source.place(), facts)] if facts or not nodes else nodes
+
+
+def _recognised(replies: _Replies) -> _Replies:
+    """Make strays of the records of no known reply: any text may look like names and values."""
+    kept = evolve(replies, records=[], servers=[], strays=list(replies.strays))
+    for server in replies.servers:
+        if _config_get(server):
+            kept.servers.append(server)
+        else:
+            kept.strays += server.values()
+    for record in replies.records:
+        if "num-other-sentinels" in record or {"ip", "flags"} <= record.keys():
+            kept.records.append(record)
+        else:
+            kept.strays += record.values()
+    return kept
+
+
+def _are_output(replies: _Replies, *, is_named: bool) -> bool:
+    """Whether the text is command output, and not one that only quotes some."""
+    listings = (*replies.members, *replies.shards, *(record["name"] for record in replies.records))
+    first = min((line.place.line for line in listings), default=0)
+    leads = first and sum(line.place.line <= first for line in replies.strays) < 2
+    reported = first or state.is_reported(replies.info)
+    is_pure = (replies.servers or reported) and not replies.strays
+    return bool(leads or is_pure or (is_named and reported))
+
+
+def _latest(members: Sequence[Setting]) -> list[Setting]:
+    """Keep the last line about each member."""
+    return list({words(line)[0]: line for line in members}.values())
+
+
+def _unread(replies: _Replies) -> list[Unread]:
+    what = "nodes.conf or CLUSTER NODES" if replies.members else "a reply that splitbrain reads"
+    return [Unread(line.place, f"this is not a line of {what}") for line in replies.strays]
+
+
+def _nodes(
+    source: Source,
+    replies: _Replies,
+    members: Sequence[Setting],
+    shards: Sequence[Setting],
+    checked: Sequence[Setting],
+) -> list[Node]:
+    """Return a fragment for each kind of reply, and a server for each reply to CONFIG GET."""
+    parts = (
+        ("CLUSTER NODES", members),
+        ("CLUSTER SHARDS", shards),
+        ("cluster check", checked),
+        ("SENTINEL masters", _sentinel_masters(replies.records)),
+        ("INFO", _info(replies.info)),
+        *(("", _config_get(server)) for server in replies.servers),
+    )
+    workload = Workload(source.place())
+    return [make_node(workload, found, kind) for kind, part in parts if (found := tuple(part))]
 
 
 def _members(
