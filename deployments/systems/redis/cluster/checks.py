@@ -46,25 +46,10 @@ def cluster_checks(nodes: Sequence[Node], given: Values) -> Iterator[CheckSpec]:
     """Yield the checks of all clusters that these nodes form."""
     servers = [node for node in nodes if not node.fragment]
     for node in servers:
-        validate(node)
-        SCHEMA.value(node, "cluster-enabled")
-        if master_of(node):
-            raise rejected(named(node, "replicaof", "slaveof")[-1], "not allowed in cluster mode")
-        port = text_of(node, "port")
-        if re.fullmatch(r"\d{5}", port) and int(port) > 55535 and not named(node, "cluster-port"):
-            raise rejected(named(node, "port")[-1], "the bus port, 10000 higher, exceeds 65535")
+        _validate_server(node)
     shapes = topologies(nodes)
     if not servers:
-        # With fewer than three masters, no settings let a replica take over.
-        deficient = bool(shapes) and all(
-            shape.shards and len(shape.shards) < 3 and min(map(len, shape.shards)) > 1
-            for shape in shapes
-        )
-        resized = {"nodes", "replicas"} & set(given)
-        if not ({"appendonly", "save"} & set(given) or (deficient and not resized)):
-            message = "this lists the members of a cluster, but not their settings"
-            fix = "Also give a redis.conf or the output of CONFIG GET '*', or use --set appendonly=..."
-            raise UnknownValueError(nodes[0].place, message, fix)
+        _require_settings(nodes[0], shapes, given)
         servers = [make_node(nodes[0].workload, ())]
         note = "settings that are not given have their defaults"
         shapes = [evolve(shape, assumptions=(*shape.assumptions, note)) for shape in shapes]
@@ -72,20 +57,65 @@ def cluster_checks(nodes: Sequence[Node], given: Values) -> Iterator[CheckSpec]:
         sentence = "one node in cluster mode: no replica and no failover"
         yield CheckSpec("redis-cluster", servers[0].place, single=sentence)
         return
-    if not {"nodes", "replicas"} & set(given) and all(node.count for node in servers):
-        for shape in shapes or [Topology(servers[0], servers[0].place, replicas=1)]:
-            if not (shape.shards or named(shape.source, MASTERS)):
-                require_all_members(nodes, len(servers), shape.replicas or 0)
-    # Several commands may create the same cluster, each with other names for its members.
+    if not _is_resized(given):
+        _require_members(nodes, servers, shapes)
+    if shapes:
+        yield from _distinct_checks(nodes, servers, shapes, given)
+    else:
+        for group in _workloads(servers):
+            yield from _cluster(Topology(group[0], group[0].place), group, {}, given)
+
+
+def _validate_server(node: Node) -> None:
+    """Raise an error if the server would not start in cluster mode."""
+    validate(node)
+    SCHEMA.value(node, "cluster-enabled")
+    if master_of(node):
+        raise rejected(named(node, "replicaof", "slaveof")[-1], "not allowed in cluster mode")
+    port = text_of(node, "port")
+    if re.fullmatch(r"\d{5}", port) and int(port) > 55535 and not named(node, "cluster-port"):
+        raise rejected(named(node, "port")[-1], "the bus port, 10000 higher, exceeds 65535")
+
+
+def _is_resized(given: Values) -> bool:
+    return "nodes" in given or "replicas" in given
+
+
+def _require_settings(listing: Node, shapes: Sequence[Topology], given: Values) -> None:
+    """Raise UnknownValueError if a list of members does not suffice for a verdict."""
+    if "appendonly" in given or "save" in given:
+        return
+    # With fewer than three masters, no settings let a replica take over.
+    deficient = all(0 < len(s.shards) < 3 and min(map(len, s.shards)) > 1 for s in shapes)
+    if shapes and deficient and not _is_resized(given):
+        return
+    message = "this lists the members of a cluster, but not their settings"
+    fix = "Also give a redis.conf or the output of CONFIG GET '*', or use --set appendonly=..."
+    raise UnknownValueError(listing.place, message, fix)
+
+
+def _require_members(
+    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[Topology]
+) -> None:
+    """Raise UnknownValueError if a cluster's size comes from servers that may not all form it."""
+    if not all(node.count for node in servers):
+        return
+    for shape in shapes or [Topology(servers[0], servers[0].place, replicas=1)]:
+        if not (shape.shards or named(shape.source, MASTERS)):
+            require_all_members(nodes, len(servers), shape.replicas or 0)
+
+
+def _distinct_checks(
+    nodes: Sequence[Node], servers: Sequence[Node], shapes: Sequence[Topology], given: Values
+) -> list[CheckSpec]:
+    """Several commands may create the same cluster, each with other names for its members."""
     distinct: dict[str, list[CheckSpec]] = {}
-    for at, shape in enumerate(shapes):
+    for index, shape in enumerate(shapes):
         specs = list(_cluster(shape, servers, _identify(shape, nodes, servers), given))
         values = [sorted((n, v.value) for n, v in spec.parameters.items()) for spec in specs]
-        own = members(shape.source) or (shape.shards and len(servers) != specs[0].size)
-        distinct.setdefault(repr(at if own else values), specs)
-    yield from (spec for specs in distinct.values() for spec in specs)
-    for group in () if shapes else _workloads(servers):
-        yield from _cluster(Topology(group[0], group[0].place), group, {}, given)
+        separate = members(shape.source) or (shape.shards and len(servers) != specs[0].size)
+        distinct.setdefault(repr(index if separate else values), specs)
+    return [spec for specs in distinct.values() for spec in specs]
 
 
 def _is_closed(node: Node) -> bool:

@@ -80,6 +80,23 @@ def _address(text: str) -> Address:
 def topologies(nodes: Sequence[Node]) -> list[Topology]:
     """Return the clusters that nodes describe. A running cluster's own view takes precedence."""
     _reject_copies(nodes)
+    if running := _running(nodes):
+        return running
+    servers = [node for node in nodes if not node.fragment]
+    count = len(servers) if all(node.count for node in servers) else 0
+    if creations := _creations(nodes):
+        added = [line for node in nodes for line in named(node, ADDED_REPLICA)]
+        later = [line for node in nodes for line in named(node, mentions.LATER) if line.value]
+        return [_with_spare(s, len(servers), later) for s in _creatable(creations, count, added)]
+    # The state files beside all settings files only show that the nodes were once started.
+    if len(servers) < 3 and (empty := next(filter(members, nodes), None)):
+        message = "no node has slots, so the cluster has not been created"
+        raise InputError(empty.place, message, "Run redis-cli --cluster create first.")
+    return list(_mentioned(nodes, servers[0], count)) if servers else []
+
+
+def _running(nodes: Sequence[Node]) -> list[Topology]:
+    """Return each cluster that has slots, from the list of its members with the highest epoch."""
     listed = [node for node in nodes if any(member.owns_slots for member in members(node))]
     listed.sort(key=lambda node: -max(int(member.epoch or 0) for member in members(node)))
     found = []
@@ -89,45 +106,44 @@ def topologies(nodes: Sequence[Node]) -> list[Topology]:
         if seen.isdisjoint(ids):
             found.append(_listed(node))
         seen |= ids
-    if found:
-        return found
-    planned = {
-        tuple(frozenset(words(line)) for line in named(node, HOSTS, MASTERS, REPLICAS)): node
-        for node in reversed(nodes)
-        if named(node, REPLICAS)
-    }
-    servers = [node for node in nodes if not node.fragment]
-    # The state files beside all settings files only show that the nodes were once started.
-    if not planned and len(servers) < 3 and (empty := [node for node in nodes if members(node)]):
-        message = "no node has slots, so the cluster has not been created"
-        raise InputError(empty[0].place, message, "Run redis-cli --cluster create first.")
-    count = len(servers) if all(node.count for node in servers) else 0
-    if not planned:
-        return [
-            Topology(
-                servers[0],
-                line.place,
-                "--cluster-replicas",
-                masters and bounded(masters, line.place),
-                replicas,
-                assumptions=(f"the cluster is created by the command at {line.place}",),
-            )
-            for line, replicas, masters in (mentions.shapes(nodes, count) if servers else ())
-        ]
-    added = [line for node in nodes for line in named(node, ADDED_REPLICA)]
-    later = [line for node in nodes for line in named(node, mentions.LATER) if line.value]
-    working = [node for node in planned.values() if not _is_rejected(node)] or planned.values()
+    return found
+
+
+def _creations(nodes: Sequence[Node]) -> list[Node]:
+    """Return the first node with each distinct command that creates a cluster, last command first."""
+    distinct = {}
+    for node in reversed(nodes):
+        if named(node, REPLICAS):
+            lines = named(node, HOSTS, MASTERS, REPLICAS)
+            distinct[tuple(frozenset(words(line)) for line in lines)] = node
+    return list(distinct.values())
+
+
+def _creatable(creations: list[Node], servers: int, added: Sequence[Setting]) -> Iterator[Topology]:
+    """Yield the clusters of the commands that redis-cli accepts, or of all if it accepts none."""
+    working = [node for node in creations if not _is_rejected(node)] or creations
     guesses = [
         Guess(
             f"another command creates the cluster, which the one at {node.place} fails to do",
             "members/created-elsewhere",
         )
-        for node in planned.values()
+        for node in creations
         if node not in working
     ]
-    created = (_with_added(_planned(node, count), added) for node in reversed(working))
-    shapes = (evolve(shape, assumptions=(*shape.assumptions, *guesses)) for shape in created)
-    return [_with_spare(shape, len(servers), later) for shape in shapes]
+    for node in reversed(working):
+        shape = _with_added(_planned(node, servers), added)
+        yield evolve(shape, assumptions=(*shape.assumptions, *guesses))
+
+
+def _mentioned(nodes: Sequence[Node], source: Node, servers: int) -> Iterator[Topology]:
+    """Yield the clusters of the commands that are only mentioned, as in a README."""
+    for line, replicas, masters in mentions.shapes(nodes, servers):
+        if masters:
+            bounded(masters, line.place)
+        notes = (f"the cluster is created by the command at {line.place}",)
+        yield Topology(
+            source, line.place, "--cluster-replicas", masters, replicas, assumptions=notes
+        )
 
 
 def _is_rejected(node: Node) -> bool:
