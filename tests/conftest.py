@@ -4,9 +4,12 @@ import gc
 import os
 import sys
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import cache
+from importlib import metadata
 from pathlib import Path
 from threading import Lock
+from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -14,7 +17,9 @@ from hypothesis import HealthCheck, settings
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
 from splitbrain.checks import fallback
 from splitbrain.failures import result_cache
+from splitbrain.loading import entry_points
 from splitbrain.loading.transfer import MARK
+from splitbrain.search import sources
 from tests.support.cli_samples import Command, write_catalogue, write_model
 from tests.support.places import CACHE_HOME
 
@@ -143,6 +148,48 @@ def one_hash_seed() -> Iterator[None]:
     """Start no processes with other seeds for each of many small models: see test_set_order.py."""
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.setenv(MARK, "1")
+        yield
+
+
+def once_per_import_path(read: Callable[..., Any]) -> Callable[..., Any]:
+    """Cache a function until the import path, or the list of files in one of its folders, changes."""
+
+    @cache
+    def read_once(path: tuple[object, ...], **options: str) -> Any:
+        return read(**options)
+
+    def cached(**options: str) -> Any:
+        folders = filter(os.path.exists, map(os.path.abspath, sys.path))
+        path = tuple((folder, os.stat(folder).st_mtime_ns) for folder in folders)
+        return read_once(path, **options)
+
+    return cached
+
+
+@pytest.fixture(autouse=True, scope="session")
+def cached_entry_points() -> Iterator[None]:
+    """Do not read the metadata of every installed package for each model or system that is loaded."""
+    files = entry_points._files
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(metadata, "entry_points", once_per_import_path(metadata.entry_points))
+        monkeypatch.setattr(entry_points, "_files", once_per_import_path(lambda: list(files())))
+        yield
+
+
+@pytest.fixture(autouse=True, scope="module")
+def hidden_test_modules(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Every loaded module counts as code of the model, which checkpoints digest and workers receive.
+    Leave out the other test modules, which no test imports (test_house.py)."""
+    loaded_files = sources._loaded_files
+
+    def without_other_tests() -> Iterator[tuple[str, str]]:
+        for name, file in loaded_files():
+            is_test = name.startswith("tests.") and ".test_" in name
+            if not is_test or name == request.module.__name__:
+                yield name, file
+
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(sources, "_loaded_files", without_other_tests)
         yield
 
 

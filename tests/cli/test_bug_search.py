@@ -2,9 +2,11 @@
 
 import re
 import sys
+from functools import cache
 
 import pytest
 
+from splitbrain.catalogue.catalogue import read
 from splitbrain.cli.bug_search import Query, models_of, symptoms_of_row
 from splitbrain.cli.bugs import catalogues
 from splitbrain.cli.guides import installed_guides
@@ -13,6 +15,14 @@ from splitbrain.configuration.rules.causes import SPECIFIC
 from splitbrain.configuration.scenarios import Search
 from tests.support.places import ROOT
 from tests.support.systems import audited
+
+read_once = cache(read)
+
+
+@pytest.fixture(autouse=True)
+def cached_catalogues(monkeypatch):
+    """Each command reads all catalogues, which no test here changes."""
+    monkeypatch.setattr("splitbrain.cli.bugs.read", read_once)
 
 
 def names(command, *terms):

@@ -1,5 +1,6 @@
 """Every released flag, name and signature still exists."""
 
+from functools import cache
 from importlib import import_module
 from operator import attrgetter
 
@@ -26,14 +27,24 @@ def test_flags(release):
         assert set(names) <= set(current[command]), command
 
 
+@cache
+def model_and_rows(name):
+    model = registry.find(name)
+    return model, catalogue.read(model).rows
+
+
+@cache
+def variant_of(model, name):
+    return model.variant(name)
+
+
 @pytest.mark.parametrize(("release", "name"), entries("models"))
 def test_names_in_a_model(release, name):
-    model = registry.find(name)
+    model, rows = model_and_rows(name)
     old = INTERFACES[release]["models"][name]
     assert all(model.knob(knob) for knob in old["knobs"])
-    assert all(model.variant(variant) for variant in old["variants"])
+    assert all(variant_of(model, variant) for variant in old["variants"])
     assert set(old["properties"]) <= {prop.name for prop in model.protocol.properties}
-    rows = catalogue.read(model).rows
     assert set(old["rows"]) <= {name for row in rows for name in (row.name, *row.ids)}
 
 

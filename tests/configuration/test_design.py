@@ -11,16 +11,16 @@ from tests.support.systems import SYSTEMS
 
 
 @cache
-def trees(folder):
-    files = sorted((ROOT / "deployments" / folder).rglob("*.py"))
-    return {str(file.relative_to(ROOT)): ast.parse(file.read_bytes()) for file in files}
+def nodes_of(file):
+    return list(ast.walk(ast.parse(file.read_bytes())))
 
 
 def nodes(kind, *folders):
     for folder in folders:
-        for file, tree in trees(folder).items():
-            found = (node for node in ast.walk(tree) if isinstance(node, kind))
-            yield from ((f"{file}:{node.lineno}", node) for node in found)
+        for file in sorted((ROOT / "deployments" / folder).rglob("*.py")):
+            name = file.relative_to(ROOT)
+            found = (node for node in nodes_of(file) if isinstance(node, kind))
+            yield from ((f"{name}:{node.lineno}", node) for node in found)
 
 
 READERS = ("audit", "configuration", "failures", "systems")
