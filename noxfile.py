@@ -38,6 +38,13 @@ def tests(session: nox.Session) -> None:
 
 
 @nox.session
+def release(session: nox.Session) -> None:
+    """Run the tests that a release needs besides `.ci/run`."""
+    session.install(".[test]")
+    session.run("pytest", "-m", "release", "-n", "auto", *session.posargs)
+
+
+@nox.session
 def slow(session: nox.Session) -> None:
     """Run the exhaustive tests, and every row of the catalogues."""
     session.install(".[test]")

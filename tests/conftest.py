@@ -4,7 +4,7 @@ import gc
 import os
 import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from functools import cache
 from importlib import metadata
 from pathlib import Path
@@ -75,23 +75,28 @@ def without_sample(items: list[pytest.Item], size: int) -> list[pytest.Item]:
     return [item for number, item in enumerate(items) if number not in sample]
 
 
+def mark_unsampled(cases: list[pytest.Item], size: int, options: Mapping[str, Any]) -> None:
+    """Move the cases of one test that are not in its sample out of the default suite."""
+    others = without_sample(cases, size)
+    count = options.get("extended", 0 if "rest" in options else len(others))
+    rest = set(without_sample(others, count))
+    for item in others:
+        if not item.get_closest_marker("release"):
+            item.add_marker(options.get("rest", "slow") if item in rest else "extended")
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Apply `sampled`, and count `extended` tests as slow unless the command names paths."""
+    """Apply `sampled`. Unless the command names paths, `extended` and `release` tests are slow too."""
     cases = defaultdict(list)
     for item in items:
         if (mark := item.get_closest_marker("sampled")) and not item.get_closest_marker("slow"):
             cases[item.nodeid.partition("[")[0], mark.args[0]].append(item)
     for (_, size), group in cases.items():
-        options = group[0].get_closest_marker("sampled").kwargs
-        others = without_sample(group, size)
-        count = options.get("extended", 0 if options.get("rest") == "slow" else len(others))
-        slow = set(without_sample(others, count))
-        for item in others:
-            item.add_marker("slow" if item in slow else "extended")
+        mark_unsampled(group, size, group[0].get_closest_marker("sampled").kwargs)
     if config.args_source is not pytest.Config.ArgsSource.ARGS:
         for item in items:
-            if item.get_closest_marker("extended"):
+            if item.get_closest_marker("extended") or item.get_closest_marker("release"):
                 item.add_marker("slow")
 
 

@@ -224,6 +224,7 @@ def test_the_probe_reports_the_speedup_of_a_second_thread() -> None:
     assert [cells[-1] for cells in report.reads(readings).rows] == ["1.00", "1.50"]
 
 
+@pytest.mark.extended
 def test_a_process_is_measured_with_its_memory(tmp_path: Path) -> None:
     ran = run([sys.executable, "-c", "print(len(bytearray(300_000_000)))"], tmp_path)
     assert (ran.code, ran.out) == (0, "300000000\n")
@@ -362,6 +363,7 @@ def test_elasticsearch_has_no_twin() -> None:
     assert not floors(rows)
 
 
+@pytest.mark.extended
 def test_models_are_ranked_by_calls_per_state(monkeypatch, capsys):
     monkeypatch.setattr(model_calls, "MAX_STATES", 1000)
     model_calls.main(["kafka-controller", "paxos", "etcd-locks"])

@@ -90,7 +90,7 @@ def go_on(question: Question, ends: list[int]) -> None:
 ENDS = st.lists(st.integers(1, 400), min_size=1, max_size=3)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @settings(
     max_examples=8, deadline=None, derandomize=True, suppress_health_check=[HealthCheck.too_slow]
 )
@@ -102,6 +102,7 @@ def test_any_search_goes_on(
     go_on(Question(protocol, environment, properties, limits=limits, symmetry=symmetry), ends)
 
 
+@pytest.mark.extended
 def test_a_search_goes_on_where_a_component_was_out_of_reach() -> None:
     """That is written down as a local state that there is not."""
     protocol = DrawnSeen(nodes=2, seed=250, fuel=1, parts=75)
@@ -143,6 +144,7 @@ def test_any_allocation_may_be_refused(tmp_path: Path, random: Random, long: boo
         assert resumed(FALLING, directory) == whole, at
 
 
+@pytest.mark.extended
 def test_memory_may_run_out_before_rows_are_repacked(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -184,7 +186,7 @@ def failing(place: Any, name: str, at: int) -> Iterator[None]:
         yield
 
 
-@pytest.mark.extended
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize(
     ("place", "name"),
     [(checkpoint_files, "_write"), (os, "fsync"), (Path, "replace"), (Path, "open")],

@@ -276,6 +276,7 @@ def test_many_distinct_parts_start_the_reductions_at_one_point_in_both_engines(m
         assert reduced_after("reference") == reduced_after("table") == expected
 
 
+@pytest.mark.extended
 def test_a_plain_checkpoint_resumes_with_reduce(command, tmp_path):
     """An earlier release wrote one for --reduce if the model had no symmetry yet."""
     assert command(*PAXOS, "--max-states=20", "--checkpoint", tmp_path) == 20

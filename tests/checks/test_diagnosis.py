@@ -116,6 +116,7 @@ def test_symmetry_is_suggested_for_the_nodes_that_are_alike(model, groups):
     assert text.partition("def symmetric(self): return ")[2] == groups
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "options",
     [["--engine=reference"], ["--engine=table"], ["--engine=table", "--search=dfs"]],

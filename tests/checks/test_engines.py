@@ -53,7 +53,7 @@ def told(report: Report) -> tuple[Any, ...]:
     return counts.distinct, counts.transitions, counts.depth, counts.coverage, verdicts, lengths
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize("broken", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_a_search_that_proves_large_moves_to_the_tables(
@@ -107,7 +107,7 @@ def test_a_search_goes_on_while_its_code_is_compiled(
     assert started.asked == "bfs" and started.ended
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("python", ["/no/such/python", "/bin/false"])
 def test_a_search_whose_code_cannot_be_compiled_goes_on_without(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], python: str
@@ -180,6 +180,7 @@ def test_a_model_that_outgrows_the_tables_stays_on_the_reference_engine(
         check(evolve(plan(engine="table"), properties=many()))
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("broken", [False, True])
 def test_many_random_walks_move_to_the_tables(
     monkeypatch: pytest.MonkeyPatch, broken: bool
@@ -195,6 +196,7 @@ def test_many_random_walks_move_to_the_tables(
     assert moved.exploration.stopped == StopReason("walks", 11, 10)
 
 
+@pytest.mark.extended
 def test_a_property_that_few_walks_decide_needs_no_tables(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(engines, "SMALL", 20_000)
     report = check(plan(True, search="random", limits=Limits(walks=1_000_000)))
@@ -229,6 +231,7 @@ def test_a_limit_of_few_states_ends_the_first_engine(monkeypatch: pytest.MonkeyP
     assert (report.engine, report.exploration.stopped) == ("table", StopReason("states", 500))
 
 
+@pytest.mark.extended
 def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
     found = {}
     for engine in ("table", "reference"):
@@ -239,6 +242,7 @@ def test_the_command_line_chooses(capsys: pytest.CaptureFixture[str]) -> None:
     assert [found["table"][k] for k in same] == [found["reference"][k] for k in same]
 
 
+@pytest.mark.extended
 def test_a_search_whose_tables_grow_too_large_goes_on_without(
     command: Command, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -45,7 +45,7 @@ def test_a_plain_check_keeps_its_counts():
     assert (report.distinct, report.reductions) == (17_593, [])
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_both_engines_remove_the_same_messages():
     reports = [
         check(Bully(), reduce=True, engine=engine).report for engine in ("reference", "table")
@@ -114,6 +114,7 @@ def test_a_long_search_gets_the_hint_once(capsys, monkeypatch):
     assert capsys.readouterr().err == "add --reduce\n"
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(("args", "hinted"), [(["paxos"], True), (["paxos", "--reduce"], False)])
 def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
     monkeypatch.setattr(progress, "HINT", 0)
@@ -121,6 +122,7 @@ def test_the_hint_is_given_where_it_helps(command, monkeypatch, args, hinted):
     assert ("add --reduce (symmetry, dead-messages" in command.err) == hinted
 
 
+@pytest.mark.extended
 def test_a_sweep_reduces_its_large_points(command, monkeypatch):
     monkeypatch.setattr(sweep, "LARGE", 5_000)
     assert command("sweep", "paxos", "--over", "ballots=1..2", "--json") == 0

@@ -105,7 +105,7 @@ class Cells(Protocol):
         return Outcome(evolve(s, value=mine), t=evolve(t, value=theirs))
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize(("engine", "symmetry"), [*product(("table", "reference"), (True, False))])
 def test_random_pairs_agree_with_a_naive_search(engine, symmetry):
     results = set()
@@ -278,6 +278,7 @@ def test_a_hidden_difference_is_found_in_keys_and_containers():
     assert not hidden_difference((1, 2), [(2, 1)])
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random", "hunt"])
 def test_a_search_from_a_run_finds_a_violation(search, command, tmp_path):
     simulation = Simulation(find(TWO_PHASE).protocol(missing=1))

@@ -335,7 +335,7 @@ def test_a_given_value_replaces_such_a_default(choosing, no_processes):
     check(evolve(model, head=Id("n", model.head.number))).assert_holds()
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_seeds_compute_a_default_again(choosing):
     with pytest.raises(ModelError, match=DEPENDS):
         check(choosing("self.head", "hash(0)", default="first(ALL)"))

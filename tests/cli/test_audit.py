@@ -60,6 +60,7 @@ def test_clusters_with_one_settings_file_are_told_apart(command: Command, folder
     assert rows == ["(defined in x/compose.yml)", "(defined in y/compose.yml)"]
 
 
+@pytest.mark.extended
 def test_all_formats_and_a_picture_are_written_and_not_audited_themselves(
     command: Command, folder: Path
 ) -> None:
@@ -118,6 +119,7 @@ def test_a_path_that_is_missing_or_has_no_cluster(command: Command, folder: Path
     assert "no cluster was found in 0 files" in command.out
 
 
+@pytest.mark.extended
 def test_the_hook_fails_a_commit_that_can_have_two_masters(command: Command, folder: Path) -> None:
     (hook,) = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
     name, *words = [*shlex.split(hook["entry"]), *hook["args"]]

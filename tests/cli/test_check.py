@@ -401,7 +401,7 @@ def test_another_search_has_no_walks_to_tell_of(command: Command, ring: str) -> 
     assert [found[key] for key in told] == [None] * 4
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("broken", ["false", "true"])
 def test_the_same_walks_whichever_engine_runs(command: Command, broken: str) -> None:
     """The trace and all that is told, but for the time and the engine's name."""

@@ -89,6 +89,7 @@ def test_ctrl_c_prints_the_results_so_far_and_exits_with_130(tmp_path: Path, as_
         assert "interrupted: results are partial" in out
 
 
+@pytest.mark.extended
 def test_ctrl_c_ends_a_run_of_rows(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     row = '[[scope]]\nname = "{}"\nstory = "Counts."\nset = {{nodes = 1, most = {}}}\n'
@@ -128,7 +129,7 @@ def test_the_hash_seed_changes_nothing(tmp_path: Path) -> None:
     assert found[0][2] == ""
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_ctrl_c_says_how_to_go_on_from_a_checkpoint(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     directory = tmp_path / "kept here"
@@ -166,6 +167,7 @@ def test_a_reader_that_goes_away_takes_nothing_from_the_verdict(
     assert (process.wait(HUNG), err) == (code, "")
 
 
+@pytest.mark.extended
 def test_rows_stop_when_the_output_pipe_closes(tmp_path: Path) -> None:
     (tmp_path / "endless.py").write_text(ENDLESS)
     row = '[[scope]]\nname = "{}"\nstory = "Counts."\nset = {{nodes = 1, most = {}}}\n'
@@ -190,6 +192,7 @@ def test_a_result_that_cannot_be_written_is_told_and_does_not_hide_the_verdict(
     assert "fault" not in done.stderr
 
 
+@pytest.mark.extended
 def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(tmp_path: Path) -> None:
     file = tmp_path / "x.json"
     file.write_text("an earlier run")
@@ -219,6 +222,7 @@ def test_a_picture_for_which_the_disk_has_no_room_does_not_hide_the_verdict(tmp_
     assert f"{file} is from an earlier run, and left unchanged" in process.stderr
 
 
+@pytest.mark.extended
 def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
     ring = write_model(tmp_path)
     environ = {**os.environ, "PYTHONIOENCODING": "ascii"}
@@ -228,7 +232,7 @@ def test_an_encoding_without_arrows_is_no_fault(tmp_path: Path) -> None:
     assert "? n2 Token" in out
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("words", "offered"),
     [

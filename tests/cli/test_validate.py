@@ -96,7 +96,7 @@ def without_time(events):
     return [{key: event[key] for key in ("node", "state")} for event in events]
 
 
-@pytest.mark.sampled(1, extended=4)
+@pytest.mark.sampled(1, extended=1, rest="release")
 @pytest.mark.parametrize("merged", [True, False], ids=["one file", "a file per node"])
 @pytest.mark.parametrize("name", CORRUPTIONS)
 def test_a_corruption_is_rejected_at_its_line(command, tmp_path, name, merged):
@@ -148,7 +148,7 @@ def test_gaps_allow_missing_lines(validate):
     assert validate(sampled, "--requests", 0, "--gaps") == 0
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, rest="release")
 @pytest.mark.parametrize("network", ["set", "bag", "fifo"])
 def test_events_match_by_name_sender_and_fields(validate, network):
     ask = {"node": "n2", "event": "RequestVote", "from": "n1", "message": {"term": 1}}

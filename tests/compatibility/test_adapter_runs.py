@@ -34,6 +34,7 @@ def replay(command, release, run, file, output):
     assert result["written"] == [output]
 
 
+@pytest.mark.sampled(2, extended=5, rest="release")
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize(("release", "run"), RUNS)
 def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix, project, command):
@@ -46,6 +47,7 @@ def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix
     assert exported.splitlines() == FILES[release][f"{run}.jsonl"].splitlines()
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["8ef3e11b"])
 @pytest.mark.parametrize("run", QUICK_RUNS)
 def test_a_converted_run_keeps_its_result(release, run, project, command):

@@ -47,6 +47,7 @@ def test_resume_with_the_same_search_rules(name, project, command):
     assert {file: file.read_bytes() for file in before} == before
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["0b7b5c48"])
 @pytest.mark.parametrize(
     ("name", "model", "mode"),
@@ -90,6 +91,7 @@ def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, release
     assert code.find_change({name: [released[::-1]]}) == protocol.__module__
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("release", "name", "model"),
     [

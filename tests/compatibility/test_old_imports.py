@@ -37,6 +37,7 @@ def test_the_users_own_modules_win(project):
     assert python(source + "print(checker.OWNER, util.find_spec('models.raft'))") == "user None"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("release", ["9680424"])
 def test_ordinary_runs_do_not_load_compat(project):
     source = "import sys; from splitbrain.cli.main import run\n"
@@ -46,6 +47,7 @@ def test_ordinary_runs_do_not_load_compat(project):
     assert python(source + "print('splitbrain.compat' in sys.modules)").endswith("False")
 
 
+@pytest.mark.extended
 def test_the_trace_of_a_subclass_records_removed_values(project, command):
     options = "--set", "one_vote=false", "--property", "one_vote_per_term", "--out", "new.trace"
     assert command("check", "own_raft.py", *options) == 12
@@ -68,6 +70,7 @@ def test_consensus_properties_read_the_old_fields():
     assert not ballots_never_fall.is_local, "a cache keyed by `ballot` would miss changes of `term`"
 
 
+@pytest.mark.extended
 def test_a_plan_takes_search_options(project):
     script = (project / "script.py").read_text().replace("]))", "]), 'dfs', limits=Limits(2))")
     imports = "import splitbrain.compat.imports\nfrom checker.reference import Limits\n"

@@ -14,6 +14,10 @@ from tests.compatibility.interface import key_paths
 EXTENDED = re.compile(
     "prove|check elasticsearch|own_bully|own_raft|shared_volume|audit (site|examples/infrastructure)"
 )
+#: Whole failure tables, and long searches with the reference engine.
+RELEASE = re.compile(
+    "audit examples/infrastructure|unsafe.yml --out|own_bully.*reference|implementations/server.py"
+)
 #: Fault tables, hunts, and a proof like that of 0.5.0. Other tests sample the same programs.
 SLOW = re.compile("894fc0d9 .*(late_starts|--ci|prove)")
 #: This now fills a whole failure table with the reference engine, which takes minutes.
@@ -23,6 +27,8 @@ WHOLE_TABLE = "check elasticsearch --config examples/elasticsearch-unsafe.yml --
 def cases(release):
     for old in recorded(release, "commands.json"):
         marks = [pytest.mark.extended] if EXTENDED.search(old["command"]) else []
+        if RELEASE.search(old["command"]):
+            marks = [pytest.mark.release]
         if SLOW.match(f"{release} {old['command']}"):
             marks = [pytest.mark.slow]
         if old["command"].startswith(WHOLE_TABLE):
@@ -67,11 +73,12 @@ def test_command(release, old, project, command, monkeypatch, request):
         assert sorted(key for key in missing if not key.startswith(exempt)) == []
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_readme_of_34e2fff_may_choose_storage_without_crashes(command):
     assert command("check", "raft", "--nodes", 3, "--storage", "write-back") == 0
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("release", ["9680424", "7604aed"])
 def test_programs_in_the_docs(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
@@ -81,6 +88,7 @@ def test_programs_in_the_docs(project, monkeypatch):
     runpy.run_path("docs/guide.py")["test_one_leader"]()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("release", ["0b7b5c48"])
 def test_simulation_scripts(project):
     assert "one_leader" in runpy.run_path("docs/stepping.py")["sim"].violations

@@ -74,6 +74,7 @@ def test_steps_without_effect_are_listed_on_request(raft):
     assert "client_request" in usual
 
 
+@pytest.mark.extended
 def test_a_long_diagram_is_sent_in_parts():
     client = Client(Simulation(Raft(terms=20)))
     path = client("/quiescent", run="0", timers=1).json["run"]

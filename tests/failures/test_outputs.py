@@ -38,6 +38,7 @@ def test_no_output_has_a_password(text, project, command):
     assert "Tr0ub4dor" not in "".join([*outputs, command.out, command.err])
 
 
+@pytest.mark.extended
 def test_out_removes_only_its_own_files(audit, project):
     write(project, {"out/ledger.svg": "mine", "out/index.html": "mine"})
     assert audit(UNSAFE, "--out", "out")["picture"] == "out/ledger-2.svg"

@@ -35,7 +35,7 @@ def test_auto_continues_with_one_warning(tmp_path, monkeypatch, broken):
     assert "reference engine" in " ".join(done.stdout.split())
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_workers_of_a_pool_warn_once_together(tmp_path, monkeypatch):
     broken = "the system refuses executable memory"
     rows = "two-phase-commit/presumed-abort", "two-phase-commit/presumed-commit"

@@ -101,6 +101,7 @@ def test_only_the_driver_that_repeats_a_finding_is_asked_for_a_log(command, monk
     assert repeating == "1"
 
 
+@pytest.mark.extended
 def test_the_log_includes_the_step_that_ends_the_driver(command):
     write_ticker("panics")
     assert command(*HUNT) == 12
@@ -120,7 +121,7 @@ def test_replay_shows_records_under_the_titled_delivery(command, file):
         assert not re.search(r"\bMessage\b", Path(diagram).read_text(encoding="utf-8"))
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_log_covers_the_start_of_a_recovery_phase(command):
     write_pinger(leads=False)
     assert command(*HUNT, "--property=recovers") == 13
@@ -140,6 +141,7 @@ def test_another_file_is_neither_replaced_nor_removed(command):
     assert LOG.read_text() == "notes"
 
 
+@pytest.mark.extended
 def test_an_earlier_log_is_replaced_or_removed(command, monkeypatch):
     write_pinger(leads=True)
     assert command(*CHECK) == 12

@@ -37,6 +37,7 @@ def splitbrain(folder, words, *more):
     return json.loads(run([*MAIN, *words.split(), *more, "--json"], folder).stdout)
 
 
+@pytest.mark.release
 def test_a_hunt_finds_a_reverted_fix(tmp_path, monkeypatch):
     """Before the library's commit bd3c759, a leader could leave a joint configuration twice."""
     require(["go", "mod", "download"], STORE)

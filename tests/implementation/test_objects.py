@@ -84,7 +84,7 @@ class VoterModel(Protocol):
         return LeaderView(id=s.id, leads=bool(s.votes), term=int(bool(s.voted)))
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize(
     "faults",
     [{}, {"crashes": 1, "restarts": 1}, {"network": "fifo", "drops": 1}, {"duplicates": 1}],
@@ -328,7 +328,7 @@ def stamping(stamp):
     return Stamping
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     "stamp", [lambda: time.time_ns(), lambda: monotonic(), lambda: random.uniform(1, 2)]
 )
@@ -509,7 +509,7 @@ def test_the_tutorial_finds_replays_and_draws_its_bug(command, tmp_path):
     assert command("lint", TUTORIAL) == 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_search_from_a_stored_run_confirms_the_whole_run(command, tmp_path):
     faults = "--set", "terms=1", "--crashes", 1, "--restarts", 1, "--property", "election_safety"
     file = tmp_path / "run.trace"

@@ -22,6 +22,7 @@ def declaring(**members):
     return type("Declaring", (Store,), members)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("suffix", ["trace", "json"])
 def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp_path):
     trace, run = tmp_path / f"run.{suffix}", tmp_path / "run.jsonl"
@@ -37,7 +38,7 @@ def test_a_stuck_cluster_is_shortened_exported_and_replayed(suffix, command, tmp
     assert "the cluster recovers" in command.out
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
     trace = hunt(bug="silent", properties=("recovers",)).traces["recovers"]
     assert [dict(view)["version"] for _, view in trace.recovery.views] == ["1", "0", "0"]
@@ -46,7 +47,7 @@ def test_a_finding_has_the_final_views_and_the_steps_that_repeat():
         Simulation.from_trace(trace, Store.__protocol__()).assert_holds()
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(2, extended=2, rest="release")
 @pytest.mark.parametrize(
     "options",
     [{}, {"network": "fifo"}, {"network": "set"}, {"timing": "synchronous"}, {"partitions": 1},
@@ -59,6 +60,7 @@ def test_a_correct_cluster_recovers_but_never_holds(options):
     assert tallies["recovered"] == tallies["recovery_phases"] > 0
 
 
+@pytest.mark.extended
 def test_the_phase_loses_no_message_that_the_fault_model_keeps():
     assert hunt(bug="silent", network="fifo", drops=0, crashes=0).verdict == "undetermined"
 
@@ -68,13 +70,14 @@ def test_a_panic_in_the_phase_is_a_finding():
     assert "n1 panics during recovery" in report.traces["recovers"].reason
 
 
+@pytest.mark.extended
 def test_an_adapter_can_add_a_goal():
     recovery = Recovery(periodic="resend", goal=lambda views: views[0].version < 2, rounds=3)
     trace = hunt(declaring(recovery=recovery)).traces["recovers"]
     assert (trace.length, trace.recovery.rounds) == (2, 3) and "goal" in trace.recovery.stage
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_core_must_be_a_quorum_of_the_declared_voters():
     timers = {"periodic": "resend", "election": "resend", "rounds": 5}
     trace = hunt(declaring(recovery=Recovery(**timers)), walks=40).traces["recovers"]
@@ -83,6 +86,7 @@ def test_a_core_must_be_a_quorum_of_the_declared_voters():
     assert hunt(declaring(recovery=fixed), walks=40).verdict == "undetermined"
 
 
+@pytest.mark.extended
 def test_only_a_hunt_has_the_phase():
     assert "recovers" not in check(Store.model(), all_properties=True).verdicts
     with pytest.raises(UnsoundError, match="only --search hunt"):

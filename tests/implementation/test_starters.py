@@ -63,6 +63,8 @@ LANGUAGES = {
     },
 }
 DRIVERS = [name for name in LANGUAGES if name != "python"]
+#: These compile their dependencies first, which takes longer than their tests.
+LONG_BUILDS = ("tokio", "java")
 RESTART = "--crashes 1 --restarts 1"
 HUNT = "--search hunt --walks 300 --time-limit 3600 --set terms=1"
 SPLITBRAIN = sys.executable, "-m", "splitbrain"
@@ -143,6 +145,17 @@ def starter(kind, projects, tmp_path_factory):
     return projects[kind]
 
 
+def by_build_time(kinds):
+    """Parametrize a test as extended, except for the starters that only a release builds."""
+    cases = [
+        pytest.param(
+            kind, marks=pytest.mark.release if kind in LONG_BUILDS else pytest.mark.extended
+        )
+        for kind in kinds
+    ]
+    return pytest.mark.parametrize("kind", cases)
+
+
 #: These have the same toy.
 each_starter = pytest.mark.parametrize("kind", ["rust", "go", "java"])
 
@@ -154,8 +167,7 @@ def test_a_hunt_finds_the_stale_read_of_the_python_project(starter):
     assert found["exit_code"] == 12, found
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("kind", DRIVERS)
+@by_build_time(DRIVERS)
 def test_a_hunt_finds_the_planted_bug_and_its_run_fails_until_the_fix(starter, monkeypatch):
     found = starter.check(f"{HUNT} --property election_safety --out run.jsonl")
     assert found["exit_code"] == 12, found
@@ -192,8 +204,7 @@ ECHO_EDITS = {
 }
 
 
-@pytest.mark.extended
-@pytest.mark.parametrize("kind", ["rust", "tokio", "go", "go-threads"])
+@by_build_time(["rust", "tokio", "go", "go-threads"])
 def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, starter):
     adapter = starter.folder / "adapter.py"
     parameters = {"terms": 12}
@@ -212,7 +223,7 @@ def test_random_plans_take_the_same_steps_in_the_harness_and_in_python(kind, sta
 
 @pytest.mark.parametrize(
     "kind",
-    [pytest.param("go", marks=pytest.mark.extended), pytest.param("tokio", marks=pytest.mark.slow)],
+    [pytest.param("go", marks=pytest.mark.release), pytest.param("tokio", marks=pytest.mark.slow)],
 )
 def test_the_generated_test_and_workflow_fail_until_the_fix(starter):
     workflow = yaml.safe_load((starter.folder / ".github/workflows/my-hunt.yml").read_text())

@@ -84,7 +84,7 @@ def test_a_hunt_continues_to_a_finding_that_repeats(hunt, command):
     assert "1 finding did not repeat on fresh nodes" in command.out
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("lapse", "period", "least"), [("fall", 10, TRIES + 1), ("answer", 10**9, 1)]
 )
@@ -112,7 +112,7 @@ def test_a_worker_describes_a_finding_that_does_not_repeat(adapter, command, mon
     assert " receives " in example
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("fault", ["fall", "panic"])
 def test_a_divergence_does_not_shorten_a_finding(hunt, tmp_path, monkeypatch, fault):
     confirm = RealCode.confirm

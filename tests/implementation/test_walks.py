@@ -69,6 +69,7 @@ def test_an_exhaustive_search_needs_a_key(adapter, command, search):
     assert command("simulate", adapter, "--steps", 3) == 0
 
 
+@pytest.mark.extended
 def test_a_panic_is_one_shortened_finding_that_replays(adapter, command, tmp_path):
     files = [tmp_path / f"run.{kind}" for kind in ("trace", "json", "jsonl", "html")]
     out = [f"--out={file}" for file in files]
@@ -132,7 +133,7 @@ class Failing(Forgetful):
         assert self.voted in (None, self.id, "n1", "n2")
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_hunt_continues_after_a_finding_and_groups_exceptions():
     @invariant()
     def undecided(views):
@@ -192,6 +193,7 @@ def test_event_loops_are_not_read_and_are_closed(caplog):
     assert "destroyed" not in caplog.text
 
 
+@pytest.mark.extended
 def test_an_export_has_crashes_and_pickles_messages_that_json_cannot_hold(tmp_path):
     class Tagged(Forgetful):
         def __init__(self, id, peers, disk, send):

@@ -70,6 +70,7 @@ def folder(page, tmp_path, monkeypatch):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @each_page
 def test_commands_run_in_order(page, folder, command, monkeypatch):
     for words, codes in commands(page):

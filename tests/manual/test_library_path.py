@@ -44,7 +44,7 @@ def test_the_page_shows_the_whole_adapter():
     assert "\n".join(blocks(PAGE, "python")) == adapter.partition("\n\n")[2]
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_each_bug_is_found_and_fixed(tmp_path):
     """Each command gets a process, because the library changes between them."""
     (_, first), *steps = BLOCK.findall(PAGE)
@@ -162,6 +162,7 @@ def test_the_skill_is_short_and_has_front_matter():
     ] == []
 
 
+@pytest.mark.extended
 def test_the_commands_of_the_skill(command, tmp_path, monkeypatch):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     monkeypatch.chdir(tmp_path)

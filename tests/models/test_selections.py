@@ -23,13 +23,8 @@ RELEASED = {
 }
 
 
-@pytest.mark.parametrize(
-    "states",
-    [
-        pytest.param(2_000, marks=pytest.mark.extended),
-        pytest.param(30_000, marks=pytest.mark.slow),
-    ],
-)
+@pytest.mark.sampled(0, extended=3, rest="release")
+@pytest.mark.parametrize("states", [2_000, pytest.param(30_000, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("model", "faults"),
     [

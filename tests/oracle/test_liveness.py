@@ -116,7 +116,7 @@ def deterministic(monkeypatch):
     )
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_a_seeded_share():
     assert_agreement(0, 15)
 

@@ -57,10 +57,12 @@ def assert_agreement(first_seed, models, kind=RandomModel):
             )
 
 
-def test_a_seeded_share():
-    assert_agreement(0, 40)
+@pytest.mark.parametrize("models", [12, pytest.param(40, marks=pytest.mark.extended)])
+def test_a_seeded_share(models):
+    assert_agreement(0, models)
 
 
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("models", [10, pytest.param(400, marks=pytest.mark.slow)])
 def test_ordinary_python(models):
     assert_agreement(models * 1_000, models, OrdinaryModel)
@@ -74,7 +76,7 @@ def test_five_thousand_models(batch):
 
 @pytest.mark.parametrize(
     "models",
-    [pytest.param(20, marks=pytest.mark.extended), pytest.param(400, marks=pytest.mark.slow)],
+    [pytest.param(20, marks=pytest.mark.release), pytest.param(400, marks=pytest.mark.slow)],
 )
 def test_rollouts_and_one_way_cuts(models):
     assert_agreement(models * 1_000, models, OperatedModel)

@@ -69,6 +69,7 @@ def test_a_refusal_has_its_own_exit_code(command):
     assert "no disk is lost" in command.err
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
@@ -97,7 +98,7 @@ def test_the_command_and_the_package_load_without_the_solver():
     assert subprocess.run([sys.executable, "-c", program], check=False).returncode == 0
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_inference_reports_progress_and_stops_at_the_time_limit(monkeypatch):
     statuses = []
     ticks = count()

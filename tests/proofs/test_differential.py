@@ -85,7 +85,7 @@ def compare(folder, seed):
     "seeds",
     [
         range(8),
-        pytest.param(range(8, 20), marks=pytest.mark.extended),
+        pytest.param(range(8, 20), marks=pytest.mark.release),
         *(pytest.param(range(at, at + 100), marks=pytest.mark.slow) for at in range(100, 600, 100)),
     ],
     ids=str,

@@ -15,7 +15,13 @@ from splitbrain.proofs.trusted.lemmas import LemmaError, formula_of, parse
 from tests.proofs.support import EXAMPLE, EXAMPLE_PROOF, core_verdict, invariant_of
 from tests.support.places import ROOT
 
-SMALL = ("majority-vote", "bully-election")
+#: Only a release verifies the other stored proofs.
+MARKS = {
+    "majority-vote": (),
+    "bully-election": (),
+    "raft-election": pytest.mark.extended,
+    "raft": pytest.mark.extended,
+}
 
 
 @pytest.fixture(scope="module")
@@ -32,7 +38,7 @@ def model_of(case):
 
 @pytest.mark.parametrize(
     "name",
-    [pytest.param(name, marks=[pytest.mark.extended] * (name not in SMALL)) for name in CASES],
+    [pytest.param(name, marks=MARKS.get(name, pytest.mark.release)) for name in CASES],
 )
 def test_each_stored_proof_is_valid(name):
     case = CASES[name]
@@ -50,7 +56,7 @@ def test_each_shipped_file_is_tested():
     "name",
     [
         pytest.param(
-            name, marks=pytest.mark.extended if name == "bully-election" else pytest.mark.slow
+            name, marks=pytest.mark.release if name == "bully-election" else pytest.mark.slow
         )
         for name in CASES
     ],

@@ -96,6 +96,7 @@ def test_a_register_is_judged_as_the_definition_has_it(events: list[Event]) -> N
     assert seen_of(events, 0, register) == is_linearizable(events, 0, register)
 
 
+@pytest.mark.extended
 @settings(max_examples=80, deadline=None, derandomize=True)
 @given(histories([Read(), Append("a"), Append("b")], [1, 2, (), ("a",), ("b",), ("a", "b")]))
 def test_a_log_is_judged_as_the_definition_has_it(events: list[Event]) -> None:

@@ -91,11 +91,18 @@ def outcome(result):
     return STUTTERS if result.lasso.loop is None else CYCLES
 
 
+def marks_of(name, engine):
+    if name in QUICK:
+        return ()
+    if name in LONG:
+        return SLOW
+    return EXTENDED if engine == "table" else pytest.mark.release
+
+
 def cases():
     for name, (_, _, _, distinct) in ROWS.items():
-        marks = () if name in QUICK else SLOW if name in LONG else EXTENDED
         for engine in ("reference", "table") if distinct < 5_000 else ("table",):
-            yield pytest.param(name, engine, marks=marks)
+            yield pytest.param(name, engine, marks=marks_of(name, engine))
 
 
 @pytest.mark.parametrize(("name", "engine"), [*cases()])

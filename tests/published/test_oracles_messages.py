@@ -42,7 +42,7 @@ COUNTS = [
 ]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(("model", "distinct", "depth"), COUNTS, ids=shown)
 def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: int) -> None:
     answer = told(question(model, symmetry=isinstance(model, Logless)).tables())
@@ -52,7 +52,7 @@ def test_states_are_as_many_as_published(model: Protocol, distinct: int, depth: 
     assert set(map(str, answer["verdicts"].values())) <= {"holds"}
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, extended=1, rest="release")
 @pytest.mark.parametrize(
     "model",
     [
@@ -90,7 +90,7 @@ class Generous(Zen):
         return tuple(Outcome(o.state, to(self.processes(), o.sends[0].message)) for o in first)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("model", "broken"),
     [
@@ -122,6 +122,7 @@ def test_an_end_that_is_none_is_found_where_nodes_have_no_colour() -> None:
     assert len(state.flight) > 1 or any(node.active for node in state.locals)
 
 
+@pytest.mark.extended
 def test_a_token_that_goes_round_for_ever_is_told(command: Command) -> None:
     """Without its rule of whitening, EWD 840 still has runs that end well, and others that never do."""
     answer = assert_agreement(question(EWD840(), livelocks=True))

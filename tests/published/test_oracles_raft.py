@@ -64,6 +64,7 @@ STALE = [
 ]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("model", "depth"), STALE, ids=shown)
 def test_a_read_is_stale(model: Coarse, depth: int) -> None:
     assert broken_at(model, "reads are linearizable") == depth

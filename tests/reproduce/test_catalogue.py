@@ -10,7 +10,7 @@ from tests.support.servers import require
 ROWS = [rows.full_name(row) for rows in catalogues(None) for row in rows.bugs if row.reproduced_on]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=6, rest="release")
 @pytest.mark.parametrize("model", sorted({name.partition("/")[0] for name in ROWS}))
 def test_rows_and_controls_can_be_staged(model):
     for example, row in (bug(name) for name in ROWS if name.startswith(f"{model}/")):

@@ -47,6 +47,7 @@ def test_servers_have_their_own_namespaces_and_no_route_out(monkeypatch):
     assert not seen["folder"].exists()
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize("loopback", [False, True])
 def test_faults_take_effect(loopback):
     require()
@@ -55,6 +56,7 @@ def test_faults_take_effect(loopback):
     assert events == [(False, True), (True, True), (True, False), (False, True, ["file"]), []]
 
 
+@pytest.mark.extended
 def test_faults_reach_an_unprivileged_daemon():
     require()
     events = []
@@ -96,7 +98,7 @@ def test_hosts_cannot_be_created_outside_the_sandbox(monkeypatch):
         Hosts(["a"])
 
 
-@pytest.mark.extended
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize("name", ["SIGINT", "SIGKILL"])
 def test_no_process_survives_the_command(name, install, tmp_path):
     require()
@@ -129,7 +131,7 @@ def test_no_process_survives_the_command(name, install, tmp_path):
         assert process.wait() not in (0, 12)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("version", "message"),
     [("etcd Version: 3.2.9", "is etcd 3.2.9; put version 3.4 or later"), ("?", "no known version")],

@@ -87,6 +87,7 @@ def test_a_history_and_only_the_empty_field_that_is_read_are_shown():
         assert "padding" not in text
 
 
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize(
     ("name", "step", "kind", "fixed"),
     [

@@ -119,7 +119,7 @@ def test_a_stored_cycle_that_is_unfair_does_not_replay(tmp_path, capsys):
     assert "unfair" in "".join(capsys.readouterr())
 
 
-@pytest.mark.extended
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize(
     "model", [BullyElection(), PaxosElection(), RaftElection(timeouts="any")], ids=repr
 )

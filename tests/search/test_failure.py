@@ -308,7 +308,7 @@ def mute(text: str) -> tuple[tuple[str, str], ...]:
     return tuple((old, new.replace("{}", text)) for old, new in MUTE)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("changes", "steps", "what", "kind"),
     [

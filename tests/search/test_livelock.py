@@ -134,7 +134,7 @@ def compare(model: Any, environment: Any, workers: int, symmetry: bool) -> None:
         state = after
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("many", [FEW, pytest.param(300, marks=pytest.mark.slow)])
 def test_both_engines_find_the_existing_livelocks(many: int) -> None:
     models = st.builds(Wander, seed=NUMBERS)

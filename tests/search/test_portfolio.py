@@ -90,7 +90,7 @@ def own_walks(monkeypatch):
     return numbers
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("states", [None, 200])
 def test_walks_that_overlap_the_next_level_give_the_same_result(
     early, delegating, own_walks, states
@@ -102,6 +102,7 @@ def test_walks_that_overlap_the_next_level_give_the_same_result(
     assert found(report) == found(check(plan))
 
 
+@pytest.mark.sampled(1)
 @pytest.mark.parametrize(
     "code",
     [None, "pass", "import time; time.sleep(3600)"],
@@ -125,6 +126,7 @@ def test_the_searches_of_a_check_take_each_walk_once(early, own_walks, monkeypat
     assert own_walks == [*range(len(own_walks))]
 
 
+@pytest.mark.extended
 def test_a_finding_of_a_walk_serves_a_search_of_fewer_properties(early, command, tmp_path):
     trace = tmp_path / "run.trace"
     options = "--nodes=5", "--reduce", "--max-states=300", "--workers=1"

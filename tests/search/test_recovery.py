@@ -188,7 +188,7 @@ def agree(
         assert_agreement(question)
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("many", [FEW, pytest.param(1000, marks=pytest.mark.slow)])
 def test_both_engines_say_the_same(many: int) -> None:
     goals = st.lists(GOALS, min_size=1, max_size=2, unique_by=lambda prop: prop.name)

@@ -97,7 +97,7 @@ def compare_engines(
     assert slept == answer(question, sleep_sets=True)[2]
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @MANY
 def test_the_same_steps_sleep_in_both_engines(many: int) -> None:
     capacities = st.sampled_from((NORMAL, TINY))

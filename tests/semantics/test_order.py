@@ -5,6 +5,7 @@ import subprocess
 import sys
 from typing import Any
 
+import pytest
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Outcomes, Send, timeout, upon
@@ -99,6 +100,7 @@ def printed() -> str:
     return "\n".join(lines)
 
 
+@pytest.mark.extended
 def test_the_same_run_under_every_hash_seed() -> None:
     """Rule 6: the same counts, runs and order of successors."""
     outputs = {

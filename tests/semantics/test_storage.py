@@ -261,7 +261,7 @@ def test_orbits_are_counted_exactly() -> None:
         assert report.exploration.counts.distinct == expected
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("sync", [False, True])
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
 def test_both_engines_agree(sync: bool, search: Any) -> None:
@@ -270,7 +270,7 @@ def test_both_engines_agree(sync: bool, search: Any) -> None:
         assert_agreement(attrs.evolve(asked, until=until))
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @settings(max_examples=10, deadline=None, derandomize=True)
 @given(st.integers(0, 2**16), st.sampled_from(("bag", "set", "fifo")), st.booleans(), st.booleans())
 def test_both_engines_agree_at_random(
@@ -323,6 +323,7 @@ def test_write_through_is_the_default_and_is_not_told() -> None:
     assert "still on disk" not in Recorder(report.system, ()).state(state).processes["n1"]
 
 
+@pytest.mark.extended
 def test_the_command_line_takes_it(capsys: pytest.CaptureFixture[str]) -> None:
     command = Command(capsys)
     vote = "examples/majority_vote.py:MajorityVote"

@@ -24,7 +24,8 @@ from splitbrain.failures.searcher import Searcher
 from tests.support.systems import audited, judged
 
 HERE = Path(__file__).parent
-NAMES = sorted(entry.name for entry in entry_points(group="splitbrain.systems"))
+ENTRY_POINTS = entry_points(group="splitbrain.systems")
+NAMES = sorted(entry.name for entry in ENTRY_POINTS)
 FOLDERS = sorted(path for path in HERE.glob("*/contract/*") if path.is_dir())
 
 
@@ -41,7 +42,7 @@ def cases(*prefixes, quick=lambda folder: True):
 
 
 def cluster_in(folder):
-    system = entry_points(group="splitbrain.systems")[folder.parts[-3]].load()
+    system = ENTRY_POINTS[folder.parts[-3]].load()
     (prepared,) = [prepared for prepared in audited(folder) if prepared.target.system is system]
     assert not prepared.problems
     return prepared
@@ -86,7 +87,7 @@ def test_unknown_input_on_one_node_prevents_a_verdict(folder):
     assert (judgement.exit_code, judgement.place) == (10, last.place)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=5, rest="release")
 @pytest.mark.parametrize("folder", cases("recommended", quick=lambda f: f.name == "recommended-3"))
 def test_recommended_deployment_passes(folder):
     judgement = judged(cluster_in(folder))
@@ -102,7 +103,7 @@ def test_deep_table_of_recommended_deployment_is_decided(folder):
     assert judgement.exit_code == 0, judgement.headline
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, extended=12, rest="release")
 @pytest.mark.parametrize("folder", cases("recommended"))
 def test_recommended_deployment_survives_two_voters_down_from_five(folder):
     for check in cluster_in(folder).checks:
@@ -119,7 +120,7 @@ def test_recommended_deployment_survives_two_voters_down_from_five(folder):
 @pytest.mark.parametrize(
     ("name", "row"),
     [
-        pytest.param("mongodb", "startup", marks=pytest.mark.extended),
+        pytest.param("mongodb", "startup", marks=pytest.mark.release),
         *(
             pytest.param(name, row, marks=pytest.mark.slow)
             for name in ("etcd", "mongodb", "consul", "kafka", "redis")

@@ -259,7 +259,7 @@ def test_a_saved_nodes_conf_shows_no_outage(tmp_path):
     ("name", "label"),
     [
         pytest.param("etcd-two-down-table", "warning", marks=pytest.mark.extended),
-        pytest.param("kafka-one-down", "warning", marks=pytest.mark.extended),
+        pytest.param("kafka-one-down", "warning", marks=pytest.mark.release),
         pytest.param("sentinel-replicas-down", "violated", marks=pytest.mark.extended),
         pytest.param("etcd-one-down-stdout", "holds", marks=pytest.mark.slow),
         pytest.param("consul-one-down-json", "warning", marks=pytest.mark.slow),

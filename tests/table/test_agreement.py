@@ -56,7 +56,7 @@ def lengths(found: dict[str, Any]) -> list[int]:
     return [len(run) - 1 for run in found["runs"].values()]
 
 
-@pytest.mark.sampled(16, extended=60)
+@pytest.mark.sampled(16, extended=20, rest="release")
 @pytest.mark.parametrize(("model", "name"), rows())
 def test_rows_of_the_catalogues(model: str, name: str) -> None:
     """Results within the state limit match the row; `splitbrain regress` searches all states."""
@@ -93,7 +93,7 @@ PEERS = [
 ]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, extended=4, rest="release")
 @pytest.mark.smoke
 @pytest.mark.parametrize("model", PEERS, ids=str)
 @pytest.mark.parametrize("search", ["bfs", "dfs"])
@@ -132,7 +132,7 @@ def test_orbits_that_tlc_counts(model: Any, orbits: int) -> None:
     assert asked.tables()[0].counts.distinct == orbits
 
 
-@pytest.mark.extended
+@pytest.mark.sampled(0, extended=2, rest="release")
 @pytest.mark.parametrize("workers", [2, 3])
 @pytest.mark.parametrize("model", [RaftElection(max_term=2), *PEERS[1:]], ids=str)
 def test_any_number_of_workers(model: Any, workers: int, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -57,7 +57,7 @@ def strict(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Kernel, "__call__", call)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, extended=2, rest="release")
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 @pytest.mark.parametrize("symmetry", [False, True], ids=["plain", "symmetric"])
 def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:
@@ -67,7 +67,7 @@ def test_no_kernel_leaves_its_arrays(search: Search, symmetry: bool) -> None:
     assert_agreement(asked)
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["elasticsearch", "zab", "raft", "bully"])
 def test_nor_with_polls_faults_and_histories(name: str) -> None:
     model = find(name).protocol()

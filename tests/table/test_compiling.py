@@ -90,6 +90,7 @@ def test_a_damaged_file_counts_as_missing(place: Path) -> None:
     assert not is_there()
 
 
+@pytest.mark.extended
 def test_code_that_others_may_have_written_is_not_read(
     monkeypatch: pytest.MonkeyPatch, place: Path
 ) -> None:
@@ -250,7 +251,7 @@ def test_another_processor_has_other_files(monkeypatch: pytest.MonkeyPatch, plac
     assert before[0] != after[0] and before[1] != after[1]
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize("search", ["bfs", "dfs", "random"])
 def test_a_search_loads_only_kernels_that_it_needs(tmp_path: Path, search: str) -> None:
     """Others would be compiled while it waits."""

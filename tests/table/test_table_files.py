@@ -133,7 +133,7 @@ def rows() -> Iterator[Any]:
             yield pytest.param(model.name, row, id=f"{model.name}-{row.name}", marks=marks)
 
 
-@pytest.mark.sampled(3, extended=15)
+@pytest.mark.sampled(3, extended=5, rest="release")
 @pytest.mark.parametrize(("model", "row"), [*rows()])
 def test_rows_of_the_catalogues(place: Path, model: str, row: Any) -> None:
     of_scope = isinstance(row, Scope)
@@ -216,7 +216,7 @@ def test_a_model_is_not_asked_again(
     assert (place / NAME).stat().st_mtime_ns == whole
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @pytest.mark.smoke
 def test_reports_of_the_command_line(
     place: Path, runs: Callable[[], int], command: Command, monkeypatch: pytest.MonkeyPatch
@@ -374,6 +374,7 @@ def test_models_that_ask_for_more_than_their_arguments(
     assert outside_of({"model": text}) != ""
 
 
+@pytest.mark.extended
 def test_our_models_ask_for_nothing_else() -> None:
     """Their settings are read from files, before a search begins: these are among the knobs."""
     texts = {

@@ -44,7 +44,7 @@ def walks(model: Any, many: int = 50, **more: Any) -> Question:
     return Question(model, model.environment, model.promises(), "random", limits, **more)
 
 
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(2, extended=4, rest="release")
 @pytest.mark.parametrize("model", [RAFT, BROKEN, TwoPhase(nodes=4, broken=True)], ids=str)
 @pytest.mark.parametrize("symmetry", [False, True])
 @pytest.mark.parametrize("until", get_args(Until))
@@ -81,7 +81,7 @@ BUGS = [
 ]
 
 
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(3, extended=10, rest="release")
 @pytest.mark.parametrize("control", [False, pytest.param(True, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(("model", "bug"), BUGS, ids=lambda x: x.name)
 def test_bugs_of_the_catalogues(model: Any, bug: Any, control: bool) -> None:
@@ -103,7 +103,7 @@ SOME = settings(
 )
 
 
-@pytest.mark.extended
+@pytest.mark.release
 @SOME
 @given(
     drawn(),
@@ -142,11 +142,13 @@ def test_enough_walks_meet_every_state() -> None:
     assert found.coverage.keys() == scope.coverage.keys()
 
 
+@pytest.mark.extended
 def test_more_states_than_the_arrays_begin_with() -> None:
     question = walks(RaftElection(nodes=4, max_term=2), 200, capacities=Capacities(places=256))
     assert assert_agreement(question)["distinct"] > 1000
 
 
+@pytest.mark.extended
 def test_many_messages_at_once_outgrow_every_first_size() -> None:
     assert_agreement(walks(RaftElection(nodes=6, max_term=2), 40))
 
@@ -176,6 +178,7 @@ def test_a_run_is_the_walk_that_the_seed_says(symmetry: bool) -> None:
     assert chosen in [taken(walk) for walk in range(400)]
 
 
+@pytest.mark.extended
 def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were() -> None:
     """The first violation of few walks is that of many."""
     few = walks(BROKEN, 100, seed=2, until="explored").tables()[0].runs
@@ -183,6 +186,7 @@ def test_a_walk_does_not_depend_on_how_many_there_are_nor_how_long_others_were()
     assert few and few == {name: many[name] for name in few}
 
 
+@pytest.mark.extended
 def test_views_are_counted_per_process() -> None:
     """Of 3 processes, each follows or leads in terms 0, 1 and 2, and nobody leads in term 0."""
     system = System(RAFT, RAFT.environment)
@@ -356,6 +360,7 @@ def test_a_word_that_hides_a_violation_is_caught() -> None:
     assert told((run_search(search), search.workspace.monitor)) != expected(question)
 
 
+@pytest.mark.extended
 def test_a_stale_rename_table_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
     def stale(search: Any) -> None:
         table = table_of(search.workspace.tables.storage.arena, "local_images")

@@ -102,7 +102,7 @@ def test_a_cycle_folds_no_message(gallery):
     assert "flight)" in text and "not delivered: Accept" not in text
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_pages_open_at_the_violation_and_fit_a_phone(gallery, page):  # noqa: F811
     page.set_viewport_size({"width": 420, "height": 800})
     outside = """all => all.map(each => each.getBoundingClientRect())

@@ -43,7 +43,7 @@ def diagrams(html):
     return [" ".join(ElementTree.fromstring(b64decode(image)).itertext()) for image in images]
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_the_notebook_runs_without_graphviz(tmp_path, monkeypatch):
     monkeypatch.delenv(MARK, raising=False)
     done = subprocess.run(

@@ -39,7 +39,7 @@ def test_samples_are_clean(name: str) -> None:
     assert_clean(draw(SAMPLES[name]()))
 
 
-@pytest.mark.sampled(25, extended=120)
+@pytest.mark.sampled(25, extended=40, rest="release")
 @pytest.mark.parametrize("path", STORED, ids=lambda path: path.stem)
 def test_stored_counterexamples_are_clean_and_mark_the_culprits(path: Path) -> None:
     trace = stored_trace(path)

@@ -184,6 +184,7 @@ def run(folder, *command, text=""):
     return done.stdout
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(not shutil.which("ruby"), reason="ruby is not installed")
 def test_ruby_agrees(tmp_path):
     required = [*cases(RUBY), *(text.replace("${", "#{") for text in generated())]

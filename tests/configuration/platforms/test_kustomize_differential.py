@@ -155,7 +155,7 @@ def evaluate(container, objects):
     return found, list(map(expand, container["command"] + (container.get("args") or [])))
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.skipif(not TOOL, reason="kustomize is not installed")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_agrees_with_kustomize(tmp_path, seed):

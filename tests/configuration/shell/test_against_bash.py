@@ -42,6 +42,7 @@ def covers(source, text):
     return re.fullmatch(pattern, text)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_decidable_scripts_write_the_same_files(seeds, tmp_path):
     for seed in seeds:

@@ -84,7 +84,7 @@ def test_a_repeated_timestamp_after_a_404_only_adds_states():
     assert reachable(Eureka(advances_after_404=True, **scope)) < reachable(Eureka(**scope))
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=1, rest="release")
 @pytest.mark.parametrize(
     ("model", "nodes", "is_advised"),
     [

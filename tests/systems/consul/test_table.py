@@ -36,7 +36,7 @@ def slow(*values):
     return pytest.param(*values, marks=pytest.mark.slow)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0, extended=4, rest="release")
 @pytest.mark.parametrize(
     ("row", "values", "columns", "rule"),
     [

@@ -84,6 +84,7 @@ def test_cluster_outlives_a_read_only_disk(release, checks_disk):
     assert violations(check, "disk-stall") == {}
 
 
+@pytest.mark.extended
 def test_two_voters_do_not_outlive_a_read_only_disk():
     assert violations(check_of(compose()), "disk-stall", nodes=2) == {"availability": "no-quorum"}
 

@@ -75,7 +75,7 @@ def test_topic(scenario, changes, expected):
     assert violations("kafka", scenario, changes) == expected
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(0)
 @pytest.mark.parametrize(
     ("scenario", "changes", "questions", "rule"),
     [

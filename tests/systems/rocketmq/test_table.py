@@ -44,7 +44,7 @@ def cells(check, rows, **values):
     return evaluator.evaluate(check.complete(check.values | values), rows).cells
 
 
-@pytest.mark.sampled(2, extended=9)
+@pytest.mark.sampled(2, extended=3, rest="release")
 @pytest.mark.parametrize(
     ("safe", "unsafe", "cell", "rule"),
     [

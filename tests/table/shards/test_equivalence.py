@@ -41,7 +41,7 @@ def question_of(model, **options):
     return Question(model, model.environment, model.properties[:1], **options)
 
 
-@pytest.mark.sampled(1)
+@pytest.mark.sampled(1, extended=2, rest="release")
 @each_mode
 @pytest.mark.parametrize("shards", SHARDS)
 def test_any_number_of_shards(mode, shards):
@@ -222,7 +222,7 @@ def compare_random(protocol, environment, properties, until, random):
     assert random.choice(MODES)(question, *sizes, capacities=capacities) == in_memory(question)
 
 
-@pytest.mark.sampled(0)
+@pytest.mark.sampled(0, rest="release")
 @pytest.mark.parametrize("examples", [8, pytest.param(400, marks=pytest.mark.slow)])
 def test_random_models(examples):
     randoms = st.randoms(use_true_random=True)
@@ -241,7 +241,7 @@ def compare_rows(model, states, stride=1):
         assert mode(question, shards, task_size=1024) == in_memory(question), row.name
 
 
-@pytest.mark.extended
+@pytest.mark.release
 def test_some_catalogue_rows():
     compare_rows(find("raft"), 300, stride=5)
 
