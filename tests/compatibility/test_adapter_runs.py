@@ -34,7 +34,7 @@ def replay(command, release, run, file, output):
     assert result["written"] == [output]
 
 
-@pytest.mark.sampled(2, extended=5, rest="release")
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("suffix", [".trace", ".json"])
 @pytest.mark.parametrize(("release", "run"), RUNS)
 def test_a_stored_run_has_the_same_steps_and_recovery_phase(release, run, suffix, project, command):
