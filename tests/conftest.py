@@ -4,9 +4,12 @@ import gc
 import os
 import sys
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache
+from importlib import metadata
 from pathlib import Path
 from threading import Lock
+from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -14,7 +17,9 @@ from hypothesis import HealthCheck, settings
 import splitbrain.cli.audit  # noqa: F401  Its help must show the default that `patience` replaces.
 from splitbrain.checks import fallback
 from splitbrain.failures import result_cache
+from splitbrain.loading import entry_points
 from splitbrain.loading.transfer import MARK
+from splitbrain.search import sources
 from tests.support.cli_samples import Command, write_catalogue, write_model
 from tests.support.places import CACHE_HOME
 
@@ -70,23 +75,28 @@ def without_sample(items: list[pytest.Item], size: int) -> list[pytest.Item]:
     return [item for number, item in enumerate(items) if number not in sample]
 
 
+def mark_unsampled(cases: list[pytest.Item], size: int, options: Mapping[str, Any]) -> None:
+    """Move the cases of one test that are not in its sample out of the default suite."""
+    others = without_sample(cases, size)
+    count = options.get("extended", 0 if "rest" in options else len(others))
+    rest = set(without_sample(others, count))
+    for item in others:
+        if not item.get_closest_marker("release"):
+            item.add_marker(options.get("rest", "slow") if item in rest else "extended")
+
+
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Apply `sampled`, and count `extended` tests as slow unless the command names paths."""
+    """Apply `sampled`. Unless the command names paths, `extended` and `release` tests are slow too."""
     cases = defaultdict(list)
     for item in items:
         if (mark := item.get_closest_marker("sampled")) and not item.get_closest_marker("slow"):
             cases[item.nodeid.partition("[")[0], mark.args[0]].append(item)
     for (_, size), group in cases.items():
-        options = group[0].get_closest_marker("sampled").kwargs
-        others = without_sample(group, size)
-        count = options.get("extended", 0 if options.get("rest") == "slow" else len(others))
-        slow = set(without_sample(others, count))
-        for item in others:
-            item.add_marker("slow" if item in slow else "extended")
+        mark_unsampled(group, size, group[0].get_closest_marker("sampled").kwargs)
     if config.args_source is not pytest.Config.ArgsSource.ARGS:
         for item in items:
-            if item.get_closest_marker("extended"):
+            if item.get_closest_marker("extended") or item.get_closest_marker("release"):
                 item.add_marker("slow")
 
 
@@ -143,6 +153,48 @@ def one_hash_seed() -> Iterator[None]:
     """Start no processes with other seeds for each of many small models: see test_set_order.py."""
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.setenv(MARK, "1")
+        yield
+
+
+def once_per_import_path(read: Callable[..., Any]) -> Callable[..., Any]:
+    """Cache a function until the import path, or the list of files in one of its folders, changes."""
+
+    @cache
+    def read_once(path: tuple[object, ...], **options: str) -> Any:
+        return read(**options)
+
+    def cached(**options: str) -> Any:
+        folders = filter(os.path.exists, map(os.path.abspath, sys.path))
+        path = tuple((folder, os.stat(folder).st_mtime_ns) for folder in folders)
+        return read_once(path, **options)
+
+    return cached
+
+
+@pytest.fixture(autouse=True, scope="session")
+def cached_entry_points() -> Iterator[None]:
+    """Do not read the metadata of every installed package for each model or system that is loaded."""
+    files = entry_points._files
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(metadata, "entry_points", once_per_import_path(metadata.entry_points))
+        monkeypatch.setattr(entry_points, "_files", once_per_import_path(lambda: list(files())))
+        yield
+
+
+@pytest.fixture(autouse=True, scope="module")
+def hidden_test_modules(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Every loaded module counts as code of the model, which checkpoints digest and workers receive.
+    Leave out the other test modules, which no test imports (test_house.py)."""
+    loaded_files = sources._loaded_files
+
+    def without_other_tests() -> Iterator[tuple[str, str]]:
+        for name, file in loaded_files():
+            is_test = name.startswith("tests.") and ".test_" in name
+            if not is_test or name == request.module.__name__:
+                yield name, file
+
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(sources, "_loaded_files", without_other_tests)
         yield
 
 
