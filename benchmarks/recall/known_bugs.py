@@ -17,6 +17,8 @@ KNOWN_BUGS = {
     "hashicorp": [
         # With RestoreCommittedLogs, a restart loses the membership.
         (".*", r"(?s)restores_committed = true.* n\d+ crash"),
+        # A snapshot empties a MonotonicLogStore, and the library does not notice.
+        ("no_panic", r"(?s)monotonic = true.*log not found"),
         ("election_safety", r"\bheartbeat\("),
         ("recovers", _LEADER_LEAVES),
         ("recovers", r" n\d+ snapshot\b"),

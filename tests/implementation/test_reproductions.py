@@ -38,6 +38,12 @@ def test_etcd_raft():
     assert_bugs(run(["go", "test", "-vet=off", "-run=PreVote|RetriedRead"], folder), 0)
 
 
+def test_hashicorp_raft_at_a_restart():
+    folder = EXAMPLES / "hashicorp_raft"
+    require(["go", "mod", "download"], folder)
+    assert_bugs(run(["go", "test", "./findings", "-run=Restore|Monotonic"], folder), 2)
+
+
 def test_raft_rs(tmp_path):
     folder = copy_example("raft_rs", tmp_path)
     require(["cargo", "fetch"], folder)
