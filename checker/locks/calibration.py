@@ -6,9 +6,9 @@ from typing import NamedTuple
 from splitbrain.locks.habits import learn_habits
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure
-from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_world
+from splitbrain.locks.state import ENDED, Habits, Timing
+from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_state
 from splitbrain.locks.units import NEVER, to_ms
-from splitbrain.locks.world import ENDED, Habits, Timing
 
 #: The steps of each trial in a bisection. A contender that needs more is tried again later.
 MAX_BISECTION_STEPS = 200
@@ -52,7 +52,7 @@ def calibrate(
     solos = [Trial(program, nodes) for _ in range(nodes)]
     able = [index for index, solo in enumerate(solos) if solo.acquires(index)]
     complaints = tuple(dict.fromkeys(text for solo in solos for text in solo.complaints))
-    is_session_lock = any(solos[index].world.contenders[index].lock_sessions for index in able)
+    is_session_lock = any(solos[index].state.contenders[index].lock_sessions for index in able)
     seen_ms = {ms for index in able for ms in solos[index].leases_ms}
     lease_ms = max(seen_ms, default=None)
     origin = "seen by the store" if seen_ms else ""
@@ -94,18 +94,18 @@ def calibrate(
         horizon_ms = to_ms(seconds)
     never_held = tuple(
         name
-        for name in initial_world(program, nodes).never_held
+        for name in initial_state(program, nodes).never_held
         if all(trial.first_hold_ms.get(name, NEVER) >= horizon_ms for trial in (together, *solos))
     )
     timing = Timing(lease_ms, grace_ms, takeover_ms, horizon_ms)
     habits = Habits()
     if program.rules > 1:
         habits = learn_habits(program, nodes, able, timing, runs_once or not origin)
-        contenders = [together.world.contenders[index] for index in able]
+        contenders = [together.state.contenders[index] for index in able]
         ended = [each.identity.name for each in contenders if each.status is ENDED]
         # Without an expiry, there is no lease to compare with.
         polls_rarely = bool(origin) and longest_sleep_ms >= lease_ms
-        leaves = not (habits.runs_once or set(ended).isdisjoint(together.world.never_held))
+        leaves = not (habits.runs_once or set(ended).isdisjoint(together.state.never_held))
         habits = habits._replace(
             gives_up=habits.gives_up or leaves,
             startup_ms={index: solos[index].first_call_ms for index in able},
@@ -121,12 +121,12 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
     """The run in which all start at once, and the longest sleep of a waiting contender in it."""
     trial = Trial(program, nodes)
     for index in reversed(range(nodes)):
-        trial.steps.start(trial.world, index)
+        trial.steps.start(trial.state, index)
     longest_sleep_ms = 0
     sleeps_ms = [0] * nodes
-    for step, world in enumerate(trial.run()):
+    for step, state in enumerate(trial.run()):
         # During a call, a timer is a timeout instead of a sleep.
-        calling = {flight.sender for flight in world.flights}
+        calling = {flight.sender for flight in state.flights}
         # A sleep after the last attempt is no interval between polls.
         for index in calling if program.rules > 1 else range(nodes):
             longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
@@ -135,14 +135,14 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
             quiet_ms = QUIET_MS
         if program.rules > 1 and step < MAX_QUIET_STEPS:
             quiet_ms = max(quiet_ms, QUIET_MS)
-        if world.now_ms > trial.last_news_ms + quiet_ms and world.flights:
+        if state.now_ms > trial.last_news_ms + quiet_ms and state.flights:
             break
-        for index, contender in enumerate(world.contenders):
+        for index, contender in enumerate(state.contenders):
             if contender.is_waiting and contender.timer_ms < NEVER and index not in calling:
-                sleeps_ms[index] = max(sleeps_ms[index], contender.timer_ms - world.now_ms)
-    for index, contender in enumerate(trial.world.contenders):
+                sleeps_ms[index] = max(sleeps_ms[index], contender.timer_ms - state.now_ms)
+    for index, contender in enumerate(trial.state.contenders):
         # Such a contender has slept before its work, or may not have woken yet.
-        has_held = contender.identity.name not in trial.world.never_held
+        has_held = contender.identity.name not in trial.state.never_held
         if has_held or contender.timer_ms < NEVER:
             longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
     return trial, longest_sleep_ms
@@ -151,21 +151,21 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
 def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:
     """When a contender whose calls all fail works without the lock; 0 if it never does."""
     trial = Trial(program, nodes)
-    trial.world.contenders[index].outage_reply = Failure.RESET
+    trial.state.contenders[index].outage_reply = Failure.RESET
     holds = trial.acquires(index, MAX_OUTAGE_STEPS)
-    if holds and trial.call_count and trial.world.contenders[index].outage_reply:
-        return trial.world.now_ms
+    if holds and trial.call_count and trial.state.contenders[index].outage_reply:
+        return trial.state.now_ms
     return 0
 
 
 def _reconnect_delay_ms(program: Program, nodes: int, index: int) -> int:
     """The sleep after the first failure to connect; 0 if no attempt follows."""
     trial = Trial(program, nodes)
-    trial.world.contenders[index].outage_reply = Failure.RESET
-    trial.steps.start(trial.world, index)
-    for world in trial.run(MAX_OUTAGE_STEPS):
-        if trial.call_count and world.flights and world.now_ms > trial.first_call_ms:
-            return world.now_ms - trial.first_call_ms
+    trial.state.contenders[index].outage_reply = Failure.RESET
+    trial.steps.start(trial.state, index)
+    for state in trial.run(MAX_OUTAGE_STEPS):
+        if trial.call_count and state.flights and state.now_ms > trial.first_call_ms:
+            return state.now_ms - trial.first_call_ms
     return 0
 
 
@@ -181,11 +181,11 @@ def _measured_lease_ms(
     def succession_ms(start_seconds: int, max_steps: int = MAX_TRIAL_STEPS) -> int | None:
         trial = Trial(program, nodes)
         trial.acquires(holder)
-        world = trial.world
-        crash_ms = world.now_ms
+        state = trial.state
+        crash_ms = state.now_ms
         trial.abandon(holder)
         trial.skip(1000 * start_seconds)
-        return world.now_ms - crash_ms if trial.acquires(successor, max_steps) else None
+        return state.now_ms - crash_ms if trial.acquires(successor, max_steps) else None
 
     # Most locks of sessions never expire, which one short trial shows.
     if is_session_lock and succession_ms(MAX_LEASE_SECONDS, MAX_BISECTION_STEPS) is None:

@@ -10,9 +10,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure, Input, Observation, Reply
-from splitbrain.locks.steps import CallFault, Steps, is_dropped
-from splitbrain.locks.units import NEVER
-from splitbrain.locks.world import (
+from splitbrain.locks.state import (
     BLOCKED,
     CRASHED,
     LATE,
@@ -22,9 +20,11 @@ from splitbrain.locks.world import (
     SLOW,
     Flight,
     Habits,
+    LockState,
     Timing,
-    World,
 )
+from splitbrain.locks.steps import CallFault, LockSteps, is_dropped
+from splitbrain.locks.units import NEVER
 
 #: A contender that oversleeps still polls this often in one lease, whose end may be invisible.
 MIN_POLLS_PER_LEASE = 4
@@ -39,7 +39,7 @@ class Bounds(NamedTuple):
 
 
 class Choice(NamedTuple):
-    """A method of `Steps`, with its arguments after the world."""
+    """A method of `LockSteps`, with its arguments after the state."""
 
     step: Callable[..., None]
     arguments: tuple[Any, ...]
@@ -62,76 +62,76 @@ class Choices:
         self._bounds = bounds
         #: Whether late contenders start in the order of their names, and two only after the fault.
         self._limits_starts = program.rules > 1 and bounds.repeats == 1
-        self._steps = Steps(program, timing, habits=habits)
+        self._steps = LockSteps(program, timing, habits=habits)
 
-    def at(self, world: World) -> list[Choice]:
+    def at(self, state: LockState) -> list[Choice]:
         """The possible steps. The first needs no fault or race, if there is such a step."""
-        if not world.has_begun:
-            return list(self._beginnings(world))
-        has_pending = world.has_pending()
-        can_branch = has_pending or bool(world.budgets) or world.races != 0
-        for index, contender in enumerate(world.contenders):
-            if contender.timer_ms <= world.now_ms:
+        if not state.has_begun:
+            return list(self._beginnings(state))
+        has_pending = state.has_pending()
+        can_branch = has_pending or bool(state.budgets) or state.races != 0
+        for index, contender in enumerate(state.contenders):
+            if contender.timer_ms <= state.now_ms:
                 if can_branch:
-                    return self._timer_choices(world, index)
-                return [Choice(Steps.wake, (index,))]
-        ready = _ready_flights(world)
+                    return self._timer_choices(state, index)
+                return [Choice(LockSteps.wake, (index,))]
+        ready = _ready_flights(state)
         if not ready:
-            choices = self._time_choices(world, has_pending)
+            choices = self._time_choices(state, has_pending)
         elif can_branch:
-            choices = self._call_choices(world, ready)
+            choices = self._call_choices(state, ready)
         else:
-            return [Choice(Steps.call, (ready[0],))]
-        if has_pending or world.replicas:
+            return [Choice(LockSteps.call, (ready[0],))]
+        if has_pending or state.replicas:
             is_before_turn = bool(choices) and choices[0].is_turning_point
-            if world.is_turning_point or is_before_turn or self._bounds.repeats is None:
-                choices += _interventions(world, starts_in_order=self._limits_starts)
-        if "lost_sessions" in world.budgets:
-            choices += self._session_ends(world, choices[0].kinds if choices else ())
+            if state.is_turning_point or is_before_turn or self._bounds.repeats is None:
+                choices += _interventions(state, starts_in_order=self._limits_starts)
+        if "lost_sessions" in state.budgets:
+            choices += self._session_ends(state, choices[0].kinds if choices else ())
         return choices
 
-    def _session_ends(self, world: World, next_kinds: tuple[int, ...]) -> Iterator[Choice]:
+    def _session_ends(self, state: LockState, next_kinds: tuple[int, ...]) -> Iterator[Choice]:
         """An idle session with a lock can end after an event, and before each new kind of call."""
-        is_new = any(self._is_new(world, kind) for kind in next_kinds)
-        if not (world.is_turning_point or is_new or self._bounds.repeats is None):
+        is_new = any(self._is_new(state, kind) for kind in next_kinds)
+        if not (state.is_turning_point or is_new or self._bounds.repeats is None):
             return
         busy = [
             self._program.session_of(each.call)
-            for each in world.flights
+            for each in state.flights
             if each.stage is BLOCKED or each.is_committing
         ]
-        for index, contender in enumerate(world.contenders):
-            for session in self._program.lock_owners(world.data, contender.identity.name):
+        for index, contender in enumerate(state.contenders):
+            for session in self._program.lock_owners(state.data, contender.identity.name):
                 if session not in busy:
-                    yield Choice(Steps.end_session, (index, session))
+                    yield Choice(LockSteps.end_session, (index, session))
 
-    def take(self, world: World, choice: Choice, steps: Steps | None = None) -> None:
-        """Change a world by one of its choices. steps: those to use, if they have a listener."""
-        if choice.is_race and world.races is not None:
-            world.races -= 1
+    def take(self, state: LockState, choice: Choice, steps: LockSteps | None = None) -> None:
+        """Change a state by one of its choices. steps: those to use, if they have a listener."""
+        if choice.is_race and state.races is not None:
+            state.races -= 1
         if repeats := self._bounds.repeats:
             for kind in choice.kinds:
-                world.step_counts[kind] = min(repeats, world.step_counts.get(kind, 0) + 1)
-        choice.step(steps or self._steps, world, *choice.arguments)
-        is_early_start = choice.step is Steps.start and not world.has_fault
-        if is_early_start and self._limits_starts and world.contenders[-1].status is LATE:
-            world.budgets.clear()
-            world.replicas.clear()
+                state.step_counts[kind] = min(repeats, state.step_counts.get(kind, 0) + 1)
+        choice.step(steps or self._steps, state, *choice.arguments)
+        is_early_start = choice.step is LockSteps.start and not state.has_fault
+        if is_early_start and self._limits_starts and state.contenders[-1].status is LATE:
+            state.budgets.clear()
+            state.replicas.clear()
         if choice.is_turning_point:
-            world.is_turning_point = True
+            state.is_turning_point = True
 
-    def _is_new(self, world: World, kind: int) -> bool:
+    def _is_new(self, state: LockState, kind: int) -> bool:
         repeats = self._bounds.repeats
-        return repeats is None or world.step_counts.get(kind, 0) < repeats
+        return repeats is None or state.step_counts.get(kind, 0) < repeats
 
-    def _beginnings(self, world: World) -> Iterator[Choice]:
-        count = len(world.contenders)
+    def _beginnings(self, state: LockState) -> Iterator[Choice]:
+        count = len(state.contenders)
         skew_ms = self._timing.lease_ms
         if self._program.rules > 1:
             # A lease that has just been renewed must look expired, also in whole seconds.
             skew_ms += 1000
         skews = []
-        for skewed in _subsets(range(count), world.budgets.get("clock_skews", 0)):
+        for skewed in _subsets(range(count), state.budgets.get("clock_skews", 0)):
             options = [(skew_ms, -skew_ms) if i in skewed else (0,) for i in range(count)]
             skews += list(product(*options))
         first_late = max(1, count - self._bounds.late_starts)
@@ -139,135 +139,135 @@ class Choices:
             if self._limits_starts and late != tuple(range(count - len(late), count)):
                 continue
             for skews_ms in skews:
-                yield Choice(Steps.begin, (late, skews_ms))
+                yield Choice(LockSteps.begin, (late, skews_ms))
                 # Only simultaneous calls race, which a random sleep at the start would prevent.
-                if world.races != 0 and len(set(self._habits.startup_ms.values())) > 1:
-                    yield Choice(Steps.begin, (late, skews_ms, True))
+                if state.races != 0 and len(set(self._habits.startup_ms.values())) > 1:
+                    yield Choice(LockSteps.begin, (late, skews_ms, True))
 
-    def _preview(self, world: World, index: int, given: Input) -> Observation:
-        history = world.contenders[index].history
+    def _preview(self, state: LockState, index: int, given: Input) -> Observation:
+        history = state.contenders[index].history
         assert history
-        return self._program.histories.after(history, given).observation
+        return self._program.input_tree.after(history, given).observation
 
-    def _timer_kind(self, world: World, index: int, time_ms: int) -> int:
-        return hash((index, self._preview(world, index, Input(time_ms)).path))
+    def _timer_kind(self, state: LockState, index: int, time_ms: int) -> int:
+        return hash((index, self._preview(state, index, Input(time_ms)).path))
 
-    def _timer_choices(self, world: World, index: int) -> list[Choice]:
-        kind = self._timer_kind(world, index, world.now_ms)
-        choices = [Choice(Steps.wake, (index,), (kind,))]
-        history = world.contenders[index].history
-        if world.budgets and history and history.parent and self._is_new(world, kind):
-            if "pauses" in world.budgets:
-                choices.append(Choice(Steps.pause, (index,)))
-            if "cancellations" in world.budgets:
-                choices.append(Choice(Steps.cancel, (index,)))
+    def _timer_choices(self, state: LockState, index: int) -> list[Choice]:
+        kind = self._timer_kind(state, index, state.now_ms)
+        choices = [Choice(LockSteps.wake, (index,), (kind,))]
+        history = state.contenders[index].history
+        if state.budgets and history and history.parent and self._is_new(state, kind):
+            if "pauses" in state.budgets:
+                choices.append(Choice(LockSteps.pause, (index,)))
+            if "cancellations" in state.budgets:
+                choices.append(Choice(LockSteps.cancel, (index,)))
         return choices
 
-    def _call_choices(self, world: World, ready: list[Flight]) -> list[Choice]:
+    def _call_choices(self, state: LockState, ready: list[Flight]) -> list[Choice]:
         first, *others = ready
-        choices = self._outcomes(world, first)
-        if world.races == 0 or not others or self._program.is_preparation(first.call):
+        choices = self._outcomes(state, first)
+        if state.races == 0 or not others or self._program.is_preparation(first.call):
             return choices
-        kinds = [*choices[0].kinds, *(self._request_kind(world, other)[0] for other in others)]
-        if any(self._is_new(world, kind) for kind in kinds):
+        kinds = [*choices[0].kinds, *(self._request_kind(state, other)[0] for other in others)]
+        if any(self._is_new(state, kind) for kind in kinds):
             for other in others:
-                choices += [each._replace(is_race=True) for each in self._outcomes(world, other)]
-            choices += self._overlaps(world, first, others)
+                choices += [each._replace(is_race=True) for each in self._outcomes(state, other)]
+            choices += self._overlaps(state, first, others)
         return choices
 
-    def _overlaps(self, world: World, first: Flight, others: list[Flight]) -> Iterator[Choice]:
+    def _overlaps(self, state: LockState, first: Flight, others: list[Flight]) -> Iterator[Choice]:
         """One statement is not atomic: two of them can both see that the lock is free."""
-        if first.reply is not None or self._steps.outage_reply(world, first):
+        if first.reply is not None or self._steps.outage_reply(state, first):
             return
-        data = world.data[first.call.store]
-        if self._program.before_commit(data, first.call, world.now_ms) is not None:
+        data = state.data[first.call.store]
+        if self._program.before_commit(data, first.call, state.now_ms) is not None:
             for rival in dict.fromkeys(each.sender for each in others):
-                yield Choice(Steps.overlap, (first, rival), is_race=True)
+                yield Choice(LockSteps.overlap, (first, rival), is_race=True)
 
-    def _request_kind(self, world: World, flight: Flight) -> tuple[int, Reply | None, bool]:
+    def _request_kind(self, state: LockState, flight: Flight) -> tuple[int, Reply | None, bool]:
         """The kind of a call as its store sees it, the reply, and whether it writes."""
-        reply = flight.reply or self._steps.outage_reply(world, flight)
+        reply = flight.reply or self._steps.outage_reply(state, flight)
         is_served = reply is None
         writes = False
         if is_served:
-            data = world.data[flight.call.store]
-            served = self._program.serve(data, flight.call, world.now_ms)
+            data = state.data[flight.call.store]
+            served = self._program.serve(data, flight.call, state.now_ms)
             reply = served.reply
             writes = self._program.is_write(flight.call.store, data, served.data)
         kind = hash((flight.sender, self._program.call_kind(flight.call), is_served, writes))
         return kind, reply, writes
 
-    def _outcomes(self, world: World, flight: Flight) -> list[Choice]:
+    def _outcomes(self, state: LockState, flight: Flight) -> list[Choice]:
         """The normal course of a call and, unless it is a repetition, its faults."""
-        request_kind, reply, writes = self._request_kind(world, flight)
+        request_kind, reply, writes = self._request_kind(state, flight)
         path = 0
         if reply is not None and flight.is_awaited:
-            given = Input(world.now_ms, flight.call.number, reply)
-            path = self._preview(world, flight.sender, given).path
+            given = Input(state.now_ms, flight.call.number, reply)
+            path = self._preview(state, flight.sender, given).path
         kinds = (request_kind, hash((request_kind, path)))
-        if not self._is_new(world, kinds[1]):
-            return [Choice(Steps.call, (flight,), kinds)]
-        fails = isinstance(reply, Failure) or bool(self._steps.outage_reply(world, flight))
+        if not self._is_new(state, kinds[1]):
+            return [Choice(LockSteps.call, (flight,), kinds)]
+        fails = isinstance(reply, Failure) or bool(self._steps.outage_reply(state, flight))
         blocks = reply is None
-        choices = [Choice(Steps.call, (flight,), kinds, False, writes or fails or blocks)]
-        if not (world.budgets and flight.is_awaited):
+        choices = [Choice(LockSteps.call, (flight,), kinds, False, writes or fails or blocks)]
+        if not (state.budgets and flight.is_awaited):
             return choices
         if flight.is_committing or self._program.is_preparation(flight.call):
             return choices
         for fault in CallFault:
-            if fault.budget not in world.budgets:
+            if fault.budget not in state.budgets:
                 continue
             if flight.reply is not None and not fault.is_served:
                 continue
             if fails and fault.budget in ("lost_calls", "slow_calls"):
                 continue
             if not (blocks and fault is CallFault.SLOW_REPLY):
-                choices.append(Choice(Steps.strike, (flight, fault)))
-        if "outages" in world.budgets and not fails:
+                choices.append(Choice(LockSteps.strike, (flight, fault)))
+        if "outages" in state.budgets and not fails:
             # A dropped request is sent again, which must not take a session's lock a second time.
             is_executed = flight.reply is not None and self._program.session_of(flight.call)
             for failure in self._program.outage_replies(flight.call.store):
                 if not (is_executed and failure is Failure.TIMEOUT):
-                    choices.append(Choice(Steps.disconnect, (flight, failure)))
+                    choices.append(Choice(LockSteps.disconnect, (flight, failure)))
         return choices
 
-    def _time_choices(self, world: World, has_pending: bool) -> list[Choice]:
+    def _time_choices(self, state: LockState, has_pending: bool) -> list[Choice]:
         """The step to the next instant at which something can happen, unless the run is over."""
-        newcomer = world.next_newcomer()
-        if newcomer >= 0 and world.vacant_ms >= self._steps.arrival_ms and world.is_vacant():
-            return [Choice(Steps.start_again, (newcomer,))]
-        intervals_ms = self._polling_intervals_ms(world)
-        next_ms, is_deadline = self._next_instant(world, has_pending, intervals_ms)
+        newcomer = state.next_newcomer()
+        if newcomer >= 0 and state.vacant_ms >= self._steps.arrival_ms and state.is_vacant():
+            return [Choice(LockSteps.start_again, (newcomer,))]
+        intervals_ms = self._polling_intervals_ms(state)
+        next_ms, is_deadline = self._next_instant(state, has_pending, intervals_ms)
         late_timers_ms = []
-        last_ms = min(next_ms - 1, world.now_ms + self._timing.lease_ms // MIN_POLLS_PER_LEASE)
+        last_ms = min(next_ms - 1, state.now_ms + self._timing.lease_ms // MIN_POLLS_PER_LEASE)
         for index, interval_ms in intervals_ms.items():
             # It takes the last of its polls before anything else happens.
-            timer_ms = world.contenders[index].timer_ms
+            timer_ms = state.contenders[index].timer_ms
             timer_ms += max(0, (last_ms - timer_ms) // interval_ms) * interval_ms
             late_timers_ms.append((index, timer_ms))
             if timer_ms < next_ms:
                 next_ms = timer_ms
                 is_deadline = False
-        if next_ms > self._end_ms(world):
+        if next_ms > self._end_ms(state):
             return []
-        return [Choice(Steps.advance, (next_ms, is_deadline, tuple(late_timers_ms)))]
+        return [Choice(LockSteps.advance, (next_ms, is_deadline, tuple(late_timers_ms)))]
 
-    def _end_ms(self, world: World) -> int:
+    def _end_ms(self, state: LockState) -> int:
         """The horizon, which does not cut off the start after the last fault."""
         timing = self._timing
-        if world.newcomer >= 0 or (world.next_newcomer() >= 0 and world.is_vacant()):
+        if state.newcomer >= 0 or (state.next_newcomer() >= 0 and state.is_vacant()):
             startup_ms = max(self._habits.startup_ms.values(), default=0)
             arrivals = timing.takeover_ms // self._steps.arrival_ms + 1
             return timing.horizon_ms + 2 * timing.takeover_ms + 1 + arrivals * startup_ms
         return timing.horizon_ms
 
-    def _polling_intervals_ms(self, world: World) -> dict[int, int]:
+    def _polling_intervals_ms(self, state: LockState) -> dict[int, int]:
         """The contenders whose next poll would show nothing new, each with the length of its sleep."""
         intervals_ms: dict[int, int] = {}
         if self._bounds.repeats != 1:
             return intervals_ms
-        for index in world.up_to_date:
-            contender = world.contenders[index]
+        for index in state.up_to_date:
+            contender = state.contenders[index]
             history = contender.history
             if contender.status is not RUNNING or contender.holds or history is None:
                 continue
@@ -278,15 +278,15 @@ class Choices:
         return intervals_ms
 
     def _next_instant(
-        self, world: World, has_pending: bool, pollers: Container[int]
+        self, state: LockState, has_pending: bool, pollers: Container[int]
     ) -> tuple[int, bool]:
         """The next time that matters apart from the timers of pollers, and whether it is a deadline."""
-        now_ms = world.now_ms
+        now_ms = state.now_ms
         expiries = [
-            store.next_expiry_ms(world.data[name]) for name, store in self._program.stores.items()
+            store.next_expiry_ms(state.data[name]) for name, store in self._program.stores.items()
         ]
-        times = [self._steps.timeout_ms(flight) for flight in world.flights]
-        for index, contender in enumerate(world.contenders):
+        times = [self._steps.timeout_ms(flight) for flight in state.flights]
+        for index, contender in enumerate(state.contenders):
             if index not in pollers:
                 times.append(contender.timer_ms)
             if contender.holds:
@@ -294,43 +294,43 @@ class Choices:
                 times.append(contender.pause_grace_ms + 1)
                 times.append(contender.delay_grace_ms + 1)
                 times.append(contender.session_grace_ms + 1)
-        overdue_ms = now_ms + self._timing.takeover_ms - world.vacant_ms + 1
-        if world.next_newcomer() >= 0:
-            overdue_ms = now_ms + self._steps.arrival_ms - world.vacant_ms
+        overdue_ms = now_ms + self._timing.takeover_ms - state.vacant_ms + 1
+        if state.next_newcomer() >= 0:
+            overdue_ms = now_ms + self._steps.arrival_ms - state.vacant_ms
         next_ms = min([time for time in times + expiries if time > now_ms], default=NEVER)
-        if now_ms < overdue_ms < next_ms and world.is_vacant():
+        if now_ms < overdue_ms < next_ms and state.is_vacant():
             next_ms = overdue_ms
         is_deadline = False
         if has_pending:
-            for time in self._deadlines(world, expiries, next_ms):
+            for time in self._deadlines(state, expiries, next_ms):
                 if now_ms < time <= next_ms:
                     next_ms = time
                     is_deadline = True
         return next_ms, is_deadline
 
-    def _deadlines(self, world: World, expiries: list[int], next_ms: int) -> list[int]:
+    def _deadlines(self, state: LockState, expiries: list[int], next_ms: int) -> list[int]:
         """The further instants at which a fault may end, or a late contender may start."""
         times = [expiry - 1 for expiry in expiries]
-        times.append(world.fault_ms + self._timing.takeover_ms)
+        times.append(state.fault_ms + self._timing.takeover_ms)
         if min(expiries) >= NEVER:
             # The code may keep a lease that its store does not see.
-            times.append(world.fault_ms + self._timing.lease_ms - 1)
-        slow = [flight for flight in world.flights if flight.stage is SLOW and flight.is_awaited]
+            times.append(state.fault_ms + self._timing.lease_ms - 1)
+        slow = [flight for flight in state.flights if flight.stage is SLOW and flight.is_awaited]
         times += [self._steps.timeout_ms(flight) - 1 for flight in slow]
-        for flight in world.flights:
+        for flight in state.flights:
             # The request with which an outage begins can still arrive, just before its timeout.
-            if is_dropped(flight) and flight.since_ms == world.contenders[flight.sender].fault_ms:
+            if is_dropped(flight) and flight.since_ms == state.contenders[flight.sender].fault_ms:
                 times.append(self._steps.timeout_ms(flight) - 1)
         delayed = [flight.sender for flight in slow]
-        for index, contender in enumerate(world.contenders):
+        for index, contender in enumerate(state.contenders):
             is_next = contender.timer_ms == next_ms < NEVER
             if is_next and (contender.holds or index in delayed):
-                if self._is_new(world, self._timer_kind(world, index, next_ms)):
+                if self._is_new(state, self._timer_kind(state, index, next_ms)):
                     times.append(next_ms - 1)
             elif contender.status is PAUSED and contender.history:
                 times.append(contender.history.observation.next_timer_ms)
         if tick_ms := self._bounds.tick_ms:
-            times.append((world.now_ms // tick_ms + 1) * tick_ms)
+            times.append((state.now_ms // tick_ms + 1) * tick_ms)
         return times
 
 
@@ -339,37 +339,37 @@ def _subsets(items: range, max_size: int) -> Iterator[tuple[int, ...]]:
         yield from combinations(items, size)
 
 
-def _ready_flights(world: World) -> list[Flight]:
+def _ready_flights(state: LockState) -> list[Flight]:
     """The calls that must proceed in this instant, in their default order."""
     ready = [
         flight
-        for flight in world.flights
-        if flight.stage is READY and world.contenders[flight.sender].status is not PAUSED
+        for flight in state.flights
+        if flight.stage is READY and state.contenders[flight.sender].status is not PAUSED
     ]
     if len(ready) > 1:
         ready.sort(
-            key=lambda flight: (flight.is_committing, flight.sender != world.active, flight.sender)
+            key=lambda flight: (flight.is_committing, flight.sender != state.active, flight.sender)
         )
     return ready
 
 
-def _interventions(world: World, *, starts_in_order: bool) -> Iterator[Choice]:
+def _interventions(state: LockState, *, starts_in_order: bool) -> Iterator[Choice]:
     """The steps that no timer or call causes: the ends of faults, starts and failovers."""
-    for index, contender in enumerate(world.contenders):
-        if contender.status is CRASHED and "restarts" in world.budgets:
-            yield Choice(Steps.start, (index,))
+    for index, contender in enumerate(state.contenders):
+        if contender.status is CRASHED and "restarts" in state.budgets:
+            yield Choice(LockSteps.start, (index,))
         # A fault or a late start of no duration is only a race.
-        if world.now_ms == contender.fault_ms:
+        if state.now_ms == contender.fault_ms:
             continue
-        must_wait = starts_in_order and world.contenders[index - 1].status is LATE
+        must_wait = starts_in_order and state.contenders[index - 1].status is LATE
         if contender.status is LATE and not must_wait:
-            yield Choice(Steps.start, (index,))
+            yield Choice(LockSteps.start, (index,))
         if contender.status is PAUSED:
-            yield Choice(Steps.resume, (index,))
+            yield Choice(LockSteps.resume, (index,))
         if contender.outage_reply:
-            yield Choice(Steps.reconnect, (index,))
-    for flight in world.flights:
-        if flight.stage is SLOW and world.now_ms > flight.since_ms:
-            yield Choice(Steps.arrive, (flight,))
-    for store in world.replicas:
-        yield Choice(Steps.fail_over, (store,))
+            yield Choice(LockSteps.reconnect, (index,))
+    for flight in state.flights:
+        if flight.stage is SLOW and state.now_ms > flight.since_ms:
+            yield Choice(LockSteps.arrive, (flight,))
+    for store in state.replicas:
+        yield Choice(LockSteps.fail_over, (store,))

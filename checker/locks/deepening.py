@@ -21,7 +21,7 @@ from splitbrain.locks.properties import (
     taken_over,
 )
 from splitbrain.locks.scope import notes, size_text, timing_text
-from splitbrain.locks.world import World
+from splitbrain.locks.state import LockState
 from splitbrain.runs.recording import record
 from splitbrain.search.monitor import Verdict
 from splitbrain.spec.properties import Property
@@ -204,7 +204,7 @@ class _Deepening:
                 )
         elif result.verdict is Verdict.VIOLATED:
             found = Cell(Grade.BUG, result.reason, record(report, result), parameters)
-            spent = set(row.fault.budgets if _last_world(report, result).has_fault else ())
+            spent = set(row.fault.budgets if _last_state(report, result).has_fault else ())
             if not (spent and row.fault.breaks_assumption):
                 # Each row that allows the faults of this run has the same bug.
                 for other in self._table.rows.values():
@@ -238,10 +238,10 @@ def _graph(report: Report) -> Graph:
 def _remedy(fault: Fault, report: Report, result: Result) -> str:
     if result.property is strictly_taken_over:
         return STALLED_SESSION
-    return LOST_SESSION if _last_world(report, result).has_lost_session else fault.remedy
+    return LOST_SESSION if _last_state(report, result).has_lost_session else fault.remedy
 
 
-def _last_world(report: Report, result: Result) -> World:
+def _last_state(report: Report, result: Result) -> LockState:
     assert result.run
     _, last = result.run[-1]
-    return _graph(report).worlds[last.locals[0].key]
+    return _graph(report).states[last.locals[0].key]

@@ -7,7 +7,7 @@ from attrs import define, field
 
 from splitbrain.checks.report import EXIT
 from splitbrain.locks.faults import Fault
-from splitbrain.locks.world import Timing
+from splitbrain.locks.state import Timing
 from splitbrain.search.monitor import Verdict
 from splitbrain.traces.text import trace_text
 from splitbrain.traces.trace import Trace

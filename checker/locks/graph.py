@@ -8,9 +8,9 @@ from splitbrain.errors import ModelError
 from splitbrain.locks.choices import Bounds, Choice, Choices
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.sandbox import sandbox
-from splitbrain.locks.steps import Listener, Steps, skew_text
+from splitbrain.locks.state import Habits, LockState, Timing
+from splitbrain.locks.steps import Listener, LockSteps, skew_text
 from splitbrain.locks.units import seconds_text
-from splitbrain.locks.world import Habits, Timing, World
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped
 
@@ -21,13 +21,13 @@ MAX_LOOKAHEAD = 64
 #: The work after which the engine gets control again, to look at its limits.
 MAX_LOOKAHEAD_WORK = 1000
 _CONTENDER_STEPS = {
-    Steps.start: "starts",
-    Steps.start_again: "starts again",
-    Steps.wake: "runs",
-    Steps.pause: "is paused",
-    Steps.resume: "resumes",
-    Steps.cancel: "is cancelled",
-    Steps.reconnect: "reconnects",
+    LockSteps.start: "starts",
+    LockSteps.start_again: "starts again",
+    LockSteps.wake: "runs",
+    LockSteps.pause: "is paused",
+    LockSteps.resume: "resumes",
+    LockSteps.cancel: "is cancelled",
+    LockSteps.reconnect: "reconnects",
 }
 
 
@@ -35,7 +35,7 @@ class Graph:
     """The states of one search, by their digests."""
 
     def __init__(
-        self, program: Program, timing: Timing, habits: Habits, bounds: Bounds, start: World
+        self, program: Program, timing: Timing, habits: Habits, bounds: Bounds, start: LockState
     ) -> None:
         self._habits = habits
         self._program = program
@@ -43,7 +43,7 @@ class Graph:
         self._choices = Choices(program, timing, bounds, habits)
         self._edges: dict[str, dict[str, Choice]] = {}
         self.start = start.digest()
-        self.worlds = {self.start: start}
+        self.states = {self.start: start}
         #: The states without edges, the oldest first.
         self._unexpanded = {self.start: None}
         self._errors: dict[str, ModelError] = {}
@@ -52,27 +52,27 @@ class Graph:
 
     def successors(self, key: str) -> dict[str, str]:
         """The keys of the next states, each with the label of its edge."""
-        world = self.worlds[key]
+        state = self.states[key]
         if key in self._errors:
             raise self._errors[key]
         if key not in self._edges:
             if self._program.work > self.max_work:
-                raise Stopped(StopReason("states", len(self.worlds)))
+                raise Stopped(StopReason("states", len(self.states)))
             is_breadth_first = key == next(iter(self._unexpanded))
             with sandbox():
                 self._expand(key)
                 if is_breadth_first:
                     self._expand_ahead()
-        return {after: self._label(world, choice) for after, choice in self._edges[key].items()}
+        return {after: self._label(state, choice) for after, choice in self._edges[key].items()}
 
     def _expand(self, key: str) -> None:
-        world = self.worlds[key]
+        state = self.states[key]
         edges: dict[str, Choice] = {}
-        for choice in self._choices.at(world):
-            after = self._follow(world, choice)
+        for choice in self._choices.at(state):
+            after = self._follow(state, choice)
             digest = after.digest()
-            if digest not in self.worlds:
-                self.worlds[digest] = after
+            if digest not in self.states:
+                self.states[digest] = after
                 self._unexpanded[digest] = None
             edges.setdefault(digest, choice)
         self._edges[key] = edges
@@ -92,59 +92,61 @@ class Graph:
 
     def retell(self, before: str, after: str, listener: Listener) -> None:
         """Tell a listener what happens on an edge."""
-        steps = Steps(self._program, self._timing, listener, self._habits)
+        steps = LockSteps(self._program, self._timing, listener, self._habits)
         with sandbox():
-            self._follow(self.worlds[before], self._edges[before][after], steps)
+            self._follow(self.states[before], self._edges[before][after], steps)
 
-    def _follow(self, start: World, choice: Choice, steps: Steps | None = None) -> World:
+    def _follow(
+        self, start: LockState, choice: Choice, steps: LockSteps | None = None
+    ) -> LockState:
         """Take a choice, and continue while there is no other and the properties see no change."""
         self._program.edge_count += 1
-        world = start.copy()
-        symptoms = world.symptoms(self._timing)
+        state = start.copy()
+        symptoms = state.symptoms(self._timing)
         may_merge = False
         for _ in range(MAX_EDGE_STEPS):
-            self._choices.take(world, choice, steps)
+            self._choices.take(state, choice, steps)
             self._program.step_count += 1
-            if world.symptoms(self._timing) != symptoms:
+            if state.symptoms(self._timing) != symptoms:
                 break
             # Runs often converge after an event. They can merge only where an edge ends.
-            if may_merge and choice.step is Steps.advance:
+            if may_merge and choice.step is LockSteps.advance:
                 break
-            if world.is_turning_point or choice.is_race:
+            if state.is_turning_point or choice.is_race:
                 may_merge = True
-            choices = self._choices.at(world)
+            choices = self._choices.at(state)
             if len(choices) != 1:
                 break
             choice = choices[0]
-        world.forget_unused()
-        return world
+        state.forget_unused()
+        return state
 
-    def _label(self, world: World, choice: Choice) -> str:
+    def _label(self, state: LockState, choice: Choice) -> str:
         """The text of a stored step. It has no line number, so that it survives edits of the file."""
-        names = [contender.identity.name for contender in world.contenders]
+        names = [contender.identity.name for contender in state.contenders]
         subject, *details = choice.arguments
-        if choice.step is Steps.begin:
+        if choice.step is LockSteps.begin:
             return _beginning_text(names, *choice.arguments)
-        if choice.step is Steps.advance:
+        if choice.step is LockSteps.advance:
             text = "time passes"
-        elif choice.step is Steps.fail_over:
+        elif choice.step is LockSteps.fail_over:
             text = f"{subject} fails over"
-        elif choice.step is Steps.end_session:
+        elif choice.step is LockSteps.end_session:
             text = f"{names[subject]} loses session {details[0]}"
         elif choice.step in _CONTENDER_STEPS:
             text = f"{names[subject]} {_CONTENDER_STEPS[choice.step]}"
-        elif choice.step is Steps.disconnect:
+        elif choice.step is LockSteps.disconnect:
             text = f"{names[subject.sender]} {self._program.call_text(subject.call, *details)}"
             text += ", an outage begins"
         else:
             text = f"{names[subject.sender]} {self._program.call_text(subject.call)}"
-            if choice.step is Steps.strike:
+            if choice.step is LockSteps.strike:
                 text += f", {details[0].text}"
-            elif choice.step is Steps.overlap:
+            elif choice.step is LockSteps.overlap:
                 text += f", {names[details[0]]} continues before it commits"
-            elif choice.step is Steps.arrive:
+            elif choice.step is LockSteps.arrive:
                 text += ", arrives late"
-        return f"at {seconds_text(world.now_ms)} {text}"
+        return f"at {seconds_text(state.now_ms)} {text}"
 
 
 def _beginning_text(

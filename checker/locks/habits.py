@@ -3,8 +3,8 @@
 from splitbrain.locks.polling import polling_paths
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Reply
+from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.trials import Trial
-from splitbrain.locks.world import ENDED, Habits, Timing
 
 #: A contender that is still active after this many steps of a trial is taken to continue.
 MAX_STEPS = 1500
@@ -34,14 +34,14 @@ def learn_habits(
     if program.session_stores:
         # A poll changes its session, so it cannot be tried on constant data.
         replies = []
-    sleeps = {reply: polling_paths(program, refused.world, timing, reply) for reply in replies}
+    sleeps = {reply: polling_paths(program, refused.state, timing, reply) for reply in replies}
     # In the same instant, a renewal would change nothing.
     refused.skip(1)
     refused.leases_ms.clear()
     takes_over = refused.acquires(successor, MAX_STEPS)
     habits = Habits(
         able=tuple(able),
-        gives_up=not takes_over and refused.world.contenders[successor].status is ENDED,
+        gives_up=not takes_over and refused.state.contenders[successor].status is ENDED,
         renews_when_refused=not takes_over and bool(refused.leases_ms),
         has_several_calls=has_several_calls,
         polling_paths={reply: paths for reply, paths in sleeps.items() if paths},
@@ -51,7 +51,7 @@ def learn_habits(
     if later is None:
         return habits
     later.turns.clear()
-    deadline_ms = later.world.now_ms + timing.takeover_ms
+    deadline_ms = later.state.now_ms + timing.takeover_ms
     if later.acquires(successor, MAX_STEPS):
         return habits
     if not later.has_stopped_trying(successor, refused.last_calls_ms, deadline_ms):
@@ -72,13 +72,13 @@ def _after_the_work(program: Program, nodes: int, holder: int, timing: Timing) -
     """A run in which one contender has long finished its work; None if it never does."""
     trial = Trial(program, nodes)
     trial.acquires(holder)
-    world = trial.world
+    state = trial.state
     for _ in trial.run(MAX_STEPS):
         if trial.holds_again:
             return None
-        if world.contenders[holder].status is ENDED or world.now_ms > timing.horizon_ms:
+        if state.contenders[holder].status is ENDED or state.now_ms > timing.horizon_ms:
             break
-    if world.contenders[holder].holds:
+    if state.contenders[holder].holds:
         return None
     trial.remove(holder)
     trial.skip(timing.takeover_ms)

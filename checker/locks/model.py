@@ -25,7 +25,7 @@ from splitbrain.locks.properties import (
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.locks.stores.base import Store
-from splitbrain.locks.trials import initial_world
+from splitbrain.locks.trials import initial_state
 from splitbrain.locks.units import seconds_text
 from splitbrain.semantics.environment import Environment
 from splitbrain.spec.harness import NEWEST_LOCKS
@@ -35,7 +35,7 @@ from splitbrain.spec.values import Id
 
 @frozen(cache_hash=True)
 class RunState:
-    """key: the digest of a `World`."""
+    """key: the digest of a `LockState`."""
 
     id: Id
     key: str
@@ -135,19 +135,19 @@ class LockModel(Protocol[RunState]):
         return tuple(Outcome(RunState(s.id, key), label=text) for key, text in successors.items())
 
     def view(self, s: RunState) -> LockView:
-        world = self.state_graph.worlds[s.key]
+        state = self.state_graph.states[s.key]
         timing = self.calibration.timing
-        symptoms = world.symptoms(timing)
+        symptoms = state.symptoms(timing)
         return LockView(
             id=s.id,
-            time=seconds_text(world.now_ms),
-            holders=tuple(each.identity.name for each in world.contenders if each.holds),
-            stores=tuple(self.program.data_text(name, data) for name, data in world.data.items()),
+            time=seconds_text(state.now_ms),
+            holders=tuple(each.identity.name for each in state.contenders if each.holds),
+            stores=tuple(self.program.data_text(name, data) for name, data in state.data.items()),
             overlap=symptoms.overlap,
             unexcused=symptoms.unexcused,
             overdue=seconds_text(timing.takeover_ms) if symptoms.is_overdue else "",
             error=symptoms.error,
-            never_held=world.never_held,
+            never_held=state.never_held,
             can_be_overdue=timing.horizon_ms > timing.takeover_ms,
             is_stalled=symptoms.is_stalled,
         )
@@ -207,7 +207,7 @@ class LockModel(Protocol[RunState]):
     @cached_property
     def state_graph(self) -> Graph:
         """The states that searches of this instance have reached."""
-        start = initial_world(self.program, self.nodes)
+        start = initial_state(self.program, self.nodes)
         start.budgets = self.fault_budgets
         start.races = self.races
         start.never_held = self.calibration.never_held

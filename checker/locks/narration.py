@@ -8,9 +8,9 @@ from attrs import evolve
 from splitbrain.locks.model import LockModel
 from splitbrain.locks.program import Program
 from splitbrain.locks.scope import scope_text, timing_text
+from splitbrain.locks.state import PAUSED, RUNNING, Flight, LockState
 from splitbrain.locks.steps import Listener
 from splitbrain.locks.units import seconds_text
-from splitbrain.locks.world import PAUSED, RUNNING, Flight, World
 from splitbrain.traces.timeline import Entry, Timeline
 
 
@@ -29,9 +29,9 @@ class _Narrator(Listener):
     def on_serve(self, flight: Flight) -> None:
         self._served[flight.sender, flight.call.number] = flight.call.store
 
-    def on_call(self, world: World, flight: Flight, remark: str = "", fault: str = "") -> None:
+    def on_call(self, state: LockState, flight: Flight, remark: str = "", fault: str = "") -> None:
         call = flight.call
-        lane = world.contenders[flight.sender].identity.name
+        lane = state.contenders[flight.sender].identity.name
         text = self._program.call_text(call, flight.reply)
         kind = (lane, self._program.call_kind(call), text.partition(" → ")[2])
         store = self._served.pop((flight.sender, call.number), "")
@@ -42,41 +42,41 @@ class _Narrator(Listener):
         elif kind in self._polls:
             index = self._polls[kind]
             first = self.entries[index]
-            until = seconds_text(world.now_ms)
+            until = seconds_text(state.now_ms)
             self.entries[index] = evolve(first, count=first.count + 1, until=until)
             return
         else:
             self._polls[kind] = len(self.entries)
-        self._add(world, lane, f"{text} {remark}".strip(), fault, str(call.site), store)
-        self._add_owners(world)
+        self._add(state, lane, f"{text} {remark}".strip(), fault, str(call.site), store)
+        self._add_owners(state)
 
     def _is_routine_preparation(self, flight: Flight) -> bool:
         if not (isinstance(flight.reply, bytes) and self._program.is_preparation(flight.call)):
             return False
         return not self._program.stores[flight.call.store].is_rejection(flight.reply)
 
-    def _add_owners(self, world: World) -> None:
+    def _add_owners(self, state: LockState) -> None:
         for name, store in self._program.session_stores.items():
-            text = store.locks_text(world.data[name])
+            text = store.locks_text(state.data[name])
             if text != self._locks.get(name, ""):
                 self._locks[name] = text
-                self._add(world, name, text or "no session owns a lock", "")
+                self._add(state, name, text or "no session owns a lock", "")
 
-    def on_event(self, world: World, lane: str, text: str, is_fault: bool = False) -> None:
+    def on_event(self, state: LockState, lane: str, text: str, is_fault: bool = False) -> None:
         self._polls.clear()
         if is_fault:
-            self._add(world, lane, "", text)
+            self._add(state, lane, "", text)
         else:
-            self._add(world, lane, text, "")
-        self._add_owners(world)
+            self._add(state, lane, text, "")
+        self._add_owners(state)
 
     def _add(
-        self, world: World, lane: str, text: str, fault: str, source: str = "", store: str = ""
+        self, state: LockState, lane: str, text: str, fault: str, source: str = "", store: str = ""
     ) -> None:
-        contenders = {each.identity.name: each for each in world.contenders}
+        contenders = {each.identity.name: each for each in state.contenders}
         entry = Entry(
             step=self.step,
-            time=seconds_text(world.now_ms),
+            time=seconds_text(state.now_ms),
             lane=lane,
             text=text,
             fault=fault,
@@ -97,7 +97,7 @@ def timeline(model: LockModel, keys: Sequence[str]) -> Timeline:
         # A step on which the model fails has no successor.
         if before != after:
             model.state_graph.retell(before, after, narrator)
-    end = model.state_graph.worlds[keys[-1]]
+    end = model.state_graph.states[keys[-1]]
     for name, data in end.data.items():
         narrator.on_event(end, name, f"at the end: {model.program.data_text(name, data)}")
     return Timeline(

@@ -12,8 +12,8 @@ from typing import NamedTuple
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure, Input, Reply
 from splitbrain.locks.runtime.histories import History
+from splitbrain.locks.state import LockState, Timing
 from splitbrain.locks.units import NEVER
-from splitbrain.locks.world import Timing, World
 
 #: The attempts up to which counting is noticed, without and with an outage.
 MAX_ATTEMPTS = 4000
@@ -33,14 +33,14 @@ class _Attempt(NamedTuple):
 
 
 def polling_paths(
-    program: Program, world: World, timing: Timing, outage_reply: Reply | None
+    program: Program, state: LockState, timing: Timing, outage_reply: Reply | None
 ) -> frozenset[int]:
     """The paths at which the last contender sleeps between equal attempts that it does not count.
 
-    world: one in which another contender has the lock.
+    state: one in which another contender has the lock.
     """
-    root = program.histories.root(world.contenders[-1].identity)
-    attempts = _attempts(program, world, root, world.now_ms, outage_reply)
+    root = program.input_tree.root(state.contenders[-1].identity)
+    attempts = _attempts(program, state, root, state.now_ms, outage_reply)
     first = list(islice(attempts, FIRST_ATTEMPTS))
     if len(first) < FIRST_ATTEMPTS:
         return frozenset()
@@ -54,7 +54,7 @@ def polling_paths(
             break
         if attempt.paths not in known:
             # A deadline also passes if the attempts in between are left out. A count does not.
-            direct = _attempts(program, world, first[-1].history, attempt.start_ms, outage_reply)
+            direct = _attempts(program, state, first[-1].history, attempt.start_ms, outage_reply)
             if next(direct).paths != attempt.paths:
                 return frozenset()
             break
@@ -62,21 +62,21 @@ def polling_paths(
 
 
 def _attempts(
-    program: Program, world: World, history: History, now_ms: int, outage_reply: Reply | None
+    program: Program, state: LockState, history: History, now_ms: int, outage_reply: Reply | None
 ) -> Iterator[_Attempt]:
     """Wake a contender again and again. An attempt that ends the series has the last path -1."""
     while True:
         start_ms = now_ms
-        history = program.histories.after(history, Input(now_ms))
+        history = program.input_tree.after(history, Input(now_ms))
         paths = [history.observation.path]
         while len(history.observation.sent) == 1 and len(paths) < MAX_FAILED_ATTEMPTS:
             (call,) = history.observation.sent
-            reply = outage_reply or program.serve(world.data[call.store], call, world.now_ms).reply
+            reply = outage_reply or program.serve(state.data[call.store], call, state.now_ms).reply
             if reply is Failure.TIMEOUT:
                 now_ms += call.timeout_ms
             if reply is None or now_ms >= NEVER or history.observation.has_ended:
                 break
-            history = program.histories.after(history, Input(now_ms, call.number, reply))
+            history = program.input_tree.after(history, Input(now_ms, call.number, reply))
             paths.append(history.observation.path)
         last = history.observation
         if last.sent or last.holds_until_ms or last.next_timer_ms >= NEVER:

@@ -8,7 +8,7 @@ from typing import Any
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.implementation.isolation import set_current
 from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId, UnsupportedError
-from splitbrain.locks.runtime.histories import Histories
+from splitbrain.locks.runtime.histories import InputTree
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.process import Identity, Process
 from splitbrain.locks.runtime.sites import stable_hash
@@ -36,7 +36,7 @@ class Program:
                 # The engines would report any other exception as a defect of the model's code.
                 raise ModelError(f"store {name}: {error}") from None
         self.is_async = inspect.iscoroutinefunction(main)
-        self.histories = Histories(main, stores, rules)
+        self.input_tree = InputTree(main, stores, rules)
         #: For each library, the first of its own exceptions that was uncaught after a fault.
         self.escaped: dict[str, str] = {}
         #: The steps and the edges that all searches have taken.
@@ -50,8 +50,8 @@ class Program:
     @property
     def work(self) -> int:
         """The cost of all searches so far, in steps of a search. The weights are typical ratios."""
-        histories = self.histories
-        in_code = 40 * histories.start_count + 5 * histories.input_count
+        tree = self.input_tree
+        in_code = 40 * tree.start_count + 5 * tree.input_count
         return self.step_count + 10 * self.edge_count + in_code
 
     def outage_replies(self, store: str) -> tuple[Reply, ...]:
@@ -104,7 +104,7 @@ class Program:
         # A store gets its clock and guards from a process without threads. Its random numbers depend
         # on all arguments, so that two requests do not draw the same token.
         seed = stable_hash((data, request, now_ms))
-        server = Process(Identity(name), {}, self.histories.sites, self.rules, seed)
+        server = Process(Identity(name), {}, self.input_tree.sites, self.rules, seed)
         server.now_ms = now_ms
         set_current(server)
         try:

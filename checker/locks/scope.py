@@ -31,7 +31,7 @@ MAX_COMPLAINTS = 3
 def notes(model: LockModel) -> tuple[str, ...]:
     """What the searches so far have noticed, assumed and left out."""
     calibration = model.calibration
-    found = model.program.histories.notes()
+    found = model.program.input_tree.notes()
     if calibration.never_held:
         found += calibration.complaints[:MAX_COMPLAINTS]
     for library, error in model.program.escaped.items():

@@ -59,7 +59,9 @@ class LockSubject(Subject):
         return scope.size_text(self.model)
 
     def timeline(self, run: Any) -> Timeline:
-        return narration.timeline(self.model, [state.locals[0].key for _, state in run])
+        return narration.timeline(
+            self.model, [global_state.locals[0].key for _, global_state in run]
+        )
 
     def has_fault_table(self) -> bool:
         return not self.model.fault_budgets
@@ -74,16 +76,16 @@ class LockSubject(Subject):
 
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
         """Repeat the runs on new processes, and watch every step for real clocks."""
-        worlds = self.model.state_graph.worlds
+        states = self.model.state_graph.states
         with sandbox():
             for run in runs:
                 last = {}
-                for _, state in run:
-                    for contender in worlds[state.locals[0].key].contenders:
+                for _, global_state in run:
+                    for contender in states[global_state.locals[0].key].contenders:
                         if contender.history:
                             last[contender.identity] = contender.history
                 for history in last.values():
-                    self.model.program.histories.confirm(history)
+                    self.model.program.input_tree.confirm(history)
         self.close()
         return scope.timing_text(self.model), *scope.notes(self.model)
 

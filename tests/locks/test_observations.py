@@ -11,7 +11,7 @@ import pytest
 import redis
 
 from splitbrain.locks.runtime.calls import Failure, Input
-from splitbrain.locks.runtime.histories import Histories, close_processes
+from splitbrain.locks.runtime.histories import InputTree, close_processes
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.stores import Redis
@@ -19,15 +19,15 @@ from splitbrain.stores import Redis
 
 def observe(main, steps=1, reply=None):
     """The observations of a contender whose calls all get the same reply."""
-    histories = Histories(main, {"redis": Redis()}, rules=2)
-    history = histories.root(Identity("n1"))
+    tree = InputTree(main, {"redis": Redis()}, rules=2)
+    history = tree.root(Identity("n1"))
     observations = []
     with sandbox():
         while len(observations) < steps and not history.observation.has_ended:
             given = Input(history.observation.next_timer_ms)
             if history.observation.sent:
                 given = Input(history.last_input.now_ms, history.observation.sent[0].number, reply)
-            history = histories.after(history, given)
+            history = tree.after(history, given)
             observations.append(history.observation)
         close_processes()
     return observations

@@ -11,7 +11,7 @@ from splitbrain.errors import ModelError
 from splitbrain.locks import deepening
 from splitbrain.locks.fault_table import COLUMNS, Cell, FaultTable, Grade, Row
 from splitbrain.locks.faults import FAULTS
-from splitbrain.locks.world import Symptoms, Timing, World
+from splitbrain.locks.state import LockState, Symptoms, Timing
 from splitbrain.search.failure import Failure
 from splitbrain.search.monitor import Verdict
 from splitbrain.semantics.stop_reason import StopReason
@@ -55,7 +55,7 @@ def table_with(monkeypatch):
     def fill(fault, symptoms, **bounds):
         shrink_table(monkeypatch, fault)
         monkeypatch.setattr(
-            World, "symptoms", lambda world, timing: symptoms if world.has_fault else Symptoms()
+            LockState, "symptoms", lambda state, timing: symptoms if state.has_fault else Symptoms()
         )
         return lock(**bounds).check_faults(repeats=1)
 
@@ -110,13 +110,13 @@ def test_an_excused_overlap_stays_a_limit_while_the_bounds_rise(table_with, faul
 
 
 def test_a_limit_becomes_a_bug_at_higher_bounds(monkeypatch):
-    def symptoms(world, timing):
-        if not world.has_fault:
+    def symptoms(state, timing):
+        if not state.has_fault:
             return Symptoms()
-        return Symptoms(overlap=BOTH, unexcused=BOTH if world.races else ())
+        return Symptoms(overlap=BOTH, unexcused=BOTH if state.races else ())
 
     shrink_table(monkeypatch, "pause")
-    monkeypatch.setattr(World, "symptoms", symptoms)
+    monkeypatch.setattr(LockState, "symptoms", symptoms)
     assert lock(races=1).check_faults(repeats=1).rows["pause"].cells["exclusive"].grade == "bug"
 
 

@@ -79,7 +79,7 @@ def test_a_note_names_a_module_from_before_the_check(write, is_shared):
         import_module("shop.names")
     model = program(lambda node: import_module("shop.elector"))
     violations(model)
-    assert ("shop.names" in "".join(model.program.histories.notes())) == is_shared
+    assert ("shop.names" in "".join(model.program.input_tree.notes())) == is_shared
 
 
 def test_a_module_may_use_annotations_optional_imports_and_a_log_file(write, tmp_path):
@@ -173,7 +173,7 @@ def test_another_protocol_does_not_reach_redis(port):
 def test_a_note_names_the_addresses_that_share_a_store():
     model = program(lambda node: redis.Redis(f"{node.name}.invalid").get("job"), {"r": Redis()})
     violations(model)
-    assert "n1.invalid:6379, n2.invalid:6379" in model.program.histories.notes()[-1]
+    assert "n1.invalid:6379, n2.invalid:6379" in model.program.input_tree.notes()[-1]
 
 
 def test_a_connection_of_another_process_is_an_error():

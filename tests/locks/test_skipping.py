@@ -30,7 +30,7 @@ def reachable_symptoms(model):
         new = graph.successors(frontier.pop()).keys() - visited
         visited |= new
         frontier += new
-    return {graph.worlds[key].symptoms(model.calibration.timing) for key in visited}
+    return {graph.states[key].symptoms(model.calibration.timing) for key in visited}
 
 
 @pytest.mark.sampled(1, extended=2)
@@ -38,5 +38,5 @@ def reachable_symptoms(model):
 def test_joining_forced_steps_and_merging_states_hides_no_symptom(seed, monkeypatch):
     joined = reachable_symptoms(random_program(seed))
     monkeypatch.setattr("splitbrain.locks.graph.MAX_EDGE_STEPS", 1)
-    monkeypatch.setattr("splitbrain.locks.world.World.forget_unused", lambda world: None)
+    monkeypatch.setattr("splitbrain.locks.state.LockState.forget_unused", lambda state: None)
     assert joined == reachable_symptoms(random_program(seed))

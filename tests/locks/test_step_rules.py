@@ -15,9 +15,9 @@ from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.runtime.histories import close_processes
 from splitbrain.locks.runtime.sandbox import sandbox
-from splitbrain.locks.steps import CallFault, Steps
-from splitbrain.locks.trials import initial_world
-from splitbrain.locks.world import ENDED, PAUSED, RUNNING, Contender, Habits, Timing, World
+from splitbrain.locks.state import ENDED, PAUSED, RUNNING, Contender, Habits, LockState, Timing
+from splitbrain.locks.steps import CallFault, LockSteps
+from splitbrain.locks.trials import initial_state
 from splitbrain.spec.harness import NEWEST_LOCKS
 from splitbrain.stores import Plain, Redis
 from tests.locks.support import Lease
@@ -41,51 +41,55 @@ class Run:
         self.program = Program(
             main, {"db": store or Plain(Lease(), loses_writes=True)}, NEWEST_LOCKS
         )
-        self.world = initial_world(self.program, nodes)
-        self.world.budgets = budgets
+        self.state = initial_state(self.program, nodes)
+        self.state.budgets = budgets
         self._choices = Choices(self.program, TIMING, Bounds(1, repeats, tick_ms))
-        self.force(Steps.begin, late, (0,) * nodes)
+        self.force(LockSteps.begin, late, (0,) * nodes)
         for _ in range(nodes - len(late)):
-            self.take(Steps.wake)
+            self.take(LockSteps.wake)
 
     @property
     def n1(self):
-        return self.world.contenders[0]
+        return self.state.contenders[0]
 
     @property
     def symptoms(self):
-        return self.world.symptoms(TIMING)
+        return self.state.symptoms(TIMING)
 
     def is_taken(self):
-        return "n1" in self.program.data_text("db", self.world.data["db"])
+        return "n1" in self.program.data_text("db", self.state.data["db"])
 
     def offered(self, step=None):
         with sandbox():
-            return [each for each in self._choices.at(self.world) if step in (None, each.step)]
+            return [each for each in self._choices.at(self.state) if step in (None, each.step)]
 
     def take(self, step, *details):
         """Take the first choice of a kind. The search must offer one."""
         choices = self.offered(step)
         if details:
             choices = [each for each in choices if each.arguments[1:] == details]
-        assert choices, f"{step.__name__} is not offered at {self.world.now_ms} ms"
+        assert choices, f"{step.__name__} is not offered at {self.state.now_ms} ms"
         with sandbox():
-            self._choices.take(self.world, choices[0])
+            self._choices.take(self.state, choices[0])
 
     def force(self, step, *arguments):
         """Take a step, whether or not the search offers it."""
         with sandbox():
-            step(Steps(self.program, TIMING), self.world, *arguments)
+            step(LockSteps(self.program, TIMING), self.state, *arguments)
 
     def jump_to(self, time_ms):
-        self.force(Steps.advance, time_ms, True)
+        self.force(LockSteps.advance, time_ms, True)
 
     def instants(self):
         """Continue without a fault or its end, and yield the time before each step and at the end."""
         while True:
-            yield self.world.now_ms
+            yield self.state.now_ms
             choices = self.offered()
-            if not choices or choices[0].step not in (Steps.wake, Steps.call, Steps.advance):
+            if not choices or choices[0].step not in (
+                LockSteps.wake,
+                LockSteps.call,
+                LockSteps.advance,
+            ):
                 return
             self.take(choices[0].step)
 
@@ -141,9 +145,9 @@ def blocked_caller(node):
 )
 def test_a_run_begins_with_each_late_start_and_each_skew(repeats, late):
     program = Program(caller, {"db": Plain(Lease())}, NEWEST_LOCKS)
-    world = initial_world(program, 3)
-    world.budgets = {"clock_skews": 1}
-    choices = Choices(program, TIMING, Bounds(2, repeats)).at(world)
+    state = initial_state(program, 3)
+    state.budgets = {"clock_skews": 1}
+    choices = Choices(program, TIMING, Bounds(2, repeats)).at(state)
     skews = {*permutations((5000, 0, 0)), *permutations((-5000, 0, 0)), (0, 0, 0)}
     assert {each.arguments for each in choices} == set(product(late, skews))
 
@@ -163,15 +167,15 @@ def test_a_run_begins_with_each_late_start_and_each_skew(repeats, late):
 )
 def test_each_fault_strikes_a_call(budget, fault, takes_effect):
     run = Run(async_caller, late=(), **{budget: 2})
-    run.take(Steps.strike, fault)
+    run.take(LockSteps.strike, fault)
     assert run.is_taken() == takes_effect
-    assert run.world.budgets == {budget: 1}
+    assert run.state.budgets == {budget: 1}
     assert run.n1.timer_ms != FOREVER * 1000, "the call has returned normally"
 
 
 @pytest.mark.parametrize(
     ("budget", "step", "status"),
-    [("pauses", Steps.pause, PAUSED), ("cancellations", Steps.cancel, ENDED)],
+    [("pauses", LockSteps.pause, PAUSED), ("cancellations", LockSteps.cancel, ENDED)],
 )
 def test_a_fault_strikes_a_timer(budget, step, status):
     async def main(node):
@@ -188,12 +192,12 @@ def test_an_outage_has_each_reply_of_its_store_and_lasts():
     store = Plain(Lease())
     store.outage_replies = (Failure.RESET, b"overloaded")
     run = Run(poller, store, outages=1)
-    replies = [choice.arguments[1] for choice in run.offered(Steps.disconnect)]
+    replies = [choice.arguments[1] for choice in run.offered(LockSteps.disconnect)]
     assert replies == [Failure.RESET, b"overloaded", Failure.TIMEOUT]
-    run.take(Steps.disconnect, Failure.RESET)
+    run.take(LockSteps.disconnect, Failure.RESET)
     run.jump_to(5000)
-    run.take(Steps.wake)
-    run.take(Steps.call)
+    run.take(LockSteps.wake)
+    run.take(LockSteps.call)
     assert run.n1.history.last_input.reply is Failure.RESET
 
 
@@ -204,38 +208,38 @@ def test_with_dropped_packets_every_call_lasts_until_its_timeout():
                 node.db(timeout=2).take(node.name, 4)
 
     run = Run(main, outages=1)
-    run.take(Steps.disconnect, Failure.TIMEOUT)
+    run.take(LockSteps.disconnect, Failure.TIMEOUT)
     assert next(time_ms for time_ms in run.instants() if run.n1.status is ENDED) == 6000
     assert not run.is_taken()
 
 
 def test_a_dropped_call_without_a_timeout_lasts_until_the_outage_ends():
     run = Run(holder(), outages=1)
-    run.take(Steps.disconnect, Failure.TIMEOUT)
-    assert max(run.times_of(Steps.reconnect)) == 8000
+    run.take(LockSteps.disconnect, Failure.TIMEOUT)
+    assert max(run.times_of(LockSteps.reconnect)) == 8000
     assert not run.n1.holds
-    run.take(Steps.reconnect)
-    run.take(Steps.call)
+    run.take(LockSteps.reconnect)
+    run.take(LockSteps.call)
     assert run.is_taken() and run.n1.holds
 
 
 def test_a_crash_strikes_a_call_that_has_timed_out():
     run = Run(caller, slow_calls=1, crashes=1)
-    run.take(Steps.strike, CallFault.SLOW_REPLY)
-    assert run.times_of(Steps.strike) == [1000]
+    run.take(LockSteps.strike, CallFault.SLOW_REPLY)
+    assert run.times_of(LockSteps.strike) == [1000]
 
 
 def test_a_crash_strikes_a_call_that_blocks():
-    assert Run(blocked_caller, Redis(), crashes=1).times_of(Steps.strike) == [1000]
+    assert Run(blocked_caller, Redis(), crashes=1).times_of(LockSteps.strike) == [1000]
 
 
 def test_a_restarted_contender_draws_another_token():
     run = Run(lambda node: node.db().put(uuid.uuid4().hex, 4), crashes=1, restarts=1)
-    (first,) = run.world.flights
-    run.take(Steps.strike)
-    run.take(Steps.start)
-    run.take(Steps.wake)
-    (second,) = run.world.flights
+    (first,) = run.state.flights
+    run.take(LockSteps.strike)
+    run.take(LockSteps.start)
+    run.take(LockSteps.wake)
+    (second,) = run.state.flights
     assert second.call.request != first.call.request
 
 
@@ -247,27 +251,27 @@ def test_a_request_takes_effect_after_its_contender_exits():
 
     run = Run(main)
     assert run.n1.status is ENDED
-    run.take(Steps.call)
+    run.take(LockSteps.call)
     assert run.is_taken()
 
 
 def test_a_failover_loses_the_last_write():
     run = Run(caller, late=(), failovers=1)
-    run.take(Steps.call)
+    run.take(LockSteps.call)
     assert run.is_taken()
-    run.take(Steps.fail_over)
+    run.take(LockSteps.fail_over)
     assert not run.is_taken()
 
 
 @pytest.mark.parametrize("races", [1, None])
 def test_simultaneous_calls_race_with_and_without_a_fault(races):
     run = Run(caller, nodes=3, late=())
-    run.world.races = races
-    assert [each.arguments[0].sender for each in run.offered(Steps.call)] == [0, 1, 2]
-    run.world.budgets = {"crashes": 1}
-    assert [each.arguments[0].sender for each in run.offered(Steps.strike)] == [0, 1, 2]
-    run.take(Steps.call)
-    assert run.world.races == races
+    run.state.races = races
+    assert [each.arguments[0].sender for each in run.offered(LockSteps.call)] == [0, 1, 2]
+    run.state.budgets = {"crashes": 1}
+    assert [each.arguments[0].sender for each in run.offered(LockSteps.strike)] == [0, 1, 2]
+    run.take(LockSteps.call)
+    assert run.state.races == races
 
 
 def test_a_new_call_races_with_a_repeated_poll():
@@ -277,21 +281,23 @@ def test_a_new_call_races_with_a_repeated_poll():
         poller(node)
 
     run = Run(main, late=())
-    run.world.races = 1
-    assert [time_ms for time_ms in run.instants() if len(run.offered(Steps.call)) == 2] == [5000]
+    run.state.races = 1
+    assert [time_ms for time_ms in run.instants() if len(run.offered(LockSteps.call)) == 2] == [
+        5000
+    ]
 
 
 @pytest.mark.parametrize(("repeats", "polls"), [(1, 1), (2, 2), (None, 5)])
 def test_as_many_polls_as_the_bound_can_meet_a_fault(repeats, polls):
-    assert len(Run(poller, repeats=repeats, crashes=1).times_of(Steps.strike)) == polls
+    assert len(Run(poller, repeats=repeats, crashes=1).times_of(LockSteps.strike)) == polls
 
 
 def test_after_an_event_a_poll_can_meet_a_fault_again():
     run = Run(poller, crashes=1)
-    run.take(Steps.call)
+    run.take(LockSteps.call)
     run.jump_to(1000)
-    run.take(Steps.start)
-    assert run.times_of(Steps.strike) == [1000, 5000]
+    run.take(LockSteps.start)
+    assert run.times_of(LockSteps.strike) == [1000, 5000]
 
 
 def test_a_poll_that_writes_or_leads_elsewhere_is_no_repetition():
@@ -303,7 +309,7 @@ def test_a_poll_that_writes_or_leads_elsewhere_is_no_repetition():
             time.sleep(1)
         time.sleep(FOREVER)
 
-    assert Run(main, crashes=1).times_of(Steps.strike) == [0, 1000, 2000, 4000]
+    assert Run(main, crashes=1).times_of(LockSteps.strike) == [0, 1000, 2000, 4000]
 
 
 # -- where faults end ------------------------------------------------------------------------------
@@ -312,34 +318,34 @@ def test_a_poll_that_writes_or_leads_elsewhere_is_no_repetition():
 @pytest.mark.parametrize(
     ("budgets", "beginning", "end"),
     [
-        ({"pauses": 1}, (Steps.strike, CallFault.PAUSE_AFTER), Steps.resume),
-        ({"slow_calls": 1}, (Steps.strike, CallFault.SLOW_REPLY), Steps.arrive),
-        ({"crashes": 1, "restarts": 1}, (Steps.strike, CallFault.CRASH), Steps.start),
-        ({"outages": 1}, (Steps.disconnect,), Steps.reconnect),
+        ({"pauses": 1}, (LockSteps.strike, CallFault.PAUSE_AFTER), LockSteps.resume),
+        ({"slow_calls": 1}, (LockSteps.strike, CallFault.SLOW_REPLY), LockSteps.arrive),
+        ({"crashes": 1, "restarts": 1}, (LockSteps.strike, CallFault.CRASH), LockSteps.start),
+        ({"outages": 1}, (LockSteps.disconnect,), LockSteps.reconnect),
     ],
 )
 def test_each_fault_can_last_for_almost_a_lease_and_for_a_takeover(budgets, beginning, end):
     run = Run(holder(), late=(), **budgets)
-    run.world.now_ms = 100
+    run.state.now_ms = 100
     run.take(*beginning)
-    run.world.forget_unused()
+    run.state.forget_unused()
     assert {4099, 8100} <= set(run.times_of(end))
     run.take(end)
     assert run.n1.status is RUNNING
-    assert not run.world.has_pending()
+    assert not run.state.has_pending()
 
 
 def test_a_fault_can_end_just_before_and_at_an_expiry():
     run = Run(redis_caller, Redis(), pauses=1)
-    run.take(Steps.strike, CallFault.PAUSE_AFTER)
-    expiry_ms = run.program.stores["db"].next_expiry_ms(run.world.data["db"])
-    assert {expiry_ms - 1, expiry_ms} <= set(run.times_of(Steps.resume))
+    run.take(LockSteps.strike, CallFault.PAUSE_AFTER)
+    expiry_ms = run.program.stores["db"].next_expiry_ms(run.state.data["db"])
+    assert {expiry_ms - 1, expiry_ms} <= set(run.times_of(LockSteps.resume))
     assert not run.is_taken()
 
 
 @pytest.mark.parametrize("main", [holder(2), holder(deadline=2)])
 def test_a_contender_can_start_just_before_and_at_the_end_of_a_block(main):
-    assert {1999, 2000} <= set(Run(main).times_of(Steps.start))
+    assert {1999, 2000} <= set(Run(main).times_of(LockSteps.start))
 
 
 def test_a_contender_can_start_just_before_and_after_a_write():
@@ -347,40 +353,40 @@ def test_a_contender_can_start_just_before_and_after_a_write():
         time.sleep(1)
         caller(node)
 
-    assert Run(main).times_of(Steps.start).count(1000) == 2
+    assert Run(main).times_of(LockSteps.start).count(1000) == 2
 
 
 def test_a_contender_can_start_around_a_call_that_blocks():
-    assert Run(blocked_caller, Redis()).times_of(Steps.start).count(1000) == 2
+    assert Run(blocked_caller, Redis()).times_of(LockSteps.start).count(1000) == 2
 
 
 def test_an_outage_can_end_around_a_call_that_fails():
     run = Run(poller, outages=1)
-    run.take(Steps.disconnect)
-    assert run.times_of(Steps.reconnect).count(5000) == 2
+    run.take(LockSteps.disconnect)
+    assert run.times_of(LockSteps.reconnect).count(5000) == 2
 
 
 def test_a_contender_can_start_at_each_tick_and_at_unbounded_polls():
-    assert {7000, 14_000} <= set(Run(caller, tick_ms=7000).times_of(Steps.start))
-    assert 15_000 in Run(poller, repeats=None).times_of(Steps.start)
+    assert {7000, 14_000} <= set(Run(caller, tick_ms=7000).times_of(LockSteps.start))
+    assert 15_000 in Run(poller, repeats=None).times_of(LockSteps.start)
 
 
 def test_a_pause_can_end_at_the_next_timer_of_its_contender():
     run = Run(async_caller, pauses=1)
-    run.take(Steps.strike, CallFault.PAUSE_BEFORE)
-    assert 1000 in run.times_of(Steps.resume)
-    run.take(Steps.resume)
-    assert run.offered(Steps.wake)
+    run.take(LockSteps.strike, CallFault.PAUSE_BEFORE)
+    assert 1000 in run.times_of(LockSteps.resume)
+    run.take(LockSteps.resume)
+    assert run.offered(LockSteps.wake)
 
 
 @pytest.mark.parametrize("main", [caller, async_caller, holder(timeout=1)])
 def test_a_request_can_arrive_just_before_its_timeout_or_after_it_is_abandoned(main):
     run = Run(main, slow_calls=1)
-    run.take(Steps.strike, CallFault.SLOW_REQUEST)
-    assert {999, 1000} <= set(run.times_of(Steps.arrive))
-    assert [flight.is_awaited for flight in run.world.flights] == [False]
+    run.take(LockSteps.strike, CallFault.SLOW_REQUEST)
+    assert {999, 1000} <= set(run.times_of(LockSteps.arrive))
+    assert [flight.is_awaited for flight in run.state.flights] == [False]
     assert not run.is_taken()
-    run.take(Steps.arrive)
+    run.take(LockSteps.arrive)
     assert run.is_taken()
 
 
@@ -390,8 +396,8 @@ def test_a_request_can_arrive_just_before_its_timeout_or_after_it_is_abandoned(m
 def overlap_after(fault, end, main):
     """n2 holds the lock. The fault of n1 ends at 1 s, and then it holds the lock too."""
     run = Run(main, late=(), **{fault.budget: 1})
-    run.take(Steps.strike, fault)
-    run.take(Steps.call)
+    run.take(LockSteps.strike, fault)
+    run.take(LockSteps.call)
     run.jump_to(1000)
     run.take(end)
     assert run.symptoms.overlap == ("n1", "n2")
@@ -401,10 +407,10 @@ def overlap_after(fault, end, main):
 @pytest.mark.parametrize(
     ("fault", "end", "main", "violation_ms"),
     [
-        (CallFault.PAUSE_AFTER, Steps.resume, holder(), 4001),
-        (CallFault.SLOW_REPLY, Steps.arrive, holder(), 4001),
-        (CallFault.SLOW_REPLY, Steps.call, holder(timeout=1), 4001),
-        (CallFault.SLOW_REPLY, Steps.arrive, holder(deadline=10), 1000),
+        (CallFault.PAUSE_AFTER, LockSteps.resume, holder(), 4001),
+        (CallFault.SLOW_REPLY, LockSteps.arrive, holder(), 4001),
+        (CallFault.SLOW_REPLY, LockSteps.call, holder(timeout=1), 4001),
+        (CallFault.SLOW_REPLY, LockSteps.arrive, holder(deadline=10), 1000),
     ],
 )
 def test_an_overlap_counts_as_soon_as_its_grace_period_is_over(fault, end, main, violation_ms):
@@ -413,7 +419,7 @@ def test_an_overlap_counts_as_soon_as_its_grace_period_is_over(fault, end, main,
     assert times[:1] == [violation_ms]
 
 
-@pytest.mark.parametrize(("timeout", "end"), [(None, Steps.arrive), (1, Steps.call)])
+@pytest.mark.parametrize(("timeout", "end"), [(None, LockSteps.arrive), (1, LockSteps.call)])
 def test_a_slow_call_inside_the_block_gives_no_grace(timeout, end):
     def main(node):
         with node.holding():
@@ -424,20 +430,20 @@ def test_a_slow_call_inside_the_block_gives_no_grace(timeout, end):
 
 def test_the_arrival_of_an_abandoned_request_gives_no_grace():
     run = Run(caller, slow_calls=1)
-    run.take(Steps.strike, CallFault.SLOW_REQUEST)
+    run.take(LockSteps.strike, CallFault.SLOW_REQUEST)
     run.jump_to(1000)
     run.jump_to(9000)
-    run.take(Steps.arrive)
+    run.take(LockSteps.arrive)
     assert run.n1.delay_grace_ms < 9000
 
 
 def test_an_outage_gives_no_grace():
     run = Run(holder(), late=(), outages=1)
-    run.take(Steps.disconnect)
-    run.take(Steps.call)
+    run.take(LockSteps.disconnect)
+    run.take(LockSteps.call)
     assert run.symptoms.unexcused == ("n1", "n2")
     run.jump_to(1000)
-    run.take(Steps.reconnect)
+    run.take(LockSteps.reconnect)
     assert run.symptoms.unexcused == ("n1", "n2")
 
 
@@ -471,18 +477,18 @@ def test_a_former_holder_waits_while_its_call_blocks():
 
 def test_a_paused_holder_does_not_use_the_lock():
     run = Run(holder(), late=())
-    run.take(Steps.call)
-    assert not run.world.is_vacant()
+    run.take(LockSteps.call)
+    assert not run.state.is_vacant()
     run.n1.status = PAUSED
-    assert run.world.is_vacant()
+    assert run.state.is_vacant()
 
 
 def test_a_contender_waits_although_its_abandoned_request_is_slow():
     run = Run(caller, slow_calls=1)
-    run.take(Steps.strike, CallFault.SLOW_REQUEST)
-    assert not run.world.is_vacant()
+    run.take(LockSteps.strike, CallFault.SLOW_REQUEST)
+    assert not run.state.is_vacant()
     run.jump_to(1000)
-    assert run.world.is_vacant()
+    assert run.state.is_vacant()
 
 
 @pytest.mark.parametrize(
@@ -502,9 +508,9 @@ def test_an_uncaught_exception_is_an_error(error, has_fault):
         raise error
 
     run = Run(main)
-    assert not run.world.has_fault
-    run.world.has_fault = has_fault
-    run.take(Steps.call)
+    assert not run.state.has_fault
+    run.state.has_fault = has_fault
+    run.take(LockSteps.call)
     assert run.symptoms.error.startswith(f"n1 raises {error.__name__}")
 
 
@@ -514,7 +520,7 @@ def test_a_defect_in_a_store_is_an_error_although_it_is_caught_and_two_hold():
             node.db().put(node.name, "no number")
 
     run = Run(main, late=())
-    run.take(Steps.call)
+    run.take(LockSteps.call)
     assert run.symptoms.overlap
     assert run.symptoms.error.startswith("db raises TypeError")
 
@@ -524,28 +530,28 @@ def test_a_defect_in_a_store_is_an_error_although_it_is_caught_and_two_hold():
 
 def test_an_edge_ends_at_a_brief_overlap():
     run = Run(holder(1), late=())
-    graph = Graph(run.program, TIMING, Habits(), Bounds(), run.world)
+    graph = Graph(run.program, TIMING, Habits(), Bounds(), run.state)
     (key,) = graph.successors(graph.start)
-    assert graph.worlds[key].symptoms(TIMING).overlap
+    assert graph.states[key].symptoms(TIMING).overlap
 
 
 def test_each_choice_has_an_edge_that_ends_at_the_next_choice():
     run = Run(caller, late=(), lost_calls=1)
-    graph = Graph(run.program, TIMING, Habits(), Bounds(), run.world)
+    graph = Graph(run.program, TIMING, Habits(), Bounds(), run.state)
     keys = list(graph.successors(graph.start))
     assert len(keys) == 3
-    assert [flight.sender for flight in graph.worlds[keys[0]].flights] == [1]
-    assert run.world.digest() == graph.start, "a branch has changed the state before it"
+    assert [flight.sender for flight in graph.states[keys[0]].flights] == [1]
+    assert run.state.digest() == graph.start, "a branch has changed the state before it"
 
 
 def test_states_that_differ_in_any_field_are_not_merged():
     run = Run(caller)
     other = {1: 1}
-    worlds = [run.world]
+    states = [run.state]
     # The first field has the contenders, which are varied below.
-    for field in fields(World)[1:]:
-        worlds.append(evolve(run.world, **{field.name: other}))
+    for field in fields(LockState)[1:]:
+        states.append(evolve(run.state, **{field.name: other}))
     for field in fields(Contender):
-        worlds.append(evolve(run.world, contenders=[evolve(run.n1, **{field.name: other})]))
-    worlds.append(evolve(run.world, contenders=[run.n1]))
-    assert len({world.digest() for world in worlds}) == len(worlds)
+        states.append(evolve(run.state, contenders=[evolve(run.n1, **{field.name: other})]))
+    states.append(evolve(run.state, contenders=[run.n1]))
+    assert len({state.digest() for state in states}) == len(states)

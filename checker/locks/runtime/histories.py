@@ -64,7 +64,7 @@ def close_processes(keep: int = 0) -> None:
         garbage.collect_all()
 
 
-class Histories:
+class InputTree:
     """The histories of one program. Use it inside `sandbox`."""
 
     def __init__(self, main: Callable[[Node], Any], stores: Mapping[str, Any], rules: int) -> None:

@@ -160,7 +160,7 @@ class Symptoms(NamedTuple):
 
 
 @define
-class World:
+class LockState:
     """A state. A step changes it in place, so the search copies it at each branch."""
 
     contenders: list[Contender]
@@ -208,16 +208,16 @@ class World:
     #: Whether a fault has ended a session on which a holder may rely.
     has_lost_session: bool = False
 
-    def copy(self) -> "World":
+    def copy(self) -> "LockState":
         """An independent state."""
-        world = World(*_world_values(self))
-        world.contenders = [Contender(*_contender_values(each)) for each in self.contenders]
-        world.data = dict(self.data)
-        world.budgets = dict(self.budgets)
-        world.flights = list(self.flights)
-        world.replicas = dict(self.replicas)
-        world.step_counts = dict(self.step_counts)
-        return world
+        state = LockState(*_state_values(self))
+        state.contenders = [Contender(*_contender_values(each)) for each in self.contenders]
+        state.data = dict(self.data)
+        state.budgets = dict(self.budgets)
+        state.flights = list(self.flights)
+        state.replicas = dict(self.replicas)
+        state.step_counts = dict(self.step_counts)
+        return state
 
     def forget_unused(self) -> None:
         """Reset the fields that no later step reads, so that more states are equal."""
@@ -241,7 +241,7 @@ class World:
     def digest(self) -> str:
         """A key that covers every field."""
         self.step_counts = dict(sorted(self.step_counts.items()))
-        contenders, *others = _world_values(self)
+        contenders, *others = _state_values(self)
         parts = list(map(_contender_values, contenders))
         return f"{stable_hash((parts, others)):032x}"
 
@@ -311,5 +311,5 @@ class World:
 
 
 # The search spends much of its time on copies and digests, for which those of attrs are too slow.
-_world_values = attrgetter(*fields_dict(World))
+_state_values = attrgetter(*fields_dict(LockState))
 _contender_values = attrgetter(*fields_dict(Contender))
