@@ -23,7 +23,7 @@ from splitbrain.locks.state import (
     LockState,
     Timing,
 )
-from splitbrain.locks.steps import CallFault, LockSteps, is_dropped
+from splitbrain.locks.steps import CallFault, LockSteps
 from splitbrain.locks.units import NEVER
 
 #: A contender that oversleeps still polls this often in one lease, whose end may be invisible.
@@ -101,7 +101,7 @@ class Choices:
             if each.stage is BLOCKED or each.is_committing
         ]
         for index, contender in enumerate(state.contenders):
-            for session in self._program.lock_owners(state.data, contender.identity.name):
+            for session in self._program.lock_owners(state, contender):
                 if session not in busy:
                     yield Choice(LockSteps.end_session, (index, session))
 
@@ -177,7 +177,7 @@ class Choices:
 
     def _overlaps(self, state: LockState, first: Flight, others: list[Flight]) -> Iterator[Choice]:
         """One statement is not atomic: two of them can both see that the lock is free."""
-        if first.reply is not None or self._steps.outage_reply(state, first):
+        if first.reply is not None or self._steps.transit.outage_reply(state, first):
             return
         data = state.data[first.call.store]
         if self._program.before_commit(data, first.call, state.now_ms) is not None:
@@ -186,7 +186,7 @@ class Choices:
 
     def _request_kind(self, state: LockState, flight: Flight) -> tuple[int, Reply | None, bool]:
         """The kind of a call as its store sees it, the reply, and whether it writes."""
-        reply = flight.reply or self._steps.outage_reply(state, flight)
+        reply = flight.reply or self._steps.transit.outage_reply(state, flight)
         is_served = reply is None
         writes = False
         if is_served:
@@ -207,7 +207,7 @@ class Choices:
         kinds = (request_kind, hash((request_kind, path)))
         if not self._is_new(state, kinds[1]):
             return [Choice(LockSteps.call, (flight,), kinds)]
-        fails = isinstance(reply, Failure) or bool(self._steps.outage_reply(state, flight))
+        fails = isinstance(reply, Failure) or bool(self._steps.transit.outage_reply(state, flight))
         blocks = reply is None
         choices = [Choice(LockSteps.call, (flight,), kinds, False, writes or fails or blocks)]
         if not (state.budgets and flight.is_awaited):
@@ -285,7 +285,7 @@ class Choices:
         expiries = [
             store.next_expiry_ms(state.data[name]) for name, store in self._program.stores.items()
         ]
-        times = [self._steps.timeout_ms(flight) for flight in state.flights]
+        times = [self._steps.transit.timeout_ms(flight) for flight in state.flights]
         for index, contender in enumerate(state.contenders):
             if index not in pollers:
                 times.append(contender.timer_ms)
@@ -316,11 +316,11 @@ class Choices:
             # The code may keep a lease that its store does not see.
             times.append(state.fault_ms + self._timing.lease_ms - 1)
         slow = [flight for flight in state.flights if flight.stage is SLOW and flight.is_awaited]
-        times += [self._steps.timeout_ms(flight) - 1 for flight in slow]
+        times += [self._steps.transit.timeout_ms(flight) - 1 for flight in slow]
         for flight in state.flights:
             # The request with which an outage begins can still arrive, just before its timeout.
-            if is_dropped(flight) and flight.since_ms == state.contenders[flight.sender].fault_ms:
-                times.append(self._steps.timeout_ms(flight) - 1)
+            if flight.is_dropped and flight.since_ms == state.contenders[flight.sender].fault_ms:
+                times.append(self._steps.transit.timeout_ms(flight) - 1)
         delayed = [flight.sender for flight in slow]
         for index, contender in enumerate(state.contenders):
             is_next = contender.timer_ms == next_ms < NEVER

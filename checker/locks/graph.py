@@ -6,10 +6,11 @@ from math import inf
 
 from splitbrain.errors import ModelError
 from splitbrain.locks.choices import Bounds, Choice, Choices
+from splitbrain.locks.listener import Listener
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.locks.state import Habits, LockState, Timing
-from splitbrain.locks.steps import Listener, LockSteps, skew_text
+from splitbrain.locks.steps import LockSteps, skew_text
 from splitbrain.locks.units import seconds_text
 from splitbrain.semantics.stop_reason import StopReason
 from splitbrain.semantics.watchdog import Stopped

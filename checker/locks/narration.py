@@ -5,11 +5,11 @@ from itertools import pairwise
 
 from attrs import evolve
 
+from splitbrain.locks.listener import Listener
 from splitbrain.locks.model import LockModel
 from splitbrain.locks.program import Program
 from splitbrain.locks.scope import scope_text, timing_text
 from splitbrain.locks.state import PAUSED, RUNNING, Flight, LockState
-from splitbrain.locks.steps import Listener
 from splitbrain.locks.units import seconds_text
 from splitbrain.traces.timeline import Entry, Timeline
 

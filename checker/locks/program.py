@@ -12,6 +12,7 @@ from splitbrain.locks.runtime.histories import InputTree
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.process import Identity, Process
 from splitbrain.locks.runtime.sites import stable_hash
+from splitbrain.locks.state import Contender, LockState
 from splitbrain.locks.stores.base import Served, SessionStore, Store
 
 _CACHE_SIZE = 200_000
@@ -88,13 +89,13 @@ class Program:
         store = self.session_stores.get(call.store)
         return store.session_of(call.request) if store else None
 
-    def lock_owners(self, data: Mapping[str, Any], contender: str) -> dict[SessionId, str]:
+    def lock_owners(self, state: LockState, contender: Contender) -> dict[SessionId, str]:
         """The sessions of a contender that own a lock, each with its store."""
         return {
             session: name
             for name, store in self.session_stores.items()
-            for session in store.lock_owners(data[name])
-            if session.contender == contender
+            for session in store.lock_owners(state.data[name])
+            if session.contender == contender.identity.name
         }
 
     def _execute(self, name: str, data: Any, request: Any, now_ms: int) -> Served:

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from attrs import define, field, fields_dict
 
-from splitbrain.locks.runtime.calls import Call, Reply, SessionId
+from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sites import stable_hash
@@ -99,6 +99,11 @@ class Flight(NamedTuple):
     is_awaited: bool = True
     #: Whether the store has executed it, and is about to commit it.
     is_committing: bool = False
+
+    @property
+    def is_dropped(self) -> bool:
+        """Whether an outage has dropped the request, and its client still waits."""
+        return self.stage is BLOCKED and self.reply is Failure.TIMEOUT
 
 
 @define
@@ -218,6 +223,18 @@ class LockState:
         state.replicas = dict(self.replicas)
         state.step_counts = dict(self.step_counts)
         return state
+
+    def mark_event(self) -> None:
+        """The situation has changed, so no later step is a repetition of an earlier one."""
+        self.step_counts.clear()
+        self.up_to_date = ()
+        self.is_turning_point = True
+
+    def abandon(self, flight: Flight) -> None:
+        """Nobody will read the reply, but a request that has been sent can still take effect."""
+        self.flights.remove(flight)
+        if flight.reply is None and flight.stage is not BLOCKED:
+            self.flights.append(flight._replace(is_awaited=False))
 
     def forget_unused(self) -> None:
         """Reset the fields that no later step reads, so that more states are equal."""

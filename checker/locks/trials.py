@@ -4,12 +4,13 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from splitbrain.locks.choices import Bounds, Choices
+from splitbrain.locks.listener import Listener
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Call
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.state import BLOCKED, ENDED, Contender, Flight, LockState, Timing, turn
-from splitbrain.locks.steps import Listener, LockSteps
+from splitbrain.locks.steps import LockSteps
 
 #: The length of a trial run that does not end by itself.
 MAX_TRIAL_STEPS = 10_000

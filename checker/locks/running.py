@@ -1,0 +1,113 @@
+"""The contenders' side of a step: their processes start, take inputs and stop."""
+
+from splitbrain.locks.holding import Holding
+from splitbrain.locks.listener import Listener, announce
+from splitbrain.locks.program import Program
+from splitbrain.locks.runtime.calls import Input
+from splitbrain.locks.serving import Serving
+from splitbrain.locks.state import (
+    CRASHED,
+    ENDED,
+    PAUSED,
+    READY,
+    RUNNING,
+    Contender,
+    Flight,
+    Habits,
+    LockState,
+    Status,
+    turn,
+)
+from splitbrain.locks.units import NEVER
+
+
+class Running:
+    """Runs the code of contenders, and applies what it does."""
+
+    def __init__(
+        self,
+        program: Program,
+        habits: Habits,
+        listener: Listener,
+        serving: Serving,
+        holding: Holding,
+    ) -> None:
+        self._program = program
+        self._habits = habits
+        self._listener = listener
+        self._serving = serving
+        self._holding = holding
+
+    def run(self, state: LockState, index: int, given: Input) -> None:
+        """Give a contender an input, and apply what it does."""
+        contender = state.contenders[index]
+        assert contender.history
+        contender.history = self._program.input_tree.after(contender.history, given)
+        observation = contender.history.observation
+        self._listener.on_step(contender.history)
+        contender.timer_ms = observation.next_timer_ms
+        if self._program.rules > 1:
+            contender.doubly_holds_until_ms = observation.doubly_holds_until_ms
+        if self._habits.skipping_turns and turn(contender.history) in self._habits.skipping_turns:
+            contender.skips_work = True
+            contender.is_waiting = False
+        if contender.holds or observation.holds_until_ms:
+            self._holding.update(state, contender)
+        for call in observation.sent:
+            state.flights.append(Flight(index, call))
+            if not contender.holds and state.now_ms > contender.released_ms:
+                self._holding.note_attempt(contender, call)
+        for number in observation.abandoned:
+            for flight in tuple(state.flights):
+                if flight.sender == index and flight.call.number == number:
+                    state.abandon(flight)
+        for uncaught in observation.uncaught:
+            if not state.error and (uncaught.is_defect or not state.has_fault):
+                state.error = f"{contender.identity.name} raises {uncaught.text}"
+            elif uncaught.library:
+                self._program.escaped.setdefault(uncaught.library, uncaught.text)
+            announce(self._listener, state, contender, f"raises {uncaught.text}")
+        if observation.has_ended:
+            self.stop(state, index, ENDED)
+            announce(self._listener, state, contender, "exits")
+            is_used = any(each.holds for each in state.contenders)
+            if index == state.newcomer and not (is_used or contender.skips_work):
+                self._holding.refuse_newcomer(state)
+        self._serving.close_sessions(state, index)
+
+    def launch(self, contender: Contender) -> None:
+        """Give a contender a new process."""
+        contender.status = RUNNING
+        contender.history = self._program.input_tree.root(contender.identity)
+        contender.timer_ms = 0
+
+    def start_up(self, contender: Contender, start_ms: int, now_ms: int) -> None:
+        """Take the first steps of a contender in the past, as long as nobody could notice them."""
+        contender.timer_ms = start_ms
+        while contender.timer_ms < now_ms:
+            assert contender.history
+            history = self._program.input_tree.after(contender.history, Input(contender.timer_ms))
+            step = history.observation
+            if step.sent or step.holds_until_ms or step.uncaught or step.has_ended:
+                return
+            contender.history = history
+            contender.timer_ms = step.next_timer_ms
+
+    def suspend(self, state: LockState, index: int) -> None:
+        """Stop all threads of a contender until it resumes."""
+        contender = state.contenders[index]
+        contender.status = PAUSED
+        contender.timer_ms = NEVER
+        contender.fault_ms = state.now_ms
+
+    def stop(self, state: LockState, index: int, status: Status) -> None:
+        """End a process. The requests that it has sent may still take effect."""
+        contender = state.contenders[index]
+        state.contenders[index] = Contender(contender.identity, status)
+        for flight in tuple(state.flights):
+            if flight.sender != index:
+                continue
+            if flight.stage is READY and (status is CRASHED or contender.outage_reply):
+                state.flights.remove(flight)
+            else:
+                state.abandon(flight)
