@@ -128,8 +128,9 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
         # During a call, a timer is a timeout instead of a sleep.
         calling = {flight.sender for flight in state.flights}
         # A sleep after the last attempt is no interval between polls.
-        for index in calling if program.rules > 1 else range(nodes):
-            longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
+        for index in range(nodes):
+            if index in calling or program.rules == 1:
+                longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
         quiet_ms = MAX_TRIAL_LEASES * lease_ms
         if program.session_stores and lease_ms == NEVER:
             quiet_ms = QUIET_MS

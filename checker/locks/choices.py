@@ -181,7 +181,8 @@ class Choices:
             return
         data = state.data[first.call.store]
         if self._program.before_commit(data, first.call, state.now_ms) is not None:
-            for rival in dict.fromkeys(each.sender for each in others):
+            rivals = dict.fromkeys(each.sender for each in others)
+            for rival in rivals:
                 yield Choice(LockSteps.overlap, (first, rival), is_race=True)
 
     def _request_kind(self, state: LockState, flight: Flight) -> tuple[int, Reply | None, bool]:

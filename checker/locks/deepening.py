@@ -69,7 +69,7 @@ def _least_bounds(model: LockModel, fault: Fault) -> dict[str, int]:
     """The bounds below which a row would miss the usual bugs of such a program."""
     # The commonest race needs no fault: two contenders read that the lock is free, and both take it.
     needs_race = model.calibration.habits.has_several_calls and not fault.budgets
-    return {"races": int(needs_race), "late_starts": least_late_starts(model)}
+    return {"races": 1 if needs_race else 0, "late_starts": least_late_starts(model)}
 
 
 def _levels(model: LockModel, fault: Fault, fixed: Level) -> list[Level]:

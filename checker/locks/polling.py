@@ -49,7 +49,8 @@ def polling_paths(
         return frozenset()
 
     known = Counter(attempt.paths for attempt in first)
-    for attempt in islice(attempts, MAX_FAILED_ATTEMPTS if outage_reply else MAX_ATTEMPTS):
+    max_attempts = MAX_FAILED_ATTEMPTS if outage_reply else MAX_ATTEMPTS
+    for attempt in islice(attempts, max_attempts):
         if attempt.start_ms > timing.horizon_ms:
             break
         if attempt.paths not in known:

@@ -111,16 +111,25 @@ class EventLoop(asyncio.BaseEventLoop):
     def _refuse_descriptor(self, *args: Any, **options: Any) -> Any:
         self._process.refuse(f"waits for a raw socket, pipe or file: {sockets.USE_A_STORE}")
 
-    add_reader = add_writer = _refuse_descriptor  # type: ignore[assignment]
-    sock_accept = sock_recv = sock_recv_into = sock_sendall = _refuse_descriptor
-    connect_read_pipe = connect_write_pipe = _refuse_descriptor
-    create_datagram_endpoint = create_unix_server = _refuse_descriptor
+    add_reader = _refuse_descriptor  # type: ignore[assignment]
+    add_writer = _refuse_descriptor  # type: ignore[assignment]
+    sock_accept = _refuse_descriptor
+    sock_recv = _refuse_descriptor
+    sock_recv_into = _refuse_descriptor
+    sock_sendall = _refuse_descriptor
+    connect_read_pipe = _refuse_descriptor
+    connect_write_pipe = _refuse_descriptor
+    create_datagram_endpoint = _refuse_descriptor
+    create_unix_server = _refuse_descriptor
 
     def _ignore(self, *args: Any, **options: Any) -> Any:
         """There are no descriptors to serve or close, and no signal ever arrives."""
 
-    _process_events = _write_to_self = __del__ = _ignore
-    add_signal_handler = remove_signal_handler = _ignore  # type: ignore[assignment]
+    _process_events = _ignore
+    _write_to_self = _ignore
+    __del__ = _ignore
+    add_signal_handler = _ignore  # type: ignore[assignment]
+    remove_signal_handler = _ignore  # type: ignore[assignment]
 
 
 class _Transport(asyncio.Transport):
@@ -169,7 +178,8 @@ class _Transport(asyncio.Transport):
     def pause_reading(self, *limits: Any, **options: Any) -> None:
         """Replies are small, so there is no flow control."""
 
-    resume_reading = set_write_buffer_limits = pause_reading
+    resume_reading = pause_reading
+    set_write_buffer_limits = pause_reading
 
 
 def get_event_loop(process: Process) -> Any:

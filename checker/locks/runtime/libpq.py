@@ -125,7 +125,10 @@ class Bridge:
     def forward(self) -> None:
         """See `Relay.forward`."""
         try:
-            while self._driver and (data := self._driver.recv(_CHUNK_BYTES)):
+            while self._driver:
+                data = self._driver.recv(_CHUNK_BYTES)
+                if not data:
+                    break
                 self.socket.send(data)
         except BlockingIOError:
             return

@@ -102,8 +102,10 @@ class Modules:
 
     def separate_libraries(self) -> None:
         """Give the process its own state in the libraries that any process has imported by now."""
-        for name in [name for name in self._separators if sys.modules.get(name)]:
-            self._separators.pop(name)(self._overrides, sys.modules[name])
+        imported = [name for name in self._separators if sys.modules.get(name)]
+        for name in imported:
+            separate = self._separators.pop(name)
+            separate(self._overrides, sys.modules[name])
 
     def load(self, name: str) -> ModuleType | None:
         """Import a module of the application. Returns None for a library.

@@ -161,8 +161,20 @@ class Socket:
     def _refuse(self, *args: Any) -> None:
         self._process.refuse(f"uses a socket for something other than a store: {USE_A_STORE}")
 
-    bind = listen = connect_ex = sendto = sendmsg = getsockopt = _refuse
-    accept = detach = dup = recvfrom = recvfrom_into = recvmsg = sendfile = getpeercert = _refuse
+    bind = _refuse
+    listen = _refuse
+    connect_ex = _refuse
+    sendto = _refuse
+    sendmsg = _refuse
+    getsockopt = _refuse
+    accept = _refuse
+    detach = _refuse
+    dup = _refuse
+    recvfrom = _refuse
+    recvfrom_into = _refuse
+    recvmsg = _refuse
+    sendfile = _refuse
+    getpeercert = _refuse
 
     def __enter__(self) -> Self:
         return self

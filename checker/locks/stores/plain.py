@@ -157,7 +157,8 @@ class _Proxy(StandIn):
     def __getitem__(self, *arguments: object) -> NoReturn:
         self._refuse("the items")
 
-    __setitem__ = __delitem__ = __getitem__
+    __setitem__ = __getitem__
+    __delitem__ = __getitem__
 
     def _problem(self, feature: str) -> str:
         cls = self.__class

@@ -39,4 +39,6 @@ class StandIn(ABC):
     def __enter__(self, *error: object) -> NoReturn:
         self._refuse("the context manager")
 
-    __exit__ = __aenter__ = __aexit__ = __enter__
+    __exit__ = __enter__
+    __aenter__ = __enter__
+    __aexit__ = __enter__
