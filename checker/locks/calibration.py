@@ -9,6 +9,7 @@ from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_state
 from splitbrain.locks.units import NEVER, to_ms
+from splitbrain.locks.wind_down import wind_down_ms
 
 #: The steps of each trial in a bisection. A contender that needs more is tried again later.
 MAX_BISECTION_STEPS = 200
@@ -87,9 +88,11 @@ def calibrate(
     if program.rules > 1 and able:
         horizon_ms += _time_to_fail_open_ms(program, nodes, able[-1])
     notice_ms = 0
+    stop_ms = None
     if grace is None and is_session_lock:
         notice_ms = max(together.longest_round_ms, longest_sleep_ms)
-        horizon_ms += notice_ms
+        stop_ms = wind_down_ms(program, nodes, able[0], together)
+        horizon_ms += max(notice_ms, stop_ms or 0)
     if seconds is not None:
         horizon_ms = to_ms(seconds)
     never_held = tuple(
@@ -112,6 +115,7 @@ def calibrate(
             polls_rarely=polls_rarely,
             holds_repeatedly=together.holds_again,
             notice_ms=notice_ms,
+            wind_down_ms=stop_ms,
             is_session_lock=is_session_lock,
         )
     return Calibration(timing, origin, never_held, habits, complaints)

@@ -33,7 +33,12 @@ class Excuses:
             return
         if contender.holds and session in self._program.lock_owners(state, contender):
             self.excuse_lost_session(state, contender)
-        contender.notified_ms = min(contender.notified_ms, state.now_ms)
+        if contender.notified_ms < NEVER:
+            return
+        contender.notified_ms = state.now_ms
+        wind_down_ms = self._habits.wind_down_ms
+        if wind_down_ms is not None and state.now_ms <= contender.session_grace_ms:
+            contender.session_grace_ms = state.now_ms + wind_down_ms
 
     def update_stall(self, state: LockState) -> None:
         """Record whether a paused, slow or unreachable contender owns a lock while time passes."""

@@ -21,8 +21,9 @@ SESSIONS_END_WITH_MAIN = (
     " running, let a contender that got the lock keep running too"
 )
 GUESSED_GRACE = (
-    "the grace after a lost session is estimated. To require that a holder stops within N seconds,"
-    " such as one interval between checks plus one piece of work, pass --set grace=N"
+    "the grace after a lost session is estimated, and assumes that a holder knows nothing until a"
+    " query on the lock's connection fails. To require that it stops within N seconds, such as one"
+    " interval between checks plus one piece of work, pass --set grace=N"
 )
 #: The most logged errors and rejected requests that a report shows.
 MAX_COMPLAINTS = 3
@@ -65,8 +66,12 @@ def timing_text(model: LockModel) -> str:
     if origin:
         lease = f"lease {seconds_text(timing.lease_ms)} ({origin})"
     grace = seconds_text(timing.grace_ms)
-    if notice_ms := model.calibration.habits.notice_ms:
-        grace += f" ({seconds_text(timing.grace_ms + notice_ms)} after a lost session)"
+    habits = model.calibration.habits
+    if habits.notice_ms:
+        periods = f"{seconds_text(timing.grace_ms + habits.notice_ms)} after a lost session"
+        if habits.wind_down_ms is not None:
+            periods += f", but {seconds_text(habits.wind_down_ms)} from a failed query"
+        grace += f" ({periods})"
     return f"{lease}, grace {grace}, takeover {seconds_text(timing.takeover_ms)}"
 
 

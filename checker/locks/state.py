@@ -50,6 +50,8 @@ class Habits(NamedTuple):
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
     #: For how long a holder may need to notice that its session has ended, beyond the grace period.
     notice_ms: int = 0
+    #: The time that replaces the rest of that period once a query has failed; None if it stays.
+    wind_down_ms: int | None = None
     #: Whether a contender that runs alone enters `holding` with a session that owns a lock.
     is_session_lock: bool = False
 

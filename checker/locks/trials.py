@@ -65,9 +65,14 @@ class Trial(Listener):
         #: The start of the last `holding` block; for a new holder, the time of the call before it.
         self._work_start_ms = 0
         self._acquired_ms = 0
+        #: The times of the calls that holders have made on the sessions with their locks.
+        self.check_times_ms: list[int] = []
+        #: See `Observation.piece_ms`.
+        self.longest_piece_ms = 0
 
     def on_step(self, history: History) -> None:
         self.turns.add(turn(history))
+        self.longest_piece_ms = max(self.longest_piece_ms, history.observation.piece_ms)
         self.complaints += [f"the code logged {line}" for line in history.observation.logged]
 
     def on_hold(self, state: LockState, holder: Contender) -> None:
@@ -109,6 +114,8 @@ class Trial(Listener):
         if self._program.is_preparation(call):
             return
         is_on_lock = self._program.session_of(call) in sender.lock_sessions
+        if is_on_lock and sender.holds:
+            self.check_times_ms.append(state.now_ms)
         if not (is_on_lock or self._program.stores[call.store].may_acquire(call.request)):
             self._note((flight.sender, self._program.operation(call.store, call.request)))
             return

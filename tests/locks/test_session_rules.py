@@ -1,10 +1,12 @@
 """When a session ends, and which of its consequences are only limits. The store needs no server."""
 
+import asyncio
 import gc
 import socket
 import threading
 import time
 from contextlib import suppress
+from itertools import cycle, repeat
 from typing import NamedTuple
 
 import pytest
@@ -269,6 +271,134 @@ def test_after_a_failed_check_a_holder_may_finish_its_work_but_begin_no_more(
             time.sleep(1)
 
     assert violated(main, grace=60, **{fault: 1}) == expected
+
+
+def has_lock(client):
+    with suppress(OSError):
+        return client(b"ping")
+    return False
+
+
+@pytest.mark.parametrize("fault", ["lost_sessions", "lost_calls"])
+@pytest.mark.parametrize(("stops", "expected"), [(True, set()), (False, {"exclusive"})])
+def test_a_finite_job_must_not_ignore_a_failed_check(fault, stops, expected):
+    def main(node):
+        client = Client(node, b"lock")
+        with node.holding():
+            time.sleep(5)
+            if not has_lock(client) and stops:
+                return
+            time.sleep(5)
+
+    assert violated(main, **{fault: 1}) == expected
+
+
+def test_a_job_must_not_tolerate_some_failed_checks():
+    def main(node):
+        client = Client(node, b"lock")
+        failures = 0
+        with node.holding():
+            for _ in range(8):
+                if not has_lock(client):
+                    failures += 1
+                if failures == 4:
+                    return
+                time.sleep(1)
+
+    assert violated(main, lost_sessions=1) == {"exclusive"}
+
+
+def test_a_job_may_clean_up_after_a_failed_check():
+    def main(node):
+        client = Client(node, b"lock")
+        with node.holding():
+            for _ in range(6):
+                if not has_lock(client):
+                    time.sleep(3)
+                    return
+                time.sleep(1)
+
+    assert violated(main, lost_sessions=1) == set()
+
+
+def with_heartbeat(rounds, *, stops=True, retakes=False):
+    """A program that reads its flag before each round. A round is a series of sleeps."""
+
+    def beat(node, client, lost):
+        while has_lock(client):
+            time.sleep(2)
+        if retakes and Client(node)(b"try"):
+            return
+        lost.set()
+
+    def main(node):
+        client = Client(node, b"lock")
+        lost = threading.Event()
+        threading.Thread(target=beat, args=(node, client, lost), daemon=True).start()
+        with node.holding():
+            for sleeps in rounds():
+                if stops and lost.is_set():
+                    return
+                for seconds in sleeps:
+                    time.sleep(seconds)
+
+    return main
+
+
+@pytest.mark.parametrize(
+    "main",
+    [
+        pytest.param(with_heartbeat(lambda: repeat([15])), id="long pieces"),
+        pytest.param(with_heartbeat(lambda: repeat([3, 3, 3, 3])), id="rounds of short pieces"),
+        pytest.param(with_heartbeat(lambda: cycle([[1], [15]])), id="a longer piece later"),
+        pytest.param(with_heartbeat(lambda: [[9]]), id="one piece"),
+        pytest.param(with_heartbeat(lambda: 2 * [[3, 3, 3]], retakes=True), id="another attempt"),
+    ],
+)
+def test_a_holder_with_a_heartbeat_may_finish_its_round(main):
+    assert violated(main, lost_sessions=1) == set()
+
+
+@pytest.mark.parametrize("rounds", [lambda: repeat([15]), lambda: 2 * [[5]]])
+def test_a_holder_must_not_ignore_its_heartbeat(rounds):
+    assert violated(with_heartbeat(rounds, stops=False), lost_sessions=1) == {"exclusive"}
+
+
+def test_a_holder_may_finish_a_block_of_several_pieces():
+    def main(node):
+        client = Client(node, b"lock")
+
+        def beat():
+            while has_lock(client):
+                time.sleep(2)
+
+        heartbeat = threading.Thread(target=beat, daemon=True)
+        heartbeat.start()
+        for _ in range(2):
+            with node.holding():
+                for _ in range(3):
+                    time.sleep(3)
+            time.sleep(1)
+            if not heartbeat.is_alive():
+                return
+
+    assert violated(main, lost_sessions=1) == set()
+
+
+def test_a_task_may_finish_its_piece_of_work():
+    async def main(node):
+        client = Client(node, b"lock")
+
+        async def beat():
+            while has_lock(client):
+                await asyncio.sleep(2)
+
+        heartbeat = asyncio.create_task(beat())
+        with node.holding():
+            await asyncio.sleep(9)
+        heartbeat.cancel()
+
+    assert violated(main, lost_sessions=1) == set()
 
 
 def test_a_release_on_another_session_is_an_error_only_after_work_without_a_fault():

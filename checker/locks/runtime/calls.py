@@ -82,6 +82,9 @@ class Observation(NamedTuple):
     logged: tuple[str, ...] = ()
     #: The connections that are open after the step.
     sessions: tuple[SessionId, ...] = ()
+    #: The longest sleep inside `holding` that has ended in the step, and during which another thread
+    #: or task got a reply. It stands for a piece of work that a heartbeat cannot interrupt.
+    piece_ms: int = 0
 
 
 class UnsupportedError(Exception):

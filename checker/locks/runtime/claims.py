@@ -38,6 +38,10 @@ class Claims:
         """Leave a block. An elector's callbacks may do so in another thread."""
         self._open.remove(claim)
 
+    def is_inside(self) -> bool:
+        """Whether an open block encloses the running thread or task."""
+        return any(each in self._open for each in _entered.get())
+
     def holds_until_ms(self) -> int:
         """The end of the last block."""
         return max([claim.end_ms for claim in self._open], default=0)

@@ -2,6 +2,7 @@
 
 import asyncio
 import warnings
+from collections.abc import Callable
 from contextlib import suppress
 from types import FrameType
 from typing import Any
@@ -37,9 +38,19 @@ class EventLoop(asyncio.BaseEventLoop):
     def time(self) -> float:
         return self._process.monotonic_seconds()
 
-    def call_at(self, *args: Any, **options: Any) -> asyncio.TimerHandle:  # type: ignore[override]
+    def call_at(  # type: ignore[override]
+        self, when: float, callback: Callable[..., object], *args: Any, **options: Any
+    ) -> asyncio.TimerHandle:
         self._process.mark_path()
-        return super().call_at(*args, **options)
+        end_piece = self._process.begin_piece()
+        if end_piece is None:
+            return super().call_at(when, callback, *args, **options)
+
+        def fire() -> None:
+            end_piece()
+            callback(*args)
+
+        return super().call_at(when, fire, **options)
 
     def create_task(self, coro: Any, **options: Any) -> Any:
         task = with_repeatable_hash(asyncio.Task)(coro, loop=self, **options)

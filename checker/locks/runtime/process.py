@@ -92,12 +92,14 @@ class Process(Isolation):
         super().__init__(number + seed, varies_draws=True)
         self.identity = identity
         self.stores = stores
+        self._has_sessions = any(store.has_sessions for store in stores.values())
         #: See `Program.rules`.
         self.rules = rules
         self.pid = 1000 + number % 4_000_000
         self.now_ms = 0
         self.step_count = 0
         self.call_count = 0
+        self._reply_count = 0
         self.hashes = itertools.count()
         self.claims = Claims()
         self.loops: list[Any] = []
@@ -125,6 +127,7 @@ class Process(Isolation):
         self._uncaught: list[Uncaught] = []
         self._path: list[int] = []
         self._logged: list[str] = []
+        self._piece_ms = 0
 
     # The search calls the following methods.
 
@@ -137,6 +140,7 @@ class Process(Isolation):
             if given.cancels and self.main_task:
                 self.main_task.cancel()
             if given.reply is not None:
+                self._reply_count += 1
                 self._open_calls.pop(given.call_number).on_reply(given.reply)
             self._run_threads()
             return self._observe()
@@ -243,7 +247,9 @@ class Process(Isolation):
             doubly_holds_until_ms,
             tuple(self._logged),
             sessions,
+            self._piece_ms,
         )
+        self._piece_ms = 0
         for output in (self._sent, self._abandoned, self._uncaught, self._path, self._logged):
             output.clear()
         return observation
@@ -295,6 +301,7 @@ class Process(Isolation):
         strand = self.strand
         strand.condition = condition
         strand.deadline_ms = min(NEVER, self.now_ms + to_ms(seconds))
+        end_piece = self.begin_piece()
         assert strand.parent is not None
         # From Python 3.14, the current task belongs to the real thread, which all greenlets share.
         loop = asyncio._get_running_loop()
@@ -310,7 +317,23 @@ class Process(Isolation):
         if callable(profile := sys.getprofile()):
             sys.setprofile(None)
             sys.setprofile(profile)
-        return bool(condition())
+        is_met = bool(condition())
+        if end_piece and not is_met:
+            end_piece()
+        return is_met
+
+    def begin_piece(self) -> Callable[[], None] | None:
+        """Inside `holding`, a function to call if the timer that is now set fires."""
+        if not (self._has_sessions and self.claims.is_inside()):
+            return None
+        start_ms = self.now_ms
+        reply_count = self._reply_count
+
+        def end_piece() -> None:
+            if self._reply_count > reply_count:
+                self._piece_ms = max(self._piece_ms, self.now_ms - start_ms)
+
+        return end_piece
 
     def spawn(self, function: Callable[[], object], is_daemon: bool = False) -> Strand:
         """Start a thread."""
