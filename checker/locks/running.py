@@ -67,6 +67,10 @@ class Running:
             elif uncaught.library:
                 self._program.escaped.setdefault(uncaught.library, uncaught.text)
             announce(self._listener, state, contender, f"raises {uncaught.text}")
+        if observation.outlives_main:
+            contender.skips_work = True
+            contender.is_waiting = False
+            announce(self._listener, state, contender, "main ends, but its connections stay open")
         if observation.has_ended:
             self.stop(state, index, ENDED)
             announce(self._listener, state, contender, "exits")

@@ -17,8 +17,8 @@ DISTINCT_TOKENS = (
     " random numbers collide, so use a UUID as the token"
 )
 SESSIONS_END_WITH_MAIN = (
-    "sessions end when main returns or is cancelled, which hides a leaked lock. If your service keeps"
-    " running, let a contender that got the lock keep running too"
+    "sessions end when main returns, raises or closes their pool, which hides a leaked lock. If your"
+    " service keeps running, leave its pool open, and let a contender that got the lock keep running"
 )
 GUESSED_GRACE = (
     "the grace after a lost session is estimated, and assumes that a holder knows nothing until a"

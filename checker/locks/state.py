@@ -136,7 +136,7 @@ class Contender:
     notified_ms: int = NEVER
     #: Until when two of its threads or tasks are in `holding`.
     doubly_holds_until_ms: int = 0
-    #: Whether it has found that the work is already done.
+    #: Whether it has found that the work is already done, or its `main` has been cancelled.
     skips_work: bool = False
     #: Whether it has written before an outage, and since it started or last held the lock.
     has_written: bool = False

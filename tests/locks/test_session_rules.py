@@ -3,6 +3,7 @@
 import asyncio
 import gc
 import socket
+import sys
 import threading
 import time
 from contextlib import suppress
@@ -178,10 +179,6 @@ def test_a_lock_that_leaks_after_a_pause_is_no_limit():
 
 
 def test_a_lock_that_the_garbage_collector_can_end_is_an_error():
-    class Closing(Client):
-        def __del__(self):
-            self.socket.close()
-
     def main(node):
         client = Closing(node, b"lock")
         client.cycle = client
@@ -399,6 +396,71 @@ def test_a_task_may_finish_its_piece_of_work():
         heartbeat.cancel()
 
     assert violated(main, lost_sessions=1) == set()
+
+
+class Closing(Client):
+    def __del__(self):
+        self.socket.close()
+
+
+async def async_work(node):
+    with node.holding():
+        await asyncio.sleep(5)
+
+
+async def leaks(node):
+    client = Closing(node, b"lock")
+    await async_work(node)
+    client(b"free")
+
+
+async def leaks_in_a_call(node):
+    await leaks(node)
+
+
+async def leaks_and_returns(node):
+    client = Closing(node, b"lock")
+    with suppress(asyncio.CancelledError):
+        await async_work(node)
+        client(b"free")
+
+
+async def leaks_and_raises(node):
+    try:
+        await leaks(node)
+    except asyncio.CancelledError:
+        raise RuntimeError from None
+
+
+@pytest.mark.parametrize("main", [leaks, leaks_in_a_call, leaks_and_returns, leaks_and_raises])
+def test_a_cancellation_does_not_end_the_sessions_that_main_leaves_open(main):
+    assert violated(main) == set()
+    assert violated(main, cancellations=1) == {"taken_over"}
+
+
+@pytest.mark.parametrize("end", ["frees", "closes", "exits", "frees in another task"])
+def test_a_cancelled_contender_that_cleans_up_neither_holds_nor_waits(end):
+    async def free_later(client):
+        await asyncio.sleep(1)
+        client(b"free")
+
+    async def main(node):
+        client = Client(node)
+        try:
+            while not client(b"try"):
+                await asyncio.sleep(1)
+            await async_work(node)
+        finally:
+            if end == "frees":
+                client(b"free")
+            elif end == "closes":
+                client.socket.close()
+            elif end == "exits":
+                sys.exit()
+            else:
+                await asyncio.shield(free_later(client))
+
+    assert "taken_over" not in violated(main, cancellations=1)
 
 
 def test_a_release_on_another_session_is_an_error_only_after_work_without_a_fault():

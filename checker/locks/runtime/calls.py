@@ -85,6 +85,8 @@ class Observation(NamedTuple):
     #: The longest sleep inside `holding` that has ended in the step, and during which another thread
     #: or task got a reply. It stands for a piece of work that a heartbeat cannot interrupt.
     piece_ms: int = 0
+    #: Whether a cancelled `main` has ended in the step, and the process lives on.
+    outlives_main: bool = False
 
 
 class UnsupportedError(Exception):

@@ -208,14 +208,24 @@ def set_event_loop(process: Process, loop: Any) -> None:
 
 
 def run_main(process: Process, coroutine: Any) -> None:
-    """Run the coroutine of `main` like `asyncio.run`, but cancel leftover tasks in a fixed order."""
+    """Run the coroutine of `main` like `asyncio.run`, but cancel leftover tasks in a fixed order.
+
+    A cancellation ends only `main`. The loop and the connections that it leaves open remain.
+    """
     loop = get_event_loop(process)
     process.main_task = loop.create_task(coroutine)
     try:
         loop.run_until_complete(process.main_task)
-    except (Exception, asyncio.CancelledError):
+    except (Exception, asyncio.CancelledError) as error:
+        if process.outlive_main():
+            if isinstance(error, Exception):
+                process.report(error)
+            # The traceback keeps the variables of all cancelled calls, so no finaliser hides a leak.
+            loop.run_forever()
         _cancel_remaining(loop)
         raise
+    if process.outlive_main():
+        loop.run_forever()
     _cancel_remaining(loop)
 
 

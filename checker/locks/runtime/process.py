@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable, Hashable, Mapping
 from contextlib import suppress
 from traceback import walk_tb
+from types import FrameType
 from typing import Any, NamedTuple, NoReturn
 
 from attrs import define
@@ -104,6 +105,8 @@ class Process(Isolation):
         self.claims = Claims()
         self.loops: list[Any] = []
         self.main_task: asyncio.Task[Any] | None = None
+        #: The frame of `main` once it is cancelled. Its variables stand for those of a service.
+        self.cancelled_frame: FrameType | None = None
         #: Data that the sessions of this process share, by store.
         self.session_data: dict[str, dict[Any, Any]] = {}
         self.sessions = Sessions(identity.name, identity.restarts)
@@ -128,6 +131,7 @@ class Process(Isolation):
         self._path: list[int] = []
         self._logged: list[str] = []
         self._piece_ms = 0
+        self._outlives_main = False
 
     # The search calls the following methods.
 
@@ -138,7 +142,7 @@ class Process(Isolation):
         self._enter()
         try:
             if given.cancels and self.main_task:
-                self.main_task.cancel()
+                self._cancel(self.main_task)
             if given.reply is not None:
                 self._reply_count += 1
                 self._open_calls.pop(given.call_number).on_reply(given.reply)
@@ -146,6 +150,10 @@ class Process(Isolation):
             return self._observe()
         finally:
             self._leave()
+
+    def _cancel(self, main_task: asyncio.Task[Any]) -> None:
+        if main_task.cancel() and self._has_sessions:
+            self.cancelled_frame = main_task.get_stack()[0]
 
     def close(self) -> None:
         """Unwind all threads and tasks, so that their `finally` blocks run inside the sandbox."""
@@ -248,8 +256,10 @@ class Process(Isolation):
             tuple(self._logged),
             sessions,
             self._piece_ms,
+            self._outlives_main,
         )
         self._piece_ms = 0
+        self._outlives_main = False
         for output in (self._sent, self._abandoned, self._uncaught, self._path, self._logged):
             output.clear()
         return observation
@@ -387,6 +397,12 @@ class Process(Isolation):
     def override(self, owner: object, name: str, value: Any) -> None:
         """Set an attribute of a shared object for this process only."""
         self.overrides.set(owner, name, value)
+
+    def outlive_main(self) -> bool:
+        """Decide whether the process continues after `main`, as a service does after a request."""
+        # Without an open session, nothing that is left of it could keep a session's lock.
+        self._outlives_main = bool(self.cancelled_frame and self.sessions.open_ids())
+        return self._outlives_main
 
     def exit(self, status: int = 0) -> None:
         """End all threads at once."""
