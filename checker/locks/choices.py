@@ -28,6 +28,8 @@ from splitbrain.locks.units import NEVER
 
 #: A contender that oversleeps still polls this often in one lease, whose end may be invisible.
 MIN_POLLS_PER_LEASE = 4
+#: The contender that may join two.
+THIRD_NAME = "n3"
 
 
 class Bounds(NamedTuple):
@@ -77,7 +79,11 @@ class Choices:
                 return [Choice(LockSteps.wake, (index,))]
         ready = _ready_flights(state)
         if not ready:
+            if state.has_third and not any(each.holds for each in state.contenders[:2]):
+                return []
             choices = self._time_choices(state, has_pending)
+            if _needs_third(state):
+                choices.append(Choice(LockSteps.start_third, (THIRD_NAME,)))
         elif can_branch:
             choices = self._call_choices(state, ready)
         else:
@@ -338,6 +344,13 @@ class Choices:
 def _subsets(items: range, max_size: int) -> Iterator[tuple[int, ...]]:
     for size in range(min(max_size, len(items)) + 1):
         yield from combinations(items, size)
+
+
+def _needs_third(state: LockState) -> bool:
+    """A contender that removes its only rival's lock leaves nobody who could show the harm."""
+    if state.has_third:
+        return False
+    return any(each.holds and each.is_overwritten for each in state.contenders)
 
 
 def _ready_flights(state: LockState) -> list[Flight]:

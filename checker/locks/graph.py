@@ -130,6 +130,8 @@ class Graph:
             return _beginning_text(names, *choice.arguments)
         if choice.step is LockSteps.advance:
             text = "time passes"
+        elif choice.step is LockSteps.start_third:
+            text = f"{subject} starts as a third contender"
         elif choice.step is LockSteps.fail_over:
             text = f"{subject} fails over"
         elif choice.step is LockSteps.end_session:

@@ -9,13 +9,14 @@ from splitbrain.locks.listener import Listener
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import History
-from splitbrain.locks.state import BLOCKED, READY, Contender, Flight, LockState
+from splitbrain.locks.state import BLOCKED, READY, Contender, Flight, Habits, LockState
 
 
 class Serving:
     """Changes the data of the stores. It runs no code of a contender."""
 
-    def __init__(self, program: Program, listener: Listener) -> None:
+    def __init__(self, program: Program, habits: Habits, listener: Listener) -> None:
+        self._habits = habits
         self._program = program
         self._listener = listener
 
@@ -55,6 +56,8 @@ class Serving:
             state.contenders[flight.sender].has_written = True
         if "failovers" in state.budgets and self._program.stores[call.store].loses_writes:
             state.replicas[call.store] = before
+        if self._habits.third_startup_ms is not None and not state.has_third:
+            _mark_overwritten(state, flight.sender)
         self._listener.on_write(state, call, before)
 
     def serve_blocked(self, state: LockState) -> None:
@@ -126,3 +129,12 @@ class Serving:
             sites = (each.call.site for each in state.flights if each.stage is BLOCKED)
             site = next(sites, self._program.input_tree.sites.start)
             raise ModelError(f"{site.prefix} the code {error}") from None
+
+
+def _mark_overwritten(state: LockState, writer: int) -> None:
+    for index, contender in enumerate(state.contenders):
+        if index != writer:
+            contender.is_overwritten = contender.history is not None
+        elif not contender.holds:
+            # This write may be the one that takes the lock, so earlier ones do not matter.
+            contender.is_overwritten = False

@@ -54,6 +54,8 @@ class Habits(NamedTuple):
     wind_down_ms: int | None = None
     #: Whether a contender that runs alone enters `holding` with a session that owns a lock.
     is_session_lock: bool = False
+    #: If a third contender may join two, the time from its start to its first call.
+    third_startup_ms: int | None = None
 
 
 def turn(history: History) -> int:
@@ -146,6 +148,8 @@ class Contender:
     lacks_lock: bool = False
     #: Until when it sleeps between attempts to connect, although its outage has ended.
     backs_off_until_ms: int = 0
+    #: While a third contender may join, whether another one's write may have removed its lock.
+    is_overwritten: bool = False
 
     @property
     def holds_until_ms(self) -> int:
@@ -214,6 +218,8 @@ class LockState:
     is_stalled: bool = False
     #: Whether a fault has ended a session on which a holder may rely.
     has_lost_session: bool = False
+    #: Whether a third contender has joined two, to try a lock that one of them holds.
+    has_third: bool = False
 
     def copy(self) -> "LockState":
         """An independent state."""
@@ -231,6 +237,13 @@ class LockState:
         self.step_counts.clear()
         self.up_to_date = ()
         self.is_turning_point = True
+
+    def end_faults(self) -> None:
+        """Allow no further fault, race or newcomer."""
+        self.budgets.clear()
+        self.replicas.clear()
+        self.races = 0
+        self.possible_newcomers = ()
 
     def abandon(self, flight: Flight) -> None:
         """Nobody will read the reply, but a request that has been sent can still take effect."""

@@ -12,6 +12,7 @@ from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
 from splitbrain.locks.running import Running
 from splitbrain.locks.runtime.calls import Failure, Input, Reply, SessionId
+from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.serving import Serving
 from splitbrain.locks.state import (
     BLOCKED,
@@ -21,6 +22,7 @@ from splitbrain.locks.state import (
     READY,
     RUNNING,
     SLOW,
+    Contender,
     Flight,
     Habits,
     LockState,
@@ -64,7 +66,7 @@ class LockSteps:
         self._timing = timing
         self._listener = listener or Listener()
         self._excuses = Excuses(program, timing, self._habits)
-        self._serving = Serving(program, self._listener)
+        self._serving = Serving(program, self._habits, self._listener)
         self._holding = Holding(program, timing, self._habits, self._listener)
         self._running = Running(program, self._habits, self._listener, self._serving, self._holding)
         self.transit = Transit(program, self._habits, self._serving, self._running, self._excuses)
@@ -122,15 +124,24 @@ class LockSteps:
         """After all faults, start a contender that has exited. It must get the unused lock."""
         contender = state.contenders[index]
         contender.identity = contender.identity._replace(restarts=contender.identity.restarts + 1)
-        state.possible_newcomers = ()
+        state.end_faults()
         state.newcomer = index
         state.orphaned_ms += state.vacant_ms
         state.vacant_ms = 0
-        state.budgets.clear()
-        state.replicas.clear()
-        state.races = 0
         self._running.launch(contender)
         announce(self._listener, state, contender, "starts again")
+
+    def start_third(self, state: LockState, name: str) -> None:
+        """Let a third contender join two. It must not get the lock that one of them holds."""
+        assert self._habits.third_startup_ms is not None
+        state.end_faults()
+        state.has_third = True
+        contender = Contender(Identity(name))
+        state.contenders.append(contender)
+        self._running.launch(contender)
+        start_ms = max(0, state.now_ms - self._habits.third_startup_ms)
+        self._running.start_up(contender, start_ms, state.now_ms)
+        announce(self._listener, state, contender, "starts as a third contender, to try the lock")
 
     def wake(self, state: LockState, index: int) -> None:
         """Fire the timers of a contender."""
@@ -311,6 +322,8 @@ class LockSteps:
         self._serving.expire(state)
         for contender in state.contenders:
             if contender.holds:
+                # `start_third` was possible before this step.
+                contender.is_overwritten = False
                 self._holding.update(state, contender)
         for flight in tuple(state.flights):
             is_queued = flight.stage is BLOCKED and flight.reply is None

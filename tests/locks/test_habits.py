@@ -11,7 +11,7 @@ from splitbrain import check
 from splitbrain.cli.fault_table import _grid
 from splitbrain.locks import deepening, polling
 from splitbrain.locks.faults import FAULTS
-from splitbrain.locks.scope import notes
+from splitbrain.locks.scope import NO_THIRD, THIRD_ONLY_TRIES, notes
 from splitbrain.stores import Plain, Redis
 from tests.locks.support import SMALLEST, Lease, program, violations
 
@@ -62,6 +62,67 @@ def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic
 
     model = program(main, nodes=3, late_starts=1, slow_calls=1, lease=3, takeover=6, seconds=8)
     assert check(model, properties=["exclusive"]).verdict == "violated"
+
+
+@pytest.mark.parametrize("delay", [0, 1])
+@pytest.mark.parametrize("exits", [False, True])
+@pytest.mark.parametrize(("is_blind", "violated"), [(False, False), (True, True)])
+def test_a_third_contender_shows_that_a_loser_releases_the_lock(is_blind, violated, exits, delay):
+    def main(node):
+        db = node.db()
+        time.sleep(1)
+        if db.take(node.name, 9):
+            if delay:
+                time.sleep(delay)
+            work(node)
+        if is_blind:
+            db.delete()
+        else:
+            db.release(node.name)
+        if not exits:
+            time.sleep(FOREVER)
+
+    model = program(main)
+    assert ("exclusive" in violations(model)) == violated
+    assert THIRD_ONLY_TRIES in notes(model)
+
+
+@pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
+@pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
+def test_a_third_contender_shows_a_late_release(is_blind, violated, fault):
+    def main(node):
+        db = node.db()
+        while not db.take(node.name, 3):
+            time.sleep(1)
+        work(node)
+        if is_blind:
+            db.delete()
+        else:
+            db.release(node.name)
+
+    assert list(violations(program(main, **{fault: 1}))) == violated
+
+
+def test_a_waiter_may_write_while_another_holds():
+    def main(node):
+        while not node.db().take(node.name, 3):
+            node.seen().put(node.name, 1)
+            time.sleep(1)
+        work(node, 2)
+
+    assert violations(program(main, {"db": Plain(Lease()), "seen": Plain(Lease())})) == {}
+
+
+def test_code_for_two_contenders_gets_no_third_and_the_report_says_so():
+    def main(node):
+        time.sleep({"n1": 0, "n2": 1}[node.name])
+        if node.db().take(node.name, 3):
+            work(node, 2)
+        node.db().delete()
+
+    model = program(main)
+    assert violations(model) == {}
+    assert NO_THIRD in notes(model)
 
 
 def test_two_threads_are_two_holders():
