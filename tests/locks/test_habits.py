@@ -74,7 +74,7 @@ def test_a_third_contender_shows_that_a_loser_releases_the_lock(is_blind, violat
         if db.take(node.name, 9):
             if delay:
                 time.sleep(delay)
-            work(node)
+            work(node, 2)
         if is_blind:
             db.delete()
         else:

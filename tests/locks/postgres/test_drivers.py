@@ -2,15 +2,17 @@
 
 import asyncio
 import gc
+import socket
 import threading
 import time
 from contextlib import closing, suppress
+from importlib.util import find_spec
 
 import pytest
 
 from splitbrain import check
 from splitbrain.errors import ModelError
-from splitbrain.locks.stores.postgres.connection import PORT
+from splitbrain.locks.stores.postgres.connection import PORT, Connection
 from splitbrain.locks.stores.postgres.server import Server
 from splitbrain.stores import Postgres
 from tests.locks.postgres.support import SCHEMA
@@ -23,10 +25,9 @@ LOCK = "SELECT pg_advisory_lock(1)"
 UNLOCK = "SELECT pg_advisory_unlock(1)"
 
 
-@pytest.fixture(autouse=True)
-def libraries():
-    pytest.importorskip("psycopg2")
-    pytest.importorskip("sqlalchemy")
+def needs(module):
+    """Skip a test without a library that the extra `dev` lacks."""
+    return pytest.mark.skipif(not find_spec(module), reason=f"{module} is not installed")
 
 
 def work(node):
@@ -110,12 +111,12 @@ def django_connection(node, sql):
 @pytest.mark.parametrize(
     "run",
     [
-        psycopg2_pool,
+        pytest.param(psycopg2_pool, marks=needs("psycopg2")),
         psycopg_pool,
         psycopg_async_pool,
         asyncpg_pool,
-        sqlalchemy_session,
-        sqlalchemy_async,
+        pytest.param(sqlalchemy_session, marks=needs("sqlalchemy")),
+        pytest.param(sqlalchemy_async, marks=needs("sqlalchemy")),
         django_connection,
     ],
 )
@@ -149,6 +150,7 @@ def test_a_client_timeout_cancels_the_wait(driver):
     assert run_alone(lambda node: asyncio.run(attempts()), STORES) == 3
 
 
+@needs("psycopg2")
 def test_threads_share_a_connection_of_psycopg2():
     import psycopg2
 
@@ -192,6 +194,7 @@ def test_later_transactions_are_no_attempts_to_get_the_lock():
     assert violations(program(main, STORES)) == {}
 
 
+@needs("sqlalchemy")
 @pytest.mark.parametrize("run", [sqlalchemy_session, sqlalchemy_async])
 def test_a_trace_has_no_opening_queries(run):
     model = program(lambda node: run(node, "SELECT 'no lock'"), STORES)
@@ -220,7 +223,15 @@ def test_a_lock_that_depends_on_the_garbage_collector_is_an_error():
 
 
 @pytest.mark.parametrize("sql", ["LISTEN jobs", "SELECT pg_sleep(1)"])
-@pytest.mark.parametrize("run", [psycopg2_pool, psycopg_pool, sqlalchemy_async])
+@pytest.mark.parametrize(
+    "run",
+    [
+        pytest.param(psycopg2_pool, marks=needs("psycopg2")),
+        psycopg_pool,
+        asyncpg_pool,
+        pytest.param(sqlalchemy_async, marks=needs("sqlalchemy")),
+    ],
+)
 def test_the_code_cannot_catch_a_refusal(run, sql):
     def main(node):
         with suppress(Exception):
@@ -248,21 +259,34 @@ def second_server():
         yield server
 
 
+def session_count(server, database):
+    # A session is counted when it ends, at the latest.
+    sql = f"SELECT sessions + numbackends FROM pg_stat_database WHERE datname = '{database}'"
+    return int(server.admin.query(sql)[0])
+
+
+def count_leases(module, url):
+    """The rows of a table that only the store has, as a contender sees them."""
+    sql = "SELECT count(*) FROM lease"
+
+    async def count():
+        if module.__name__ == "asyncpg":
+            return await (await module.connect(url)).fetchval(sql)
+        cursor = module.connect(url).cursor()
+        cursor.execute(sql)
+        return cursor.fetchone()[0]
+
+    return run_alone(lambda node: asyncio.run(count()), STORES)
+
+
 @pytest.fixture
 def elsewhere(second_server, monkeypatch):
     """The socket folder of a second server, to which the test must not connect."""
-
-    def session_count():
-        # A session is counted when it ends, at the latest.
-        return second_server.admin.query(
-            "SELECT sessions + numbackends FROM pg_stat_database WHERE datname = 'template1'"
-        )
-
     monkeypatch.setenv("PGPORT", str(PORT))
-    before = session_count()
+    before = session_count(second_server, "template1")
     yield str(second_server.folder)
     gc.collect()
-    assert session_count() == before
+    assert session_count(second_server, "template1") == before
 
 
 @pytest.mark.parametrize("driver", ["asyncpg", "psycopg", "psycopg2"])
@@ -278,26 +302,51 @@ def test_no_address_leads_to_another_server(driver, source, elsewhere, monkeypat
         "variables": "",
         "service": "?service=other",
     }[source]
-    url = f"postgresql://postgres@/template1{suffix}"
-    sql = "SELECT count(*) FROM lease"
-
-    async def count():
-        if driver == "asyncpg":
-            return await (await module.connect(url)).fetchval(sql)
-        cursor = module.connect(url).cursor()
-        cursor.execute(sql)
-        return cursor.fetchone()[0]
-
-    assert run_alone(lambda node: asyncio.run(count()), STORES) == 2
+    assert count_leases(module, f"postgresql://postgres@/template1{suffix}") == 2
 
 
-def test_libpq_itself_reaches_no_other_server(elsewhere):
-    import psycopg
+@pytest.mark.parametrize("driver", ["asyncpg", "psycopg", "psycopg2"])
+@pytest.mark.parametrize("source", ["url", "hostaddr", "variables"])
+def test_no_address_leads_to_a_tcp_port(driver, source, monkeypatch):
+    module = pytest.importorskip(driver)
+    if driver == "asyncpg" and source == "hostaddr":
+        pytest.skip("asyncpg has no such option")
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        host, port = listener.getsockname()
+        monkeypatch.setenv("PGHOST", host)
+        monkeypatch.setenv("PGHOSTADDR", host)
+        monkeypatch.setenv("PGPORT", str(port))
+        url = {
+            "url": f"postgresql://app@{host}:{port}/app",
+            "hostaddr": f"postgresql://app@/app?hostaddr={host}&port={port}",
+            "variables": "postgresql://app@/app",
+        }[source]
+        assert count_leases(module, url) == 2
+        listener.setblocking(False)
+        with pytest.raises(BlockingIOError):
+            listener.accept()
+
+
+def test_the_second_server_counts_a_real_connection(second_server):
+    settings = (("user", "postgres"), ("database", "postgres"))
+    before = session_count(second_server, "postgres")
+    with closing(Connection(second_server.folder, settings)):
+        assert session_count(second_server, "postgres") > before
+
+
+@needs("psycopg2")
+def test_the_class_of_psycopg2_reaches_no_other_server(elsewhere):
     import psycopg2
 
     address = f"host={elsewhere} port={PORT} user=postgres dbname=template1"
     failure = violations(program(lambda node: psycopg2.extensions.connection(address), STORES))
     assert "splitbrain allows" in failure["no_error"]
+
+
+def test_libpq_itself_reaches_no_other_server(elsewhere):
+    import psycopg
+
+    address = f"host={elsewhere} port={PORT} user=postgres dbname=template1"
     with pytest.raises(ModelError, match=r"PGconn\.connect"):
         violations(program(lambda node: psycopg.pq.PGconn.connect(address.encode()), STORES))
     with pytest.raises(ModelError, match="real connection"):

@@ -13,7 +13,7 @@ import pytest
 
 from splitbrain.errors import UsageError
 from splitbrain.host import services
-from splitbrain.locks.stores.postgres import server
+from splitbrain.locks.stores.postgres import replay, server
 from tests.support.places import ROOT
 
 pwd = pytest.importorskip("pwd")
@@ -50,6 +50,28 @@ def test_without_a_server_the_error_says_how_to_install_one(path, pg_config):
         script(path / "pg_config", pg_config)
     with pytest.raises(UsageError, match="apt install postgresql"):
         server.Server()
+
+
+def test_programs_that_may_not_run_count_as_missing(path):
+    script(path / "pg_config", f"echo {path}")
+    for program in install(path).iterdir():
+        program.chmod(0o644)
+    with pytest.raises(UsageError, match="apt install postgresql"):
+        server.Server()
+
+
+def test_a_program_that_the_system_refuses_is_explained(path, monkeypatch):
+    monkeypatch.setattr(os, "geteuid", lambda: 1000)
+    (install(path) / "postgres").write_bytes(bytes(8))
+    with pytest.raises(UsageError, match=r"cannot start the PostgreSQL in .*format error"):
+        server.Server()
+
+
+def test_the_command_does_not_pass_without_a_server(path, command, monkeypatch):
+    # An earlier test may have started one.
+    monkeypatch.setattr(replay, "_replayer_of", replay._replayer_of.__wrapped__)
+    assert command("check", f"{ROOT / 'examples/advisory_lock.py'}:Job") != 0
+    assert "apt install postgresql" in command.err
 
 
 def test_the_path_precedes_pg_config_and_the_newest_of_debian(path, tmp_path):
@@ -134,6 +156,50 @@ def test_the_server_ends_with_the_checker(installed, tmp_path, end):
             os.killpg(checker.pid, getattr(signal, end))
         else:
             checker.stdin.write(end.encode())
+    _, alive = psutil.wait_procs(processes, timeout=60)
+    assert [each for each in alive if each.status() != psutil.STATUS_ZOMBIE] == []
+    assert not folder.exists()
+
+
+ENDLESS_CHECK = """
+import os
+import time
+from splitbrain import Contenders
+from splitbrain.stores import Postgres
+
+class Job(Contenders):
+    stores = {"db": Postgres()}
+
+    def main(self, node):
+        connection = node.db(autocommit=True)
+        connection.execute("SELECT pg_advisory_lock(1)")
+        os.write(1, f"{self.stores['db'].socket_folder()}\\n".encode())
+        connection.execute(os.environ["STATEMENT"])
+        with node.holding():
+            time.sleep(2)
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("end", ["error", "SIGINT", "SIGTERM", "SIGKILL"])
+def test_the_server_ends_with_the_command(installed, tmp_path, end):
+    (tmp_path / "job.py").write_text(ENDLESS_CHECK, encoding="utf-8")
+    statement = "LISTEN jobs" if end == "error" else "SELECT 1"
+    with subprocess.Popen(
+        [sys.executable, "-m", "splitbrain", "check", "job.py", "--nodes=9", "--time-limit=1800"],
+        cwd=tmp_path,
+        env=os.environ | {"STATEMENT": statement},
+        stdout=subprocess.PIPE,
+        process_group=0,
+    ) as checker:
+        line = next(each for each in checker.stdout if b"splitbrain-server-" in each)
+        folder = Path(line.decode().strip())
+        processes = psutil.Process(checker.pid).children(recursive=True)
+        if end != "error":
+            assert (folder / "data").is_dir()
+            os.killpg(checker.pid, getattr(signal, end))
+        checker.communicate()
+    assert checker.returncode != 0
     _, alive = psutil.wait_procs(processes, timeout=60)
     assert [each for each in alive if each.status() != psutil.STATUS_ZOMBIE] == []
     assert not folder.exists()
