@@ -140,7 +140,7 @@ class EventLoop(asyncio.BaseEventLoop):
     _write_to_self = _ignore
     __del__ = _ignore
     add_signal_handler = _ignore  # type: ignore[assignment]
-    remove_signal_handler = _ignore  # type: ignore[assignment]
+    remove_signal_handler = _ignore
 
 
 class _Transport(asyncio.Transport):
