@@ -8,6 +8,7 @@ import linecache
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from functools import lru_cache
 from importlib import import_module
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec, module_from_spec, resolve_name
@@ -61,18 +62,26 @@ class Application:
         return sorted(filter(is_application_module, names - self.sources.keys()))
 
 
-def _imports(file: str, package: str | None) -> Iterator[str]:
+def _imports(file: str, package: str | None) -> frozenset[str]:
     """The names in a file's import statements that may be modules."""
+    return _imports_in("".join(linecache.getlines(file)), package)
+
+
+# Each search asks again, and parsing a large file takes longer than a small search.
+@lru_cache(maxsize=256)
+def _imports_in(text: str, package: str | None) -> frozenset[str]:
+    names: set[str] = set()
     # A notebook's cell need not be Python, and a script has no package for relative imports.
     with suppress(SyntaxError):
-        for node in ast.walk(ast.parse("".join(linecache.getlines(file)))):
+        for node in ast.walk(ast.parse(text)):
             if isinstance(node, ast.Import):
-                yield from (alias.name for alias in node.names)
+                names.update(alias.name for alias in node.names)
             elif isinstance(node, ast.ImportFrom):
                 with suppress(ImportError):
                     module = resolve_name("." * node.level + (node.module or ""), package)
-                    yield module
-                    yield from (f"{module}.{alias.name}" for alias in node.names)
+                    names.add(module)
+                    names.update(f"{module}.{alias.name}" for alias in node.names)
+    return frozenset(names)
 
 
 class Modules:
