@@ -8,6 +8,7 @@ from attrs import evolve
 from splitbrain.locks.listener import Listener
 from splitbrain.locks.model import LockModel
 from splitbrain.locks.program import Program
+from splitbrain.locks.runtime.calls import SessionId
 from splitbrain.locks.scope import scope_text, timing_text
 from splitbrain.locks.state import PAUSED, RUNNING, Flight, LockState
 from splitbrain.locks.units import seconds_text
@@ -21,6 +22,8 @@ class _Narrator(Listener):
         self.entries: list[Entry] = []
         #: The index of the entry for each kind of call since the last event.
         self._polls: dict[object, int] = {}
+        #: The session of each of those entries.
+        self._sessions: dict[object, SessionId | None] = {}
         #: The store of each executed call that has no entry yet, by sender and number.
         self._served: dict[tuple[int, int], str] = {}
         #: The last line about the owners of each store's locks.
@@ -39,7 +42,7 @@ class _Narrator(Listener):
             return
         if fault:
             self._polls.clear()
-        elif kind in self._polls:
+        elif kind in self._polls and not self._is_parallel(state, flight, kind):
             index = self._polls[kind]
             first = self.entries[index]
             until = seconds_text(state.now_ms)
@@ -47,8 +50,14 @@ class _Narrator(Listener):
             return
         else:
             self._polls[kind] = len(self.entries)
+            self._sessions[kind] = self._program.session_of(call)
         self._add(state, lane, f"{text} {remark}".strip(), fault, str(call.site), store)
         self._add_owners(state)
+
+    def _is_parallel(self, state: LockState, flight: Flight, kind: object) -> bool:
+        """Whether an equal call is no poll, but comes from another connection of a pool."""
+        is_same_time = self.entries[self._polls[kind]].time == seconds_text(state.now_ms)
+        return is_same_time and self._sessions[kind] != self._program.session_of(flight.call)
 
     def _is_routine_preparation(self, flight: Flight) -> bool:
         if not (isinstance(flight.reply, bytes) and self._program.is_preparation(flight.call)):

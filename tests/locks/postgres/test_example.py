@@ -18,7 +18,11 @@ def folder(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("name", "prop", "lines"),
     [
-        ("Job", "taken_over", ["[n1.2] SELECT pg_advisory_unlock(1)", "advisory_lock.py:35"]),
+        (
+            "Job",
+            "taken_over",
+            ["[n1.2] connect", "[n1.2] SELECT pg_advisory_unlock(1)", "advisory_lock.py:35"],
+        ),
         (
             "AsyncJob",
             "exclusive",
