@@ -3,6 +3,8 @@
 import time
 
 from splitbrain import Contenders, check
+from splitbrain.locks import deepening
+from splitbrain.locks.faults import FAULTS
 from splitbrain.stores import Plain
 
 SMALLEST = {"races": 0, "late_starts": 0, "repeats": 1}
@@ -40,6 +42,11 @@ def program(main, stores=None, **parameters):
     """A model whose contenders run a function of `node`, at the smallest bounds."""
     members = {"main": staticmethod(main), "stores": stores or {"db": Plain(Lease())}}
     return type("Program", (Contenders,), members)(**SMALLEST | {"nodes": 2} | parameters)
+
+
+def keep_rows(monkeypatch, *names):
+    """Let tables have only these rows after the first."""
+    monkeypatch.setattr(deepening, "FAULTS", [FAULTS[0], *(f for f in FAULTS if f.name in names)])
 
 
 def violations(model, **options):

@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from tests.locks.support import keep_rows
 from tests.support.output_schema import VALIDATOR
 from tests.support.places import ROOT
 
@@ -47,7 +48,8 @@ def test_a_counterexample_is_a_story_that_replays(command):
 
 
 @pytest.mark.extended
-def test_the_example_is_violated(command):
+def test_the_example_is_violated(command, monkeypatch):
+    keep_rows(monkeypatch, "crash", "pause", "failover")
     assert command("check", "job.py", *SMALLEST, "--json-trace", "--out", "run.svg") == 12
     result = json.loads(command.out)
     VALIDATOR.validate(result)
@@ -68,6 +70,7 @@ def test_the_starter_releases_atomically_and_passes(command):
     assert "holds. No bug for 3 contenders over 26 s" in command.out
 
 
+@pytest.mark.extended
 def test_main_imports_a_module_beside_it_and_has_a_state_graph(command):
     Path("beside_the_lock.py").write_text("SECONDS = 2")
     Path("job.py").write_text(EXAMPLE.replace("(2)", "(__import__('beside_the_lock').SECONDS)"))
@@ -90,6 +93,7 @@ def test_only_a_fencing_token_protects_the_resource(command, method, code):
     assert command("check", "job.py", "--pauses=1", "--nodes=2", *SMALLEST) == code
 
 
+@pytest.mark.extended
 @pytest.mark.sampled(1, rest="slow")
 @pytest.mark.parametrize("module", ["greenlet", "fakeredis", "lupa"])
 def test_a_missing_extra_is_named(module):

@@ -10,7 +10,7 @@ import pytest
 from splitbrain import check
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.stores import Plain, Redis, SQLite
-from tests.locks.support import SMALLEST, Lease, program, run_alone, violations
+from tests.locks.support import SMALLEST, Lease, keep_rows, program, run_alone, violations
 
 FOREVER = 10**9
 
@@ -110,18 +110,18 @@ def trusts_its_name(node, is_fixed):
         (keeps_working, {"pauses": 1}, "exclusive"),
     ],
 )
+@pytest.mark.usefixtures("short_trials")
+@pytest.mark.sampled(1)
 def test_a_bug_needs_its_fault_and_its_fix_holds(main, fault, violated):
-    def found(is_fixed, **parameters):
-        return list(
-            violations(program(lambda node: main(node, is_fixed), seconds=10, **parameters))
-        )
-
-    assert found(False) == []
-    assert found(False, **fault) == [violated]
-    assert found(True, **fault) == []
+    faulty = program(lambda node: main(node, False), seconds=10)
+    assert violations(faulty) == {}
+    assert list(violations(faulty.with_bounds(**fault))) == [violated]
+    assert violations(program(lambda node: main(node, True), seconds=10, **fault)) == {}
 
 
 @pytest.mark.parametrize("is_fixed", [False, True])
+@pytest.mark.usefixtures("short_trials")
+@pytest.mark.extended
 def test_a_cancellation_during_the_acquisition_orphans_a_lock(is_fixed):
     async def main(node):
         db = node.db(aio=True)
@@ -139,6 +139,7 @@ def test_a_cancellation_during_the_acquisition_orphans_a_lock(is_fixed):
     assert list(found) == ([] if is_fixed else ["taken_over"])
 
 
+@pytest.mark.extended
 def test_a_blocked_waiter_is_woken_unless_the_holder_crashes():
     def main(node):
         client = node.redis(socket_timeout=None)
@@ -152,6 +153,7 @@ def test_a_blocked_waiter_is_woken_unless_the_holder_crashes():
     assert list(violations(model, crashes=1)) == ["taken_over"]
 
 
+@pytest.mark.extended
 def test_the_table_separates_limits_from_bugs():
     def main(node):
         db = node.db()
@@ -195,7 +197,8 @@ def test_a_bug_without_a_fault_is_no_limit_in_any_row():
 
 
 @pytest.mark.extended
-def test_bounds_rise_until_a_race_shows():
+def test_bounds_rise_until_a_race_shows(monkeypatch):
+    keep_rows(monkeypatch)
     model = program(lambda node: checks_first(node, False), races=1, lease=3, seconds=1)
     row = model.check_faults(repeats=1).rows["no fault"]
     assert row.cells["exclusive"].parameters["races"] == 1

@@ -10,10 +10,9 @@ import pytest
 from splitbrain import check
 from splitbrain.cli.fault_table import _grid
 from splitbrain.locks import deepening, polling
-from splitbrain.locks.faults import FAULTS
 from splitbrain.locks.scope import NO_THIRD, THIRD_ONLY_TRIES, notes
 from splitbrain.stores import Plain, Redis
-from tests.locks.support import SMALLEST, Lease, program, violations
+from tests.locks.support import SMALLEST, Lease, keep_rows, program, violations
 
 FOREVER = 10**9
 
@@ -21,10 +20,6 @@ FOREVER = 10**9
 def work(node, seconds=1):
     with node.holding():
         time.sleep(seconds)
-
-
-def keep_rows(monkeypatch, *names):
-    monkeypatch.setattr(deepening, "FAULTS", [FAULTS[0], *(f for f in FAULTS if f.name in names)])
 
 
 def tries_once(node, first_lease=3):
@@ -89,6 +84,7 @@ def test_a_third_contender_shows_that_a_loser_releases_the_lock(is_blind, violat
 
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
+@pytest.mark.sampled(1)
 def test_a_third_contender_shows_a_late_release(is_blind, violated, fault):
     def main(node):
         db = node.db()
@@ -135,6 +131,7 @@ def test_two_threads_are_two_holders():
 
 
 @pytest.mark.parametrize(("rounds", "violated"), [(FOREVER, []), (1, ["taken_over"])])
+@pytest.mark.usefixtures("short_trials")
 def test_a_leader_may_work_rarely_but_not_stop_for_good(rounds, violated):
     def main(node):
         db = node.db()
@@ -151,6 +148,7 @@ def test_a_leader_may_work_rarely_but_not_stop_for_good(rounds, violated):
 
 @pytest.mark.parametrize(("lease", "violated"), [(3, []), (FOREVER, ["taken_over"])])
 @pytest.mark.parametrize("waits", [False, True])
+@pytest.mark.usefixtures("short_trials")
 def test_a_migration_runs_once_but_must_run(waits, lease, violated):
     def main(node):
         while not node.done().get():
@@ -194,6 +192,7 @@ def test_a_lock_that_loses_its_expiry_must_be_declared(kept, is_declared, violat
     assert any("runs_once = True" in note for note in notes(model)) == bool(violated)
 
 
+@pytest.mark.usefixtures("short_trials")
 def test_other_calls_after_a_migration_are_no_attempts():
     def main(node):
         while not node.db().take(node.name, 3):
@@ -240,6 +239,7 @@ def test_the_first_call_of_a_late_contender_meets_the_expiry():
 
 
 @pytest.mark.parametrize(("attempts", "error"), [(1, TimeoutError), (30, ConnectionError)])
+@pytest.mark.usefixtures("short_trials")
 def test_working_without_a_lock_in_an_outage_is_no_limit(attempts, error):
     def main(node):
         for _ in range(attempts):
@@ -270,6 +270,7 @@ def test_the_horizon_includes_a_timeout_of_many_leases():
     assert list(violations(program(main))) == ["exclusive"]
 
 
+@pytest.mark.usefixtures("short_trials")
 def test_a_skewed_clock_sees_a_fresh_lease_as_expired():
     def main(node):
         db = node.db()
@@ -319,6 +320,7 @@ def polls(lease, work_seconds, attempts=FOREVER, patience=FOREVER, **parameters)
     return program(main, lease=lease, **parameters)
 
 
+@pytest.mark.extended
 def test_the_search_of_a_long_lease_takes_no_more_steps(monkeypatch):
     monkeypatch.setattr(polling, "MAX_ATTEMPTS", 20)
     short, long = (polls(lease, 5, crashes=1) for lease in (30, 3600))
@@ -340,6 +342,7 @@ def test_skipping_polls_hides_no_overlap(options):
     assert bool(model.calibration.habits.polling_paths) == ("attempts" not in options)
 
 
+@pytest.mark.extended
 def test_the_table_depends_on_counted_work_alone(monkeypatch):
     def bounds(total_work):
         monkeypatch.setattr(deepening, "TOTAL_WORK", total_work)

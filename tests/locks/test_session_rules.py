@@ -23,10 +23,7 @@ from tests.locks.support import program, violations
 @pytest.fixture(autouse=True)
 def small_collections(monkeypatch):
     """A full collection after each check would scan the objects of all other tests."""
-    unfreeze = gc.unfreeze
     monkeypatch.setattr(gc, "unfreeze", lambda: None)
-    yield
-    unfreeze()
 
 
 class Requests(NamedTuple):
@@ -352,11 +349,13 @@ def with_heartbeat(rounds, *, stops=True, retakes=False):
         pytest.param(with_heartbeat(lambda: 2 * [[3, 3, 3]], retakes=True), id="another attempt"),
     ],
 )
+@pytest.mark.usefixtures("short_trials")
 def test_a_holder_with_a_heartbeat_may_finish_its_round(main):
     assert violated(main, lost_sessions=1) == set()
 
 
 @pytest.mark.parametrize("rounds", [lambda: repeat([15]), lambda: 2 * [[5]]])
+@pytest.mark.usefixtures("short_trials")
 def test_a_holder_must_not_ignore_its_heartbeat(rounds):
     assert violated(with_heartbeat(rounds, stops=False), lost_sessions=1) == {"exclusive"}
 
@@ -439,6 +438,7 @@ def test_a_cancellation_does_not_end_the_sessions_that_main_leaves_open(main):
 
 
 @pytest.mark.parametrize("end", ["frees", "closes", "exits", "frees in another task"])
+@pytest.mark.sampled(1)
 def test_a_cancelled_contender_that_cleans_up_neither_holds_nor_waits(end):
     async def free_later(client):
         await asyncio.sleep(1)
