@@ -3,7 +3,6 @@
 from bisect import bisect_left
 from typing import NamedTuple
 
-from splitbrain.errors import ModelError
 from splitbrain.locks.habits import learn_habits
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Failure
@@ -118,10 +117,9 @@ def calibrate(
             notice_ms=notice_ms,
             wind_down_ms=stop_ms,
             is_session_lock=is_session_lock,
+            # Only its own session can release a session's lock.
+            lacks_third=nodes == 2 and not is_session_lock,
         )
-        # Only its own session can release a session's lock.
-        if nodes == 2 and able and not is_session_lock:
-            habits = habits._replace(third_startup_ms=_third_startup_ms(program))
     return Calibration(timing, origin, never_held, habits, complaints)
 
 
@@ -155,16 +153,6 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
         if has_held or contender.timer_ms < NEVER:
             longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
     return trial, longest_sleep_ms
-
-
-def _third_startup_ms(program: Program) -> int | None:
-    """The time of a third contender's first call; None if the code is only meant for two."""
-    trial = Trial(program, 3)
-    try:
-        is_able = trial.acquires(2, MAX_BISECTION_STEPS)
-    except ModelError:
-        return None
-    return trial.first_call_ms if is_able and not trial.state.error else None
 
 
 def _time_to_fail_open_ms(program: Program, nodes: int, index: int) -> int:

@@ -28,8 +28,6 @@ from splitbrain.locks.units import NEVER
 
 #: A contender that oversleeps still polls this often in one lease, whose end may be invisible.
 MIN_POLLS_PER_LEASE = 4
-#: The contender that may join two.
-THIRD_NAME = "n3"
 
 
 class Bounds(NamedTuple):
@@ -79,11 +77,11 @@ class Choices:
                 return [Choice(LockSteps.wake, (index,))]
         ready = _ready_flights(state)
         if not ready:
-            if state.has_third and not any(each.holds for each in state.contenders[:2]):
+            if state.tested_holder >= 0 and not state.contenders[state.tested_holder].holds:
                 return []
             choices = self._time_choices(state, has_pending)
-            if _needs_third(state):
-                choices.append(Choice(LockSteps.start_third, (THIRD_NAME,)))
+            if self._habits.lacks_third and state.tested_holder < 0:
+                choices += _replacements(state)
         elif can_branch:
             choices = self._call_choices(state, ready)
         else:
@@ -346,11 +344,12 @@ def _subsets(items: range, max_size: int) -> Iterator[tuple[int, ...]]:
         yield from combinations(items, size)
 
 
-def _needs_third(state: LockState) -> bool:
+def _replacements(state: LockState) -> Iterator[Choice]:
     """A contender that removes its only rival's lock leaves nobody who could show the harm."""
-    if state.has_third:
-        return False
-    return any(each.holds and each.is_overwritten for each in state.contenders)
+    for index, contender in enumerate(state.contenders):
+        rival = state.contenders[1 - index]
+        if rival.holds and rival.is_overwritten and not contender.holds:
+            yield Choice(LockSteps.replace, (index,))
 
 
 def _ready_flights(state: LockState) -> list[Flight]:

@@ -24,6 +24,7 @@ MAX_LOOKAHEAD_WORK = 1000
 _CONTENDER_STEPS = {
     LockSteps.start: "starts",
     LockSteps.start_again: "starts again",
+    LockSteps.replace: "starts anew",
     LockSteps.wake: "runs",
     LockSteps.pause: "is paused",
     LockSteps.resume: "resumes",
@@ -130,8 +131,6 @@ class Graph:
             return _beginning_text(names, *choice.arguments)
         if choice.step is LockSteps.advance:
             text = "time passes"
-        elif choice.step is LockSteps.start_third:
-            text = f"{subject} starts as a third contender"
         elif choice.step is LockSteps.fail_over:
             text = f"{subject} fails over"
         elif choice.step is LockSteps.end_session:

@@ -25,13 +25,9 @@ GUESSED_GRACE = (
     " query on the lock's connection fails. To require that it stops within N seconds, such as one"
     " interval between checks plus one piece of work, pass --set grace=N"
 )
-THIRD_ONLY_TRIES = (
-    "a third contender only tries the lock after another one's write during a holder's turn. Other"
-    " bugs that need three contenders pass: check with --nodes 3"
-)
 NO_THIRD = (
-    "two contenders hide bugs that need a third, such as the release of another's lock: check with"
-    " --nodes 3"
+    "two contenders can hide a bug that needs a third, unless one of them removes the lock of the"
+    " other while that one works: check with --nodes 3"
 )
 #: The most logged errors and rejected requests that a report shows.
 MAX_COMPLAINTS = 3
@@ -64,7 +60,7 @@ def notes(model: LockModel) -> tuple[str, ...]:
         if model.grace is None:
             found.append(GUESSED_GRACE)
     if model.nodes == 2:
-        found.append(NO_THIRD if calibration.habits.third_startup_ms is None else THIRD_ONLY_TRIES)
+        found.append(NO_THIRD)
     return (*found, PAUSE_CAVEAT, DISTINCT_TOKENS, UNEXPLORED)
 
 

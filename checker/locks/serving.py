@@ -56,7 +56,7 @@ class Serving:
             state.contenders[flight.sender].has_written = True
         if "failovers" in state.budgets and self._program.stores[call.store].loses_writes:
             state.replicas[call.store] = before
-        if self._habits.third_startup_ms is not None and not state.has_third:
+        if self._habits.lacks_third and state.tested_holder < 0:
             _mark_overwritten(state, flight.sender)
         self._listener.on_write(state, call, before)
 

@@ -54,8 +54,8 @@ class Habits(NamedTuple):
     wind_down_ms: int | None = None
     #: Whether a contender that runs alone enters `holding` with a session that owns a lock.
     is_session_lock: bool = False
-    #: If a third contender may join two, the time from its start to its first call.
-    third_startup_ms: int | None = None
+    #: Whether there are only two contenders, so that a new process of one must stand for a third.
+    lacks_third: bool = False
 
 
 def turn(history: History) -> int:
@@ -148,7 +148,7 @@ class Contender:
     lacks_lock: bool = False
     #: Until when it sleeps between attempts to connect, although its outage has ended.
     backs_off_until_ms: int = 0
-    #: While a third contender may join, whether another one's write may have removed its lock.
+    #: With `Habits.lacks_third`, whether another one's write may have removed its lock.
     is_overwritten: bool = False
 
     @property
@@ -218,8 +218,8 @@ class LockState:
     is_stalled: bool = False
     #: Whether a fault has ended a session on which a holder may rely.
     has_lost_session: bool = False
-    #: Whether a third contender has joined two, to try a lock that one of them holds.
-    has_third: bool = False
+    #: The index of the holder whose rival has been replaced to try its lock, or -1.
+    tested_holder: int = -1
 
     def copy(self) -> "LockState":
         """An independent state."""

@@ -12,7 +12,6 @@ from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
 from splitbrain.locks.running import Running
 from splitbrain.locks.runtime.calls import Failure, Input, Reply, SessionId
-from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.serving import Serving
 from splitbrain.locks.state import (
     BLOCKED,
@@ -22,7 +21,6 @@ from splitbrain.locks.state import (
     READY,
     RUNNING,
     SLOW,
-    Contender,
     Flight,
     Habits,
     LockState,
@@ -131,17 +129,20 @@ class LockSteps:
         self._running.launch(contender)
         announce(self._listener, state, contender, "starts again")
 
-    def start_third(self, state: LockState, name: str) -> None:
-        """Let a third contender join two. It must not get the lock that one of them holds."""
-        assert self._habits.third_startup_ms is not None
+    def replace(self, state: LockState, index: int) -> None:
+        """Let a new process of one of two contenders try the lock that the other holds.
+
+        It stands for a third contender, but the code may know only two names.
+        """
         state.end_faults()
-        state.has_third = True
-        contender = Contender(Identity(name))
-        state.contenders.append(contender)
+        state.tested_holder = 1 - index
+        self.remove(state, index)
+        contender = state.contenders[index]
+        contender.identity = contender.identity._replace(restarts=contender.identity.restarts + 1)
         self._running.launch(contender)
-        start_ms = max(0, state.now_ms - self._habits.third_startup_ms)
+        start_ms = max(0, state.now_ms - self._habits.startup_ms.get(index, 0))
         self._running.start_up(contender, start_ms, state.now_ms)
-        announce(self._listener, state, contender, "starts as a third contender, to try the lock")
+        announce(self._listener, state, contender, "starts anew, in place of a third contender")
 
     def wake(self, state: LockState, index: int) -> None:
         """Fire the timers of a contender."""
@@ -322,7 +323,7 @@ class LockSteps:
         self._serving.expire(state)
         for contender in state.contenders:
             if contender.holds:
-                # `start_third` was possible before this step.
+                # `replace` was possible before this step.
                 contender.is_overwritten = False
                 self._holding.update(state, contender)
         for flight in tuple(state.flights):

@@ -10,7 +10,7 @@ import pytest
 from splitbrain import check
 from splitbrain.cli.fault_table import _grid
 from splitbrain.locks import deepening, polling
-from splitbrain.locks.scope import NO_THIRD, THIRD_ONLY_TRIES, notes
+from splitbrain.locks.scope import NO_THIRD, notes
 from splitbrain.stores import Plain, Redis
 from tests.locks.support import SMALLEST, Lease, keep_rows, program, violations
 
@@ -62,7 +62,7 @@ def test_a_blind_delete_needs_two_late_starts_which_the_default_gets(is_periodic
 @pytest.mark.parametrize("delay", [0, 1])
 @pytest.mark.parametrize("exits", [False, True])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, False), (True, True)])
-def test_a_third_contender_shows_that_a_loser_releases_the_lock(is_blind, violated, exits, delay):
+def test_two_contenders_show_that_a_loser_releases_the_lock(is_blind, violated, exits, delay):
     def main(node):
         db = node.db()
         time.sleep(1)
@@ -79,13 +79,13 @@ def test_a_third_contender_shows_that_a_loser_releases_the_lock(is_blind, violat
 
     model = program(main)
     assert ("exclusive" in violations(model)) == violated
-    assert THIRD_ONLY_TRIES in notes(model)
+    assert NO_THIRD in notes(model)
 
 
 @pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
 @pytest.mark.parametrize(("is_blind", "violated"), [(False, []), (True, ["exclusive"])])
-@pytest.mark.sampled(1)
-def test_a_third_contender_shows_a_late_release(is_blind, violated, fault):
+@pytest.mark.sampled(2)
+def test_two_contenders_show_a_late_release(is_blind, violated, fault):
     def main(node):
         db = node.db()
         while not db.take(node.name, 3):
@@ -109,16 +109,14 @@ def test_a_waiter_may_write_while_another_holds():
     assert violations(program(main, {"db": Plain(Lease()), "seen": Plain(Lease())})) == {}
 
 
-def test_code_for_two_contenders_gets_no_third_and_the_report_says_so():
+def test_code_for_two_contenders_meets_no_third_name():
     def main(node):
         time.sleep({"n1": 0, "n2": 1}[node.name])
-        if node.db().take(node.name, 3):
-            work(node, 2)
+        if node.db().take(node.name, 9):
+            work(node, 4)
         node.db().delete()
 
-    model = program(main)
-    assert violations(model) == {}
-    assert NO_THIRD in notes(model)
+    assert list(violations(program(main))) == ["exclusive"]
 
 
 def test_two_threads_are_two_holders():
