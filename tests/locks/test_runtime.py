@@ -214,6 +214,7 @@ def test_a_saved_clock_is_an_error(clock):
 @pytest.mark.parametrize(
     "body", [lambda node: None, lambda node: time.sleep(0), lambda node: node.db().get()]
 )
+@pytest.mark.sampled(1)
 def test_an_endless_loop_is_an_error(body, monkeypatch):
     monkeypatch.setattr("splitbrain.locks.runtime.guards.STEP_SECONDS", 0.1)
     monkeypatch.setattr("splitbrain.locks.runtime.guards.TICK_SECONDS", 0.02)

@@ -354,7 +354,9 @@ def test_a_holder_with_a_heartbeat_may_finish_its_round(main):
     assert violated(main, lost_sessions=1) == set()
 
 
-@pytest.mark.parametrize("rounds", [lambda: repeat([15]), lambda: 2 * [[5]]])
+@pytest.mark.parametrize(
+    "rounds", [pytest.param(lambda: repeat([15]), marks=pytest.mark.extended), lambda: 2 * [[5]]]
+)
 @pytest.mark.usefixtures("short_trials")
 def test_a_holder_must_not_ignore_its_heartbeat(rounds):
     assert violated(with_heartbeat(rounds, stops=False), lost_sessions=1) == {"exclusive"}
