@@ -17,12 +17,17 @@ DISTINCT_TOKENS = (
     " random numbers collide, so use a UUID as the token"
 )
 SESSIONS_END_WITH_MAIN = (
-    "sessions end when main returns or is cancelled, which hides a leaked lock. If your service keeps"
-    " running, let a contender that got the lock keep running too"
+    "sessions end when main returns, raises or closes their pool, which hides a leaked lock. If your"
+    " service keeps running, leave its pool open, and let a contender that got the lock keep running"
 )
 GUESSED_GRACE = (
-    "the grace after a lost session is estimated. To require that a holder stops within N seconds,"
-    " such as one interval between checks plus one piece of work, pass --set grace=N"
+    "the grace after a lost session is estimated, and assumes that a holder knows nothing until a"
+    " query on the lock's connection fails. To require that it stops within N seconds, such as one"
+    " interval between checks plus one piece of work, pass --set grace=N"
+)
+NO_THIRD = (
+    "two contenders can hide a bug that needs a third, unless one of them removes the lock of the"
+    " other while that one works: check with --nodes 3"
 )
 #: The most logged errors and rejected requests that a report shows.
 MAX_COMPLAINTS = 3
@@ -31,7 +36,7 @@ MAX_COMPLAINTS = 3
 def notes(model: LockModel) -> tuple[str, ...]:
     """What the searches so far have noticed, assumed and left out."""
     calibration = model.calibration
-    found = model.program.histories.notes()
+    found = model.program.input_tree.notes()
     if calibration.never_held:
         found += calibration.complaints[:MAX_COMPLAINTS]
     for library, error in model.program.escaped.items():
@@ -54,6 +59,8 @@ def notes(model: LockModel) -> tuple[str, ...]:
         found.append(SESSIONS_END_WITH_MAIN)
         if model.grace is None:
             found.append(GUESSED_GRACE)
+    if model.nodes == 2:
+        found.append(NO_THIRD)
     return (*found, PAUSE_CAVEAT, DISTINCT_TOKENS, UNEXPLORED)
 
 
@@ -65,8 +72,12 @@ def timing_text(model: LockModel) -> str:
     if origin:
         lease = f"lease {seconds_text(timing.lease_ms)} ({origin})"
     grace = seconds_text(timing.grace_ms)
-    if notice_ms := model.calibration.habits.notice_ms:
-        grace += f" ({seconds_text(timing.grace_ms + notice_ms)} after a lost session)"
+    habits = model.calibration.habits
+    if habits.notice_ms:
+        periods = f"{seconds_text(timing.grace_ms + habits.notice_ms)} after a lost session"
+        if habits.wind_down_ms is not None:
+            periods += f", but {seconds_text(habits.wind_down_ms)} from a failed query"
+        grace += f" ({periods})"
     return f"{lease}, grace {grace}, takeover {seconds_text(timing.takeover_ms)}"
 
 

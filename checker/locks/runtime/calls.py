@@ -82,6 +82,11 @@ class Observation(NamedTuple):
     logged: tuple[str, ...] = ()
     #: The connections that are open after the step.
     sessions: tuple[SessionId, ...] = ()
+    #: The longest sleep inside `holding` that has ended in the step, and during which another thread
+    #: or task got a reply. It stands for a piece of work that a heartbeat cannot interrupt.
+    piece_ms: int = 0
+    #: Whether a cancelled `main` has ended in the step, and the process lives on.
+    outlives_main: bool = False
 
 
 class UnsupportedError(Exception):

@@ -2,6 +2,7 @@
 
 import asyncio
 import warnings
+from collections.abc import Callable
 from contextlib import suppress
 from types import FrameType
 from typing import Any
@@ -37,9 +38,19 @@ class EventLoop(asyncio.BaseEventLoop):
     def time(self) -> float:
         return self._process.monotonic_seconds()
 
-    def call_at(self, *args: Any, **options: Any) -> asyncio.TimerHandle:  # type: ignore[override]
+    def call_at(  # type: ignore[override]
+        self, when: float, callback: Callable[..., object], *args: Any, **options: Any
+    ) -> asyncio.TimerHandle:
         self._process.mark_path()
-        return super().call_at(*args, **options)
+        end_piece = self._process.begin_piece()
+        if end_piece is None:
+            return super().call_at(when, callback, *args, **options)
+
+        def fire() -> None:
+            end_piece()
+            callback(*args)
+
+        return super().call_at(when, fire, **options)
 
     def create_task(self, coro: Any, **options: Any) -> Any:
         task = with_repeatable_hash(asyncio.Task)(coro, loop=self, **options)
@@ -111,16 +122,25 @@ class EventLoop(asyncio.BaseEventLoop):
     def _refuse_descriptor(self, *args: Any, **options: Any) -> Any:
         self._process.refuse(f"waits for a raw socket, pipe or file: {sockets.USE_A_STORE}")
 
-    add_reader = add_writer = _refuse_descriptor  # type: ignore[assignment]
-    sock_accept = sock_recv = sock_recv_into = sock_sendall = _refuse_descriptor
-    connect_read_pipe = connect_write_pipe = _refuse_descriptor
-    create_datagram_endpoint = create_unix_server = _refuse_descriptor
+    add_reader = _refuse_descriptor  # type: ignore[assignment]
+    add_writer = _refuse_descriptor  # type: ignore[assignment]
+    sock_accept = _refuse_descriptor
+    sock_recv = _refuse_descriptor
+    sock_recv_into = _refuse_descriptor
+    sock_sendall = _refuse_descriptor
+    connect_read_pipe = _refuse_descriptor
+    connect_write_pipe = _refuse_descriptor
+    create_datagram_endpoint = _refuse_descriptor
+    create_unix_server = _refuse_descriptor
 
     def _ignore(self, *args: Any, **options: Any) -> Any:
         """There are no descriptors to serve or close, and no signal ever arrives."""
 
-    _process_events = _write_to_self = __del__ = _ignore
-    add_signal_handler = remove_signal_handler = _ignore  # type: ignore[assignment]
+    _process_events = _ignore
+    _write_to_self = _ignore
+    __del__ = _ignore
+    add_signal_handler = _ignore  # type: ignore[assignment]
+    remove_signal_handler = _ignore
 
 
 class _Transport(asyncio.Transport):
@@ -169,7 +189,8 @@ class _Transport(asyncio.Transport):
     def pause_reading(self, *limits: Any, **options: Any) -> None:
         """Replies are small, so there is no flow control."""
 
-    resume_reading = set_write_buffer_limits = pause_reading
+    resume_reading = pause_reading
+    set_write_buffer_limits = pause_reading
 
 
 def get_event_loop(process: Process) -> Any:
@@ -187,14 +208,24 @@ def set_event_loop(process: Process, loop: Any) -> None:
 
 
 def run_main(process: Process, coroutine: Any) -> None:
-    """Run the coroutine of `main` like `asyncio.run`, but cancel leftover tasks in a fixed order."""
+    """Run the coroutine of `main` like `asyncio.run`, but cancel leftover tasks in a fixed order.
+
+    A cancellation ends only `main`. The loop and the connections that it leaves open remain.
+    """
     loop = get_event_loop(process)
     process.main_task = loop.create_task(coroutine)
     try:
         loop.run_until_complete(process.main_task)
-    except (Exception, asyncio.CancelledError):
+    except (Exception, asyncio.CancelledError) as error:
+        if process.outlive_main():
+            if isinstance(error, Exception):
+                process.report(error)
+            # The traceback keeps the variables of all cancelled calls, so no finaliser hides a leak.
+            loop.run_forever()
         _cancel_remaining(loop)
         raise
+    if process.outlive_main():
+        loop.run_forever()
     _cancel_remaining(loop)
 
 

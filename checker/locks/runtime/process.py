@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable, Hashable, Mapping
 from contextlib import suppress
 from traceback import walk_tb
+from types import FrameType
 from typing import Any, NamedTuple, NoReturn
 
 from attrs import define
@@ -92,16 +93,20 @@ class Process(Isolation):
         super().__init__(number + seed, varies_draws=True)
         self.identity = identity
         self.stores = stores
+        self._has_sessions = any(store.has_sessions for store in stores.values())
         #: See `Program.rules`.
         self.rules = rules
         self.pid = 1000 + number % 4_000_000
         self.now_ms = 0
         self.step_count = 0
         self.call_count = 0
+        self._reply_count = 0
         self.hashes = itertools.count()
         self.claims = Claims()
         self.loops: list[Any] = []
         self.main_task: asyncio.Task[Any] | None = None
+        #: The frame of `main` once it is cancelled. Its variables stand for those of a service.
+        self.cancelled_frame: FrameType | None = None
         #: Data that the sessions of this process share, by store.
         self.session_data: dict[str, dict[Any, Any]] = {}
         self.sessions = Sessions(identity.name, identity.restarts)
@@ -125,6 +130,8 @@ class Process(Isolation):
         self._uncaught: list[Uncaught] = []
         self._path: list[int] = []
         self._logged: list[str] = []
+        self._piece_ms = 0
+        self._outlives_main = False
 
     # The search calls the following methods.
 
@@ -135,13 +142,18 @@ class Process(Isolation):
         self._enter()
         try:
             if given.cancels and self.main_task:
-                self.main_task.cancel()
+                self._cancel(self.main_task)
             if given.reply is not None:
+                self._reply_count += 1
                 self._open_calls.pop(given.call_number).on_reply(given.reply)
             self._run_threads()
             return self._observe()
         finally:
             self._leave()
+
+    def _cancel(self, main_task: asyncio.Task[Any]) -> None:
+        if main_task.cancel() and self._has_sessions:
+            self.cancelled_frame = main_task.get_stack()[0]
 
     def close(self) -> None:
         """Unwind all threads and tasks, so that their `finally` blocks run inside the sandbox."""
@@ -243,7 +255,11 @@ class Process(Isolation):
             doubly_holds_until_ms,
             tuple(self._logged),
             sessions,
+            self._piece_ms,
+            self._outlives_main,
         )
+        self._piece_ms = 0
+        self._outlives_main = False
         for output in (self._sent, self._abandoned, self._uncaught, self._path, self._logged):
             output.clear()
         return observation
@@ -295,6 +311,7 @@ class Process(Isolation):
         strand = self.strand
         strand.condition = condition
         strand.deadline_ms = min(NEVER, self.now_ms + to_ms(seconds))
+        end_piece = self.begin_piece()
         assert strand.parent is not None
         # From Python 3.14, the current task belongs to the real thread, which all greenlets share.
         loop = asyncio._get_running_loop()
@@ -310,7 +327,23 @@ class Process(Isolation):
         if callable(profile := sys.getprofile()):
             sys.setprofile(None)
             sys.setprofile(profile)
-        return bool(condition())
+        is_met = bool(condition())
+        if end_piece and not is_met:
+            end_piece()
+        return is_met
+
+    def begin_piece(self) -> Callable[[], None] | None:
+        """Inside `holding`, a function to call if the timer that is now set fires."""
+        if not (self._has_sessions and self.claims.is_inside()):
+            return None
+        start_ms = self.now_ms
+        reply_count = self._reply_count
+
+        def end_piece() -> None:
+            if self._reply_count > reply_count:
+                self._piece_ms = max(self._piece_ms, self.now_ms - start_ms)
+
+        return end_piece
 
     def spawn(self, function: Callable[[], object], is_daemon: bool = False) -> Strand:
         """Start a thread."""
@@ -364,6 +397,12 @@ class Process(Isolation):
     def override(self, owner: object, name: str, value: Any) -> None:
         """Set an attribute of a shared object for this process only."""
         self.overrides.set(owner, name, value)
+
+    def outlive_main(self) -> bool:
+        """Decide whether the process continues after `main`, as a service does after a request."""
+        # Without an open session, nothing that is left of it could keep a session's lock.
+        self._outlives_main = bool(self.cancelled_frame and self.sessions.open_ids())
+        return self._outlives_main
 
     def exit(self, status: int = 0) -> None:
         """End all threads at once."""

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from attrs import define, field, fields_dict
 
-from splitbrain.locks.runtime.calls import Call, Reply, SessionId
+from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.runtime.process import Identity
 from splitbrain.locks.runtime.sites import stable_hash
@@ -50,8 +50,12 @@ class Habits(NamedTuple):
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
     #: For how long a holder may need to notice that its session has ended, beyond the grace period.
     notice_ms: int = 0
+    #: The time that replaces the rest of that period once a query has failed; None if it stays.
+    wind_down_ms: int | None = None
     #: Whether a contender that runs alone enters `holding` with a session that owns a lock.
     is_session_lock: bool = False
+    #: Whether there are only two contenders, so that a new process of one must stand for a third.
+    lacks_third: bool = False
 
 
 def turn(history: History) -> int:
@@ -100,6 +104,11 @@ class Flight(NamedTuple):
     #: Whether the store has executed it, and is about to commit it.
     is_committing: bool = False
 
+    @property
+    def is_dropped(self) -> bool:
+        """Whether an outage has dropped the request, and its client still waits."""
+        return self.stage is BLOCKED and self.reply is Failure.TIMEOUT
+
 
 @define
 class Contender:
@@ -129,7 +138,7 @@ class Contender:
     notified_ms: int = NEVER
     #: Until when two of its threads or tasks are in `holding`.
     doubly_holds_until_ms: int = 0
-    #: Whether it has found that the work is already done.
+    #: Whether it has found that the work is already done, or its `main` has been cancelled.
     skips_work: bool = False
     #: Whether it has written before an outage, and since it started or last held the lock.
     has_written: bool = False
@@ -139,6 +148,8 @@ class Contender:
     lacks_lock: bool = False
     #: Until when it sleeps between attempts to connect, although its outage has ended.
     backs_off_until_ms: int = 0
+    #: With `Habits.lacks_third`, whether another one's write may have removed its lock.
+    is_overwritten: bool = False
 
     @property
     def holds_until_ms(self) -> int:
@@ -160,7 +171,7 @@ class Symptoms(NamedTuple):
 
 
 @define
-class World:
+class LockState:
     """A state. A step changes it in place, so the search copies it at each branch."""
 
     contenders: list[Contender]
@@ -207,17 +218,38 @@ class World:
     is_stalled: bool = False
     #: Whether a fault has ended a session on which a holder may rely.
     has_lost_session: bool = False
+    #: The index of the holder whose rival has been replaced to try its lock, or -1.
+    tested_holder: int = -1
 
-    def copy(self) -> "World":
+    def copy(self) -> "LockState":
         """An independent state."""
-        world = World(*_world_values(self))
-        world.contenders = [Contender(*_contender_values(each)) for each in self.contenders]
-        world.data = dict(self.data)
-        world.budgets = dict(self.budgets)
-        world.flights = list(self.flights)
-        world.replicas = dict(self.replicas)
-        world.step_counts = dict(self.step_counts)
-        return world
+        state = LockState(*_state_values(self))
+        state.contenders = [Contender(*_contender_values(each)) for each in self.contenders]
+        state.data = dict(self.data)
+        state.budgets = dict(self.budgets)
+        state.flights = list(self.flights)
+        state.replicas = dict(self.replicas)
+        state.step_counts = dict(self.step_counts)
+        return state
+
+    def mark_event(self) -> None:
+        """The situation has changed, so no later step is a repetition of an earlier one."""
+        self.step_counts.clear()
+        self.up_to_date = ()
+        self.is_turning_point = True
+
+    def end_faults(self) -> None:
+        """Allow no further fault, race or newcomer."""
+        self.budgets.clear()
+        self.replicas.clear()
+        self.races = 0
+        self.possible_newcomers = ()
+
+    def abandon(self, flight: Flight) -> None:
+        """Nobody will read the reply, but a request that has been sent can still take effect."""
+        self.flights.remove(flight)
+        if flight.reply is None and flight.stage is not BLOCKED:
+            self.flights.append(flight._replace(is_awaited=False))
 
     def forget_unused(self) -> None:
         """Reset the fields that no later step reads, so that more states are equal."""
@@ -241,7 +273,7 @@ class World:
     def digest(self) -> str:
         """A key that covers every field."""
         self.step_counts = dict(sorted(self.step_counts.items()))
-        contenders, *others = _world_values(self)
+        contenders, *others = _state_values(self)
         parts = list(map(_contender_values, contenders))
         return f"{stable_hash((parts, others)):032x}"
 
@@ -311,5 +343,5 @@ class World:
 
 
 # The search spends much of its time on copies and digests, for which those of attrs are too slow.
-_world_values = attrgetter(*fields_dict(World))
+_state_values = attrgetter(*fields_dict(LockState))
 _contender_values = attrgetter(*fields_dict(Contender))
