@@ -50,6 +50,7 @@ from splitbrain.spec.recovery import RECOVERS, is_stall_group
 
 #: This process hunts alone at first, because many hunts end before a worker has started.
 ALONE_SECONDS = 1.0
+HUNG_WORKER = "a worker did not finish its last walk, so the code may hang"
 
 
 def hunt(
@@ -61,6 +62,8 @@ def hunt(
     wanted = [prop for prop in wanted if not (prop.is_progress or prop is no_panic(prop.name))]
     coordinator = _Coordinator(plan, task, wanted, depth, mode)
     stopped = run_until_stopped(coordinator.run)
+    if stopped and stopped.kind == "time" and coordinator.has_hung_worker:
+        stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
 
     own_names = {prop.name for prop in plan.protocol.properties}
     properties, findings = coordinator.findings.for_report(tuple(task.properties), own_names)
@@ -118,6 +121,8 @@ class _Coordinator:
         self._unfollowed: list[str] = []
         #: The latest walk of each silent worker that this process has taken too.
         self._probed_walks: dict[Worker, int] = {}
+        #: Whether a worker has not finished the walk in which the time ended.
+        self.has_hung_worker = False
 
     def _new_system(self, **settings: Any) -> System:
         plan = self._plan
@@ -252,11 +257,20 @@ class _Coordinator:
         except (TransferError, OSError) as error:
             print(f"warning: the hunt has fewer workers than requested: {error}", file=sys.stderr)
         stack.callback(Worker.stop_all, self.workers)
+        stack.callback(self._await_last_walks)
         self._own_walks += first_walks[len(self.workers) :]
 
     def _receive(self, worker: Worker, wait_seconds: float) -> None:
         if worker.has_ended:
             return
+        self._add_reports(worker, wait_seconds)
+        if worker.has_ended:
+            print("warning: a worker has ended; this process takes its walks", file=sys.stderr)
+            self._own_walks.append(worker.next_walk)
+        elif monotonic() - worker.heard_at > SILENT_SECONDS:
+            self._probe(worker)
+
+    def _add_reports(self, worker: Worker, wait_seconds: float) -> None:
         for report in worker.reports(wait_seconds):
             for found in report.found:
                 self._pending[report.last_walk][found.name] = found
@@ -265,11 +279,25 @@ class _Coordinator:
             self._worker_failure = report.failure or self._worker_failure
             for unrepeated in report.unrepeated:
                 self._count_unrepeated(unrepeated)
-        if worker.has_ended:
-            print("warning: a worker has ended; this process takes its walks", file=sys.stderr)
-            self._own_walks.append(worker.next_walk)
-        elif monotonic() - worker.heard_at > SILENT_SECONDS:
-            self._probe(worker)
+
+    def _await_last_walks(self) -> None:
+        """At the time limit, wait for one more report of each worker. No probe would follow a hang."""
+        watchdog = self._task.watchdog
+        if watchdog.stop_reason() is None:
+            return
+        running = [worker for worker in self.workers if not worker.has_ended]
+        for worker in running:
+            self._add_reports(worker, 0)
+        last_walks = {worker: worker.next_walk for worker in running}
+        deadline = monotonic() + SILENT_SECONDS
+        for worker, last_walk in last_walks.items():
+            while worker.next_walk == last_walk and not watchdog.is_aborted():
+                self._add_reports(worker, REPORT_INTERVAL_SECONDS)
+                if worker.has_ended or monotonic() > deadline:
+                    break
+            # A worker continues beyond the limit on walks, where nothing counts.
+            if worker.next_walk == last_walk < self._request.limits.walks:
+                self.has_hung_worker = True
 
     def _probe(self, worker: Worker) -> None:
         """Take a walk that a worker has not reported. Only this process can report a hung call."""

@@ -357,6 +357,39 @@ def test_the_walks_of_a_silent_worker_are_taken_where_a_hang_is_noticed(coordina
     assert taken == [5, 7]
 
 
+@pytest.mark.parametrize(("report_count", "is_hung"), [(0, True), (1, True), (2, False)])
+def test_a_worker_must_finish_the_walk_in_which_the_time_ends(
+    held, monkeypatch, report_count, is_hung
+):
+    class Busy:
+        """Its first report was sent before the time ended."""
+
+        has_ended = False
+
+        def __init__(self, stack, job, first_walk, stride):
+            self.next_walk = 0
+
+        def reports(self, wait_seconds):
+            self.next_walk = min(self.next_walk + 1, report_count)
+            return []
+
+        @staticmethod
+        def stop_all(workers):
+            pass
+
+    def start_and_stop(coordinator, stack):
+        coordinator._start_workers(stack)
+        raise Stopped(TIME)
+
+    monkeypatch.setattr(hunting, "Worker", Busy)
+    monkeypatch.setattr(hunting, "SILENT_SECONDS", 0)
+    monkeypatch.setattr(hunting._Coordinator, "_walk_until_stopped", start_and_stop)
+    watchdog = SimpleNamespace(stop_reason=lambda: TIME, is_aborted=lambda: False)
+    task = Task(held.system, (low,), evolve(held.plan.request, workers=2), watchdog, Tally())
+    found = hunting.hunt(held.plan, task, [low], None, HUNT_IN_MODEL)
+    assert found.exploration.stopped.during == (hunting.HUNG_WORKER if is_hung else "")
+
+
 def test_a_pass_that_has_skipped_states_is_repeated():
     plan = choose("paxos", (), None, (), ["agreement"], all_properties=False).plan
     system = plan.system()

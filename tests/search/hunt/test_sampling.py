@@ -5,16 +5,18 @@ from random import Random
 import attrs
 import pytest
 
-from splitbrain import Implementation, check, invariant, step, timeout
+from splitbrain import Implementation, check, history, invariant, reachable, step, timeout
 from splitbrain.checks.gate import gate
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.search.hunt import hunter, trial
+from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.modes import HUNT_IN_CODE
 from splitbrain.search.hunt.plans import ops
 from splitbrain.search.hunt.plans.builder import PlanBuilder
 from splitbrain.search.hunt.recovery import progress
 from splitbrain.search.hunt.recovery.endings import Ending
 from splitbrain.search.hunt.sampling import shares, suspicions
+from splitbrain.search.hunt.sampling.examination import Case, Examination
 from splitbrain.search.hunt.sampling.quick_recovery import QuickRecovery, draw_ending
 from splitbrain.search.hunt.sampling.sampled_walk import can_sample
 from splitbrain.search.hunt.sampling.sampler import Sampler
@@ -22,6 +24,7 @@ from splitbrain.search.hunt.sampling.suspicions import Screening, Suspicion
 from splitbrain.search.hunt.sampling.triage import MAX_NEW_SUSPICIONS, Triage
 from splitbrain.search.hunt.strategies import mix
 from splitbrain.search.hunt.strategies.clients import Clients
+from splitbrain.search.hunt.walk import WalkEndedError
 from tests.support.plans import InterpretedWalk, beds_of, sample_python_adapters
 from tests.support.small_raft import SmallRaft, hunt_plan
 
@@ -121,6 +124,33 @@ def test_a_violation_that_only_the_driver_saw_is_no_finding_and_no_pass(adapter,
 
 
 @pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
+def test_a_depth_limit_does_not_excuse_a_violation_within_it(adapter, monkeypatch):
+    monkeypatch.setattr(Sampler, "is_available", True)
+    report = hunt(adapter.model(), walks=3, depth=1)
+    assert "inside the driver, but not when" in "".join(gate(report).reasons)
+
+
+def test_a_panic_in_a_reboot_beyond_the_depth_limit_is_dismissed():
+    class Fragile(Counting):
+        def __init__(self, id, peers, disk, send):
+            assert id == "n2" or "started" not in disk
+            disk["started"] = True
+            super().__init__(id, peers, disk, send)
+
+    beds = beds_of(hunt_plan(Fragile.model()))
+    roles = beds.roles({})
+    walk = InterpretedWalk(roles, {}, seed=0, max_steps=2)
+    with pytest.raises(WalkEndedError):
+        walk.run([ops.reboot([1]), ops.reboot([0])])
+    (suspicion,) = Screening(walk, []).suspicions
+    case = Case(walk, roles, {}, 0, 2, None, len(walk.trail))
+    # Shortening would remove the first reboot.
+    assert Examination(beds, case, suspicion, 2, lambda: True).run((), Baseline()) == {}
+    (finding,) = Examination(beds, case, suspicion, 3, lambda: True).run((), Baseline()).values()
+    assert not finding.objection
+
+
+@pytest.mark.parametrize("adapter", [JumpsInDriver, PanicsInDriver])
 def test_plans_that_disagree_with_the_interpreter_are_not_used(adapter):
     report = hunt(adapter.model(), walks=2)
     assert "sampled_walks" not in report.exploration.counts.tallies
@@ -192,6 +222,38 @@ def test_samples_show_histories_and_the_effect_of_a_crash(adapter, names):
     plan.views()
     screening = Screening(walk, plan.system.protocol.properties)
     assert [suspicion.name for suspicion in screening.suspicions] == names
+
+
+@history(0)
+def highest_term(seen, before, after):
+    return max(seen, after.term)
+
+
+@reachable
+def shows_second_term(views):
+    return any(view.term > 1 for view in views)
+
+
+@reachable(folds=[highest_term])
+def had_second_term(views, term):
+    return term > 1
+
+
+@pytest.mark.parametrize("precondition", [shows_second_term, had_second_term])
+def test_a_precondition_must_be_met_before_the_recovery_phase(precondition):
+    walk, plan = with_leader(SmallRaft)
+    length = len(walk.trail)
+    plan.elect(1, [0, 1])
+    plan.views()
+    prop = invariant(about=precondition)(stays_below_three.function)
+    assert [*Screening(walk, [prop]).applicable(set())] == [prop.name]
+    assert [*Screening(walk, [prop], length).applicable(set())] == []
+
+
+def test_the_operations_of_a_recovery_phase_are_not_counted():
+    tallies = hunt(SmallRaft.model(), walks=3, requests=0).exploration.counts.tallies
+    assert tallies["recovery_steps"] > 0
+    assert tallies["operations"] == 0
 
 
 class IgnoresReads(SmallRaft):

@@ -76,6 +76,8 @@ class Repetition(NamedTuple):
 
     trial: Trial
     interpreter: Interpreter
+    #: Whether the depth limit has refused a step. A reboot is one step in a driver, but several here.
+    is_cut_short: bool = False
 
     def agrees_with(self, sampled: SampledWalk) -> bool:
         """Whether it has the views and answers of a sampled walk. It may end earlier."""
@@ -240,30 +242,34 @@ class Examination:
         trial = Trial(testbed, self._properties, names, Random(0), statistics)
         interpreter = Interpreter(trial.walk, testbed.table, Scale(), self._case.seed)
 
+        is_cut_short = True
+
         def drive(walk: Walk) -> None:
+            nonlocal is_cut_short
             walk.max_steps = self._max_steps
             for step in self.evidence.trail:
                 # The watchdog interrupts work that does not poll it.
                 self._must_stop()
                 interpreter.run([ops.replay([step])])
+            is_cut_short = False
             if self.evidence is not self._whole:
                 interpreter.run([ops.look()])
 
         trial.run(drive, known, baseline, ending=self._case.ending)
         self.cost += CHECKER_STEP_COST * statistics.steps
-        return Repetition(trial, interpreter)
+        return Repetition(trial, interpreter, is_cut_short)
 
     def _is_explained(self, repetition: Repetition) -> bool:
         """Whether a repetition without a finding has met a bound, or shows the same as the walk."""
         case = self._case
-        if repetition.trial.walk.steps_taken >= self._max_steps:
-            return True
         taken = without_looks(repetition.interpreter.trail)
-        if taken != without_looks(self.evidence.trail):
-            # Only the steps of a recovery phase can exceed the bounds.
-            bounded = without_looks(case.walk.trail[: case.length])
-            return case.ending is not None and taken[: len(bounded)] == bounded
-        return not self._is_fatal and repetition.agrees_with(self.evidence.walk)
+        if taken == without_looks(self.evidence.trail) and not repetition.is_cut_short:
+            return not self._is_fatal and repetition.agrees_with(self.evidence.walk)
+        # Only the steps of a recovery phase can exceed the bounds.
+        bounded = without_looks(case.walk.trail[: case.length])
+        if case.ending is not None and taken[: len(bounded)] == bounded:
+            return True
+        return repetition.is_cut_short and repetition.agrees_with(self.evidence.walk)
 
     def _unrepeated(self, trial: Trial) -> dict[str, Finding]:
         walk = self._case.walk

@@ -200,7 +200,7 @@ class Sampler:
         statistics.varied.update(case.settings)
         statistics.coverage.update(_coverage(case.roles, steps))
         statistics.evaluated.update([*screening.applicable(statistics.evaluated)])
-        statistics.count_operations(system.subject.clients, walk.history)
+        statistics.count_operations(system.subject.clients, walk.history[: case.history_length])
         if screening.has_unchecked_history:
             statistics.tallies[UNCHECKED] += 1
         if not (walk.panic or walk.failure):

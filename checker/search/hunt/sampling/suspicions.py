@@ -4,7 +4,7 @@ Each sample is a true state, but history variables and step properties miss the 
 samples. A suspicion can therefore be false, and a violation can go unnoticed.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.search.failure import NO_FAILURE
@@ -15,7 +15,7 @@ from splitbrain.semantics.handlers import marked_down
 from splitbrain.semantics.watchdog import calls_model
 from splitbrain.spec.clients import Linearizability, anomaly, quick_verdict
 from splitbrain.spec.panics import panic_group
-from splitbrain.spec.properties import Property
+from splitbrain.spec.properties import Fold, Property
 from splitbrain.spec.refinement import Refinement
 
 #: The most partial orders that the test of one sampled history visits.
@@ -62,6 +62,8 @@ class Screening:
         ]
         self._open = [p for p in self._properties if not isinstance(p, Linearizability)]
         self._histories = {fold: fold.initial for prop in self._open for fold in _folds_of(prop)}
+        #: Their values before the recovery phase, which may exceed the bounds.
+        self._bounded_histories = self._histories
         self._length = 0
         if walk.panic:
             self._suspect(panic_group(walk.panic), "", len(walk.trail))
@@ -76,16 +78,21 @@ class Screening:
                 self._check_history(prop)
 
     def applicable(self, known: set[str]) -> Iterator[str]:
-        """The further properties whose precondition the last sample meets."""
-        for prop in self._properties:
-            if prop.name in known or not self._walk.samples:
-                continue
-            if prop.about is None or self._value(prop.about, self._walk.views) is True:
+        """The further properties whose precondition is met in the last sample within the bounds."""
+        wanted = [prop for prop in self._properties if prop.name not in known]
+        samples = [sample for sample in self._walk.samples if sample.length <= self._walk_length]
+        if not samples:
+            return
+        views = samples[-1].views
+        for prop in wanted:
+            if prop.about is None or _value(prop.about, self._bounded_histories, views) is True:
                 yield prop.name
 
     def _check_samples(self, samples: list[Sample]) -> None:
         views: Sequence[Any] = ()
         for sample in samples:
+            if sample.length > self._walk_length:
+                self._histories = dict(self._histories)
             steps = self._walk.trail[self._length : sample.length]
             self._length = sample.length
             rebooted = rebooted_nodes(steps)
@@ -100,7 +107,7 @@ class Screening:
             views = sample.views
             for prop in self._open:
                 if prop.kind == "invariant" and (rebooted or _reads_any(prop, changed_fields)):
-                    self._record(prop, self._value(prop, views))
+                    self._record(prop, _value(prop, self._histories, views))
 
     def _check_step(self, old_views: Sequence[Any], views: Sequence[Any]) -> set[str]:
         """Evaluate the step properties, and update the histories. Returns what has changed."""
@@ -118,7 +125,7 @@ class Screening:
         for prop in self._open:
             if prop.kind == "step" and old_views and _reads_any(prop, fields):
                 ends = zip(*changes, strict=True) if prop.over == "process" else (old_views, views)
-                self._record(prop, self._value(prop, *ends))
+                self._record(prop, _value(prop, self._histories, *ends))
         for fold, before in self._histories.items():
             seen = before
             for old, new in changes:
@@ -145,11 +152,7 @@ class Screening:
                 self._record(prop, _result_of(anomaly, prop.service, events))
                 return
         if not self.has_unchecked_history:
-            self._histories[prop.folds[0]] = history
-
-    def _value(self, prop: Property, *clusters: Sequence[Any]) -> Any:
-        histories = [self._histories.get(fold, fold.initial) for fold in prop.folds]
-        return _result_of(prop.function, *clusters[: prop.views], *histories)
+            self._bounded_histories[prop.folds[0]] = history[: self._history_length]
 
     def _suspect(self, name: str, symptom: str, length: int) -> None:
         self.suspicions.append(Suspicion(name, symptom, length, length > self._walk_length))
@@ -158,6 +161,11 @@ class Screening:
         if value is not True:
             self._suspect(prop.name, without_numbers(str(value)), self._length)
             self._open = [other for other in self._open if other is not prop]
+
+
+def _value(prop: Property, histories: Mapping[Fold, Any], *clusters: Sequence[Any]) -> Any:
+    values = [histories.get(fold, fold.initial) for fold in prop.folds]
+    return _result_of(prop.function, *clusters[: prop.views], *values)
 
 
 def _folds_of(prop: Property) -> tuple[Any, ...]:
