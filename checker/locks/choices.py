@@ -82,6 +82,8 @@ class Choices:
             choices = self._time_choices(state, has_pending)
             if self._habits.lacks_third and state.tested_holder < 0:
                 choices += _replacements(state)
+            if "cancellations" in state.budgets and self._program.rules > 1:
+                choices += self._early_cancellations(state)
         elif can_branch:
             choices = self._call_choices(state, ready)
         else:
@@ -108,6 +110,17 @@ class Choices:
             for session in self._program.lock_owners(state, contender):
                 if session not in busy:
                     yield Choice(LockSteps.end_session, (index, session))
+
+    def _early_cancellations(self, state: LockState) -> Iterator[Choice]:
+        """Cancel a holder whose sleep has just begun, because its work may go on until the timer."""
+        for index, contender in enumerate(state.contenders):
+            if contender.status is not RUNNING or not contender.holds:
+                continue
+            assert contender.history
+            if contender.history.last_input.now_ms < state.now_ms or contender.timer_ms == NEVER:
+                continue
+            if self._is_new(state, self._timer_kind(state, index, contender.timer_ms)):
+                yield Choice(LockSteps.cancel, (index,))
 
     def take(self, state: LockState, choice: Choice, steps: LockSteps | None = None) -> None:
         """Change a state by one of its choices. steps: those to use, if they have a listener."""

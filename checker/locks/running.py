@@ -70,7 +70,7 @@ class Running:
         if observation.outlives_main:
             contender.skips_work = True
             contender.is_waiting = False
-            announce(self._listener, state, contender, "main ends, but its connections stay open")
+            announce(self._listener, state, contender, "main ends, but its process goes on")
         if observation.has_ended:
             self.stop(state, index, ENDED)
             announce(self._listener, state, contender, "exits")

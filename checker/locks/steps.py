@@ -169,7 +169,7 @@ class LockSteps:
                 break
 
     def cancel(self, state: LockState, index: int) -> None:
-        """Cancel an async `main` just before a timer fires."""
+        """Cancel an async `main`."""
         self._spend(state, "cancellations")
         announce(self._listener, state, state.contenders[index], "main is cancelled", is_fault=True)
         self._running.run(state, index, Input(state.now_ms, cancels=True))

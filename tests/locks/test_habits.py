@@ -1,5 +1,6 @@
 """Locks as applications write them: tried once, run once, held in rounds, or leased for an hour."""
 
+import asyncio
 import logging
 import random
 import threading
@@ -117,6 +118,32 @@ def test_code_for_two_contenders_meets_no_third_name():
         node.db().delete()
 
     assert list(violations(program(main))) == ["exclusive"]
+
+
+async def async_work(node):
+    with node.holding():
+        await asyncio.sleep(2)
+
+
+@pytest.mark.parametrize(
+    ("start_work", "violated"),
+    [
+        pytest.param(lambda node: asyncio.to_thread(work, node, 2), ["exclusive"], id="thread"),
+        pytest.param(lambda node: asyncio.shield(async_work(node)), ["exclusive"], id="shield"),
+        pytest.param(async_work, [], id="cancelled too"),
+    ],
+)
+def test_work_can_outlast_a_cancellation_at_its_start(start_work, violated):
+    async def main(node):
+        db = node.db(aio=True)
+        while not await db.take(node.name, 9):
+            await asyncio.sleep(1)
+        try:
+            await start_work(node)
+        finally:
+            await db.release(node.name)
+
+    assert list(violations(program(main, cancellations=1))) == violated
 
 
 def test_two_threads_are_two_holders():

@@ -6,6 +6,7 @@ import socket
 import sys
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import cycle, repeat
 from typing import NamedTuple
@@ -463,6 +464,21 @@ def test_a_cancelled_contender_that_cleans_up_neither_holds_nor_waits(end):
                 await asyncio.shield(free_later(client))
 
     assert "taken_over" not in violated(main, cancellations=1)
+
+
+@pytest.mark.parametrize(("timeout", "expected"), [(3, {"exclusive"}), (9, set())])
+def test_a_process_exits_only_after_the_jobs_of_its_thread_pools(timeout, expected):
+    def job(node):
+        with node.holding():
+            time.sleep(8)
+
+    def main(node):
+        client = Client(node, b"lock")
+        with suppress(TimeoutError):
+            ThreadPoolExecutor().submit(job, node).result(timeout)
+        client(b"free")
+
+    assert violated(main) == expected
 
 
 def test_a_release_on_another_session_is_an_error_only_after_work_without_a_fault():

@@ -104,6 +104,8 @@ class Process(Isolation):
         self.hashes = itertools.count()
         self.claims = Claims()
         self.loops: list[Any] = []
+        #: The unfinished jobs of thread pools, for which Python waits before it exits.
+        self.pool_job_count = 0
         self.main_task: asyncio.Task[Any] | None = None
         #: The frame of `main` once it is cancelled. Its variables stand for those of a service.
         self.cancelled_frame: FrameType | None = None
@@ -152,7 +154,7 @@ class Process(Isolation):
             self._leave()
 
     def _cancel(self, main_task: asyncio.Task[Any]) -> None:
-        if main_task.cancel() and self._has_sessions:
+        if main_task.cancel() and self.rules > 1:
             self.cancelled_frame = main_task.get_stack()[0]
 
     def close(self) -> None:
@@ -206,7 +208,7 @@ class Process(Isolation):
             self._strands.remove(strand)
             if not strand.dead:
                 self._strands.append(strand)
-            elif all(each.is_daemon for each in self._strands):
+            if not self.pool_job_count and all(each.is_daemon for each in self._strands):
                 self._has_exited = True
             if self._has_exited:
                 return
@@ -400,8 +402,9 @@ class Process(Isolation):
 
     def outlive_main(self) -> bool:
         """Decide whether the process continues after `main`, as a service does after a request."""
-        # Without an open session, nothing that is left of it could keep a session's lock.
-        self._outlives_main = bool(self.cancelled_frame and self.sessions.open_ids())
+        # Otherwise nothing that is left of it could keep a session's lock, or go on working.
+        matters = (self._has_sessions and self.sessions.open_ids()) or self.claims.holds_until_ms()
+        self._outlives_main = bool(self.cancelled_frame and matters)
         return self._outlives_main
 
     def exit(self, status: int = 0) -> None:

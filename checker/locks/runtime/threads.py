@@ -50,7 +50,7 @@ def start(process: Process, thread: Any) -> None:
     """`Thread.start`."""
     if thread.ident is not None:
         raise RuntimeError("threads can only be started once")
-    # Python ends the workers of a pool at exit, so they must not keep the process alive.
+    # Python ends the workers of a pool at exit, so only their jobs keep the process alive.
     is_worker = getattr(thread._target, "__module__", "") == "concurrent.futures.thread"
     strand = process.spawn(inside_current_blocks(thread.run), thread.daemon or is_worker)
     strand.thread = thread
@@ -69,7 +69,15 @@ def start(process: Process, thread: Any) -> None:
 
 def submit(process: Process, pool: Any, function: Any, /, *args: Any, **keywords: Any) -> Any:
     """`ThreadPoolExecutor.submit`. The worker may be older than the block that gives it work."""
-    return _real_submit(pool, inside_current_blocks(function), *args, **keywords)
+    future = _real_submit(pool, inside_current_blocks(function), *args, **keywords)
+
+    def end_job(done: object) -> None:
+        process.pool_job_count -= 1
+
+    if process.rules > 1:
+        process.pool_job_count += 1
+        future.add_done_callback(end_job)
+    return future
 
 
 def get_ident(process: Process) -> int:
