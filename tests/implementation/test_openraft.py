@@ -24,7 +24,7 @@ def hunt(folder, arguments):
 
 @pytest.mark.parametrize("adapter", ["openraft.py", "openraft_old.py"])
 def test_it_serves_clients_and_its_runs_repeat(folder, adapter):
-    options = "--ci --walks 15 --property linearizable --set changes=0 --set late_flush=false"
+    options = "--ci --walks 60 --property linearizable --set changes=0 --set late_flush=false"
     report = hunt(folder, f"{adapter} {options}")
     assert report["exit_code"] == 0
     assert report["tallies"]["answered"] > 0
