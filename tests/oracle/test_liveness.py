@@ -116,7 +116,7 @@ def deterministic(monkeypatch):
     )
 
 
-@pytest.mark.release
+@pytest.mark.extended
 def test_a_seeded_share():
     assert_agreement(0, 15)
 

@@ -169,7 +169,7 @@ def test_every_output_names_the_rule(command, tmp_path, suffix):
         assert command("replay", file) == 0
 
 
-@pytest.mark.release
+@pytest.mark.extended
 def test_a_checkpoint_belongs_to_its_rule(command, tmp_path):
     check = "check", "elasticsearch", "--set", "minimum_master_nodes=2"
     assert command(*check, "--heal", "at-rest", "--max-states", 300, "--checkpoint", tmp_path) == 20

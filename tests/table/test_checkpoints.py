@@ -273,7 +273,7 @@ FINE = "def fine(views): return True\n"
 UNFINE = "def fine(views): return sum(v.n for v in views) != 3\n"
 
 
-@pytest.mark.release
+@pytest.mark.extended
 def test_a_helper_that_has_changed_is_told(tmp_path: Path) -> None:
     """The model imports promises.py and that rules.py; its property imports the other when called."""
     helpers = "rules.py", "numbers_allowed.py"

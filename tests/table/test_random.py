@@ -58,7 +58,7 @@ def test_breadth_first_within_a_depth(
     assert_agreement(Question(protocol, environment, properties, limits=limits, until=until))
 
 
-@pytest.mark.release
+@pytest.mark.extended
 @SOME
 @given(drawn(), environments(), PROPERTIES, st.sampled_from(("bfs", "dfs")))
 def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any) -> None:
@@ -69,7 +69,7 @@ def test_symmetry(protocol: Any, environment: Any, properties: Any, search: Any)
     )
 
 
-@pytest.mark.release
+@pytest.mark.extended
 @settings(SOME, max_examples=12)
 @given(drawn(), environments(), st.booleans())
 def test_recoverability_and_livelocks(protocol: Any, environment: Any, livelocks: bool) -> None:
