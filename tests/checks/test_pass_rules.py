@@ -32,7 +32,8 @@ from splitbrain.search.monitor import Monitor, Verdict
 from splitbrain.search.symmetry import Symmetry
 from splitbrain.semantics.stop_reason import Kind, StopReason
 from splitbrain.semantics.watchdog import Stopped, Watchdog
-from splitbrain.spec.recovery import RECOVERS
+from splitbrain.spec.panics import panic_group
+from splitbrain.spec.recovery import RECOVERS, stall_group
 from splitbrain.spec.subject import Subject
 from tests.implementation.stores import Store
 from tests.support.counting import Counting, low, variant
@@ -298,6 +299,14 @@ def test_an_accepted_finding_explains_only_its_like(changes):
     assert baseline.explains(ACCEPTED)
     assert not baseline.explains(other)
     assert baseline.may_explain(other) == ("disk-lost" in other.faults)
+
+
+def test_an_accepted_panic_explains_only_itself_in_a_recovery_phase():
+    panic = panic_group("log.go:7: index 3 is out of range")
+    baseline = Baseline((ACCEPTED._replace(name=panic), ACCEPTED))
+    assert baseline.has_panic_of(stall_group(panic))
+    assert not baseline.has_panic_of(stall_group(panic_group("log.go:8: index 3 is out of range")))
+    assert not baseline.has_panic_of(stall_group(ACCEPTED.name))
 
 
 @pytest.fixture

@@ -64,6 +64,10 @@ def test_command(release, old, project, command, monkeypatch, request):
     elif "elector.py" in old["command"] and "outages=1" in old["command"]:
         # A corrected result: requests without a timeout hang while their packets are dropped.
         assert exit_code == 12 and "both hold the lock" in command.out
+    elif old["command"].startswith("check nightly_job.py --nodes 2 --set races=0 --set late"):
+        # A corrected result: two contenders did not show that the job deletes its successor's lock.
+        pause = next(row for row in json.loads(command.out)["faults"] if row["fault"] == "pause")
+        assert (exit_code, pause["cells"]["exclusive"]["grade"]) == (12, "bug")
     else:
         assert exit_code == old["exit_code"], command.out + command.err
     if old["keys"]:

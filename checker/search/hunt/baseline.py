@@ -10,6 +10,8 @@ from typing import NamedTuple
 from splitbrain.search.hunt.events import EventTable
 from splitbrain.search.hunt.settings import Settings
 from splitbrain.search.runs import Run
+from splitbrain.spec.panics import is_panic_group
+from splitbrain.spec.recovery import stall_group
 
 #: Faults that a delay can replace, or that only end another fault.
 _INTERCHANGEABLE_FAULTS = frozenset({"drop", "cut", "heal", "pause", "resume", "restart"})
@@ -65,6 +67,11 @@ class Baseline(NamedTuple):
     def may_explain(self, signature: Signature) -> bool:
         """Whether a finding is accepted, provided that its further faults are irrelevant."""
         return any(accepted.may_explain(signature) for accepted in self.signatures)
+
+    def has_panic_of(self, group: str) -> bool:
+        """Whether this is the group of a recovery phase that has ended in an accepted panic."""
+        panics = [accepted.name for accepted in self.signatures if is_panic_group(accepted.name)]
+        return group in map(stall_group, panics)
 
     def explains(self, signature: Signature) -> bool:
         """Whether a finding is accepted, and has no further kind of fault."""

@@ -150,6 +150,8 @@ class Hunter:
         """Whether the baseline has a finding. strictly: further kinds of faults make it another."""
         if not self.baseline.signatures or finding.failure:
             return False
+        if finding.stall and self.baseline.has_panic_of(finding.stall.group):
+            return True
         signature = self.signature(name, finding)
         # The symptom of a stall says more than that of a property, and is costly to shorten.
         if strictly and not (finding.stall or finding.objection):
