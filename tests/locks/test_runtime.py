@@ -20,6 +20,7 @@ from datetime import UTC, date, datetime
 from time import monotonic
 
 import pytest
+from greenlet import GreenletExit, getcurrent, greenlet
 
 from splitbrain.errors import ModelError
 from splitbrain.host.signals import Timer
@@ -292,3 +293,23 @@ def test_all_patches_are_undone_after_an_error(tmp_path, monkeypatch):
         _ = program(main).calibration
     assert [dict(vars(owner)) for owner in owners] == before
     assert sys.modules.pop("imported_late").time is time.time
+
+
+def test_an_error_in_the_greenlet_of_a_discarded_task_is_no_result():
+    async def main(node):
+        # SQLAlchemy runs a task's synchronous code in this way.
+        def synchronous_code():
+            getcurrent().parent.switch()
+            raise RuntimeError("the clean-up has failed")
+
+        helper = greenlet(synchronous_code)
+        helper.switch()
+        try:
+            while not await node.db(aio=True).take(node.name, 3):
+                await asyncio.sleep(1)
+            with node.holding():
+                await asyncio.sleep(1)
+        except GreenletExit:
+            helper.switch()
+
+    assert violations(program(main)) == {}

@@ -172,7 +172,9 @@ class Process(Isolation):
 
     def _unwind(self, strand: Strand, starts: bool = False) -> None:
         if starts:
-            self._switch(strand, strand.switch)
+            # A library's greenlet raises its last exception here if its own thread has ended.
+            with suppress(Exception):
+                self._switch(strand, strand.switch)
         for _ in range(MAX_UNWINDS):
             if strand.dead:
                 return
