@@ -189,6 +189,8 @@ def test_the_server_ends_with_the_command(installed, tmp_path, end):
         [sys.executable, "-m", "splitbrain", "check", "job.py", "--nodes=9", "--time-limit=1800"],
         cwd=tmp_path,
         env=os.environ | {"STATEMENT": statement},
+        # A shell starts background jobs with this signal ignored.
+        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
         stdout=subprocess.PIPE,
         process_group=0,
     ) as checker:
