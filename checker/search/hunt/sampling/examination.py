@@ -206,7 +206,7 @@ class Examination:
         is_hang = case.walk.failure is not None and case.walk.failure.is_hang
         for _ in range(FRESH_NODE_TRIES):
             begun = monotonic()
-            trial, interpreter = interpreted(self._testbeds, case)
+            trial, interpreter, _ = interpreted(self._testbeds, case)
             self.cost += CHECKER_STEP_COST * len(interpreter.trail)
             if trial.found:
                 self._whole = self._whole._replace(trail=interpreter.trail)
