@@ -314,7 +314,7 @@ def store_runs(starter):
 
 @pytest.mark.slow
 @each_starter
-def test_the_store_is_stuck_and_reads_stale_data_until_it_is_fixed(starter):
+def test_the_store_is_stuck_and_reads_stale_data_until_it_is_fixed(starter, monkeypatch):
     runs, walks = store_runs(starter)
     for name, file in runs.items():
         result = starter.driver(file)
@@ -330,6 +330,11 @@ def test_the_store_is_stuck_and_reads_stale_data_until_it_is_fixed(starter):
     sampled = repaired["tallies"].get("sampled_walks", 0)
     assert repaired["tallies"]["recovered"] + sampled == walks + 30
     assert repaired["tallies"]["answered"] > 0
+
+    monkeypatch.setitem(ENVIRONMENT, "SPLITBRAIN_PLANS", "0")
+    stepwise = starter.check(f"{STORE_HUNT} --walks {walks + 30}", "store.py")
+    assert stepwise["exit_code"] == 20
+    assert stepwise["tallies"]["recovered"] == walks + 30
 
 
 @pytest.mark.slow
