@@ -15,6 +15,7 @@ from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
+from splitbrain.host.undo import restoring
 from splitbrain.loading.registry import Model, model_of
 from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.controls import Controls, control_plan
@@ -165,6 +166,7 @@ class CheckReport:
             raise AssertionError(trace_text(next(iter(self.traces.values()))))
 
 
+@restoring
 def check_model(
     model: Protocol,
     *,

@@ -22,6 +22,7 @@ from splitbrain.loading.transfer import MARK
 from splitbrain.search import sources
 from tests.support.cli_samples import Command, write_catalogue, write_model
 from tests.support.places import CACHE_HOME
+from tests.support.shared_state import shared_state
 
 # Many tests start Python, which would compile everything anew each time where this is set.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
@@ -119,6 +120,21 @@ def frozen_leftovers() -> Iterator[None]:
     yield
     gc.collect()
     gc.freeze()
+
+
+@pytest.fixture(autouse=True)
+def no_leftover_patches() -> Iterator[None]:
+    """Fail the test that leaves a patch behind, instead of a later one that meets it."""
+    before = shared_state()
+    yield
+    assert shared_state() == before
+
+
+@pytest.fixture
+def monkeypatch(no_leftover_patches: None) -> Iterator[pytest.MonkeyPatch]:
+    """pytest's fixture, undone before `no_leftover_patches` compares."""
+    with pytest.MonkeyPatch.context() as patches:
+        yield patches
 
 
 @pytest.fixture(autouse=True)

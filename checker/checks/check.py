@@ -30,6 +30,7 @@ from splitbrain.checks.task import Task
 from splitbrain.checks.unevaluated import unevaluated
 from splitbrain.checks.verdicts import results_of
 from splitbrain.errors import NotApplicableError, SplitbrainError, UnsoundError
+from splitbrain.host.undo import restoring
 from splitbrain.search.api import Counts, Progress
 from splitbrain.search.determinism import ask_again
 from splitbrain.search.monitor import Verdict
@@ -231,6 +232,7 @@ def _task(plan: Plan, system: System, search: PlannedSearch, tally: Tally, begun
     )
 
 
+@restoring
 def _check(plan: Plan, search: PlannedSearch, task: Task) -> Report:
     """Run and confirm one search. plan: narrowed to that search."""
     system = task.system

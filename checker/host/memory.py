@@ -7,8 +7,10 @@ small search.
 import os
 import sys
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
+
+from splitbrain.host.undo import UndoScope, on_exit
 
 _STATM = Path("/proc/self/statm")
 _MEMINFO = Path("/proc/meminfo")
@@ -129,16 +131,24 @@ def _address_space() -> Iterator[int]:
 @contextmanager
 def growth_limit(extra: int) -> Iterator[None]:
     """Let the address space grow by at most `extra` bytes. Only Linux with /proc enforces this."""
-    with ExitStack() as stack:
+    with UndoScope():
         if size := _size(_STATM, 0):
             with suppress(ImportError, OSError, ValueError):
                 import resource
 
                 soft, hard = resource.getrlimit(resource.RLIMIT_AS)
                 if soft == resource.RLIM_INFINITY or size + extra < soft:
+                    on_exit(_restore_limit, soft, hard)
                     resource.setrlimit(resource.RLIMIT_AS, (size + extra, hard))
-                    stack.callback(resource.setrlimit, resource.RLIMIT_AS, (soft, hard))
         yield
+
+
+def _restore_limit(soft: int, hard: int) -> None:
+    import resource
+
+    # A system that refuses this has refused the lower limit too.
+    with suppress(OSError, ValueError):
+        resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
 
 
 def peak() -> int:

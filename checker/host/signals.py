@@ -8,8 +8,14 @@ from contextlib import ExitStack, contextmanager, suppress
 from math import inf
 from threading import Event, Thread, current_thread, main_thread
 from time import monotonic, process_time
-from types import FrameType
+from types import FrameType, SimpleNamespace
 from typing import Any, Literal, Self
+
+from splitbrain.host.undo import (
+    UndoScope,
+    on_exit,
+    set_attribute,
+)
 
 Handler = Callable[[FrameType | None], None]
 
@@ -21,19 +27,23 @@ _CLOCKS = {
 }
 #: The seconds between two readings of the clock by that thread.
 _POLL = 0.05
-#: For each active `deferring_termination`, the signals that `on_interrupt` has handled.
-_deferred: list[list[int]] = []
+#: Inside `deferring_termination`, the signals that `on_interrupt` has handled.
+_deferred = SimpleNamespace(signals=None)
 
 
 @contextmanager
 def handling(number: int, handler: Any) -> Iterator[None]:
     """Handle a signal during a block."""
-    previous = signal.signal(number, handler)
-    try:
+    with UndoScope():
+        _set_handler(number, handler)
         yield
-    finally:
-        # None stands for a handler that Python did not install.
-        signal.signal(number, signal.SIG_DFL if previous is None else previous)
+
+
+def _set_handler(number: int, handler: Any) -> None:
+    previous = signal.getsignal(number)
+    # None stands for a handler that Python did not install.
+    on_exit(signal.signal, number, signal.SIG_DFL if previous is None else previous)
+    signal.signal(number, handler)
 
 
 @contextmanager
@@ -44,8 +54,8 @@ def on_interrupt(handler: Handler) -> Iterator[None]:
     unless = {"SIGINT": signal.SIG_DFL, "SIGHUP": signal.SIG_IGN, "SIGTERM": ..., "SIGBREAK": ...}
 
     def handle(number: int, frame: FrameType | None) -> None:
-        if _deferred and number != signal.SIGINT:
-            _deferred[-1].append(number)
+        if _deferred.signals is not None and number != signal.SIGINT:
+            _deferred.signals.append(number)
         handler(frame)
 
     with ExitStack() as stack:
@@ -81,11 +91,13 @@ def deferring_termination() -> Iterator[None]:
     if current_thread() is not main_thread():
         yield
         return
-    _deferred.append([])
+    received: list[int] = []
     try:
-        yield
+        with UndoScope():
+            set_attribute(_deferred, "signals", received)
+            yield
     finally:
-        for number in dict.fromkeys(_deferred.pop()):
+        for number in dict.fromkeys(received):
             signal.raise_signal(number)
 
 
@@ -108,34 +120,34 @@ class Timer:
     def __init__(self, clock: Literal["wall", "cpu"], handler: Handler) -> None:
         self._now, self._timer, self._signal, self._substitute = _CLOCKS[clock]
         self._handler = handler
-        self._stack = ExitStack()
+        self._scope = UndoScope()
         self._is_native = False
         self._due = self._interval = inf
 
     def __enter__(self) -> Self:
         if current_thread() is not main_thread():
             return self
-        self._is_native = has_interval_timers()
+        self._scope.__enter__()
+        set_attribute(self, "_is_native", has_interval_timers())
         if self._is_native:
             number = getattr(signal, self._signal)
             # An enclosing timer on the same clock stands still, and continues after this one.
             timer = getattr(signal, self._timer)
-            self._stack.callback(signal.setitimer, timer, *signal.setitimer(timer, 0))
-            self._stack.enter_context(handling(number, lambda _, frame: self._handler(frame)))
+            on_exit(signal.setitimer, timer, *signal.getitimer(timer))
+            signal.setitimer(timer, 0)
+            _set_handler(number, lambda _, frame: self._handler(frame))
         else:
-            self._stack.enter_context(handling(self._substitute, self._fire))
+            _set_handler(self._substitute, self._fire)
             closed = Event()
             thread = Thread(target=self._watch, args=(closed,), daemon=True)
+            on_exit(_end_thread, thread, closed)
             with suppress(RuntimeError):  # The system starts no more threads.
                 thread.start()
-                self._stack.callback(thread.join)
-                self._stack.callback(closed.set)
+        on_exit(self.stop)
         return self
 
     def __exit__(self, *error: object) -> None:
-        with self._stack:
-            self.stop()
-        self._is_native = False
+        self._scope.__exit__()
 
     def start(self, seconds: float, interval: float) -> None:
         """Call the handler after `seconds`, and then at an interval."""
@@ -165,3 +177,9 @@ class Timer:
                 self._handler(frame)
             finally:
                 self._due = self._now() + self._interval
+
+
+def _end_thread(thread: Thread, closed: Event) -> None:
+    closed.set()
+    if thread.is_alive():
+        thread.join()

@@ -1,11 +1,12 @@
 """Detects coroutines that Python code creates and never runs, which would hide part of that code."""
 
-import gc
 import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import cache
 from typing import Any
+
+from splitbrain.host.undo import UndoScope, catch_warnings, pause_garbage_collection
 
 
 class NeverRunError(Exception):
@@ -20,16 +21,12 @@ class NeverRunError(Exception):
 @contextmanager
 def refusing_dropped_coroutines() -> Iterator[None]:
     """Raise NeverRunError after a block that discards a coroutine which has not started."""
-    was_collecting = gc.isenabled()
-    # A collection would finalise the coroutines of discarded nodes in the middle of this block.
-    gc.disable()
-    try:
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.filterwarnings("always", "coroutine .* was never awaited")
-            yield
-    finally:
-        if was_collecting:
-            gc.enable()
+    with UndoScope():
+        # A collection would finalise the coroutines of discarded nodes in the middle of this block.
+        pause_garbage_collection()
+        caught = catch_warnings(record=True)
+        warnings.filterwarnings("always", "coroutine .* was never awaited")
+        yield
     for warning in caught:
         message = str(warning.message)
         if message.startswith("coroutine "):

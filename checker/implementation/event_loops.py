@@ -1,9 +1,10 @@
 """Closes the asyncio event loops of a discarded node. A hunt discards thousands of nodes."""
 
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from typing import Any
+
+from splitbrain.host.undo import set_attribute
 
 
 class EventLoops:
@@ -13,11 +14,9 @@ class EventLoops:
         self._loops: list[Any] = []
         self._tasks: list[Any] = []
 
-    @contextmanager
-    def collecting(self) -> Iterator[None]:
-        """Adopt the loops that this block creates."""
+    def collect(self) -> None:
+        """Adopt the loops that are created until the enclosing `UndoScope` ends."""
         if (asyncio := sys.modules.get("asyncio")) is None:
-            yield
             return
         real = asyncio.BaseEventLoop.__init__
 
@@ -25,11 +24,7 @@ class EventLoops:
             real(loop)
             self._loops.append(loop)
 
-        asyncio.BaseEventLoop.__init__ = adopt
-        try:
-            yield
-        finally:
-            asyncio.BaseEventLoop.__init__ = real
+        set_attribute(asyncio.BaseEventLoop, "__init__", adopt)
 
     def crash(self) -> None:
         """Keep the pending tasks alive, because their `finally` blocks must not reach the disk."""

@@ -5,6 +5,7 @@ from collections import defaultdict
 import attrs
 
 from splitbrain.errors import CallError, ModelError
+from splitbrain.host.undo import restoring
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.differences import difference
 from splitbrain.implementation.node import (
@@ -80,6 +81,7 @@ class HistoryTable(StepTable):
         self._keep_payloads(result)
         return result
 
+    @restoring
     def _repeat_step(self, state: NodeState, input: Input) -> Observation:
         history = (*self.history_of(state), input)
         node = self.new_node(state.id)

@@ -18,6 +18,8 @@ from functools import partial
 from types import ClassMethodDescriptorType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
+from splitbrain.host.undo import hold, on_exit, set_attribute
+
 #: The time at which every clock starts.
 START_SECONDS = 1_000_000.0
 #: The flag of a class that rejects `setattr`.
@@ -101,15 +103,10 @@ class Isolation:
         """The effect of `time.sleep`."""
         self.clock.advance(seconds)
 
-    @contextmanager
-    def active(self) -> Iterator[None]:
-        """Apply the replacements to this thread."""
-        with _NODE_PATCHES.applied():
-            set_current(self)
-            try:
-                yield
-            finally:
-                set_current(None)
+    def activate(self) -> None:
+        """Apply the replacements to this thread, until the enclosing `UndoScope` ends."""
+        _NODE_PATCHES.apply()
+        set_current(self)
 
 
 class _Current(threading.local):
@@ -127,8 +124,8 @@ def current() -> Isolation | None:
 
 
 def set_current(isolation: Isolation | None) -> None:
-    """Choose the isolation that the substitutes of the applied `Patches` receive."""
-    _current.isolation = isolation
+    """Choose the isolation that the substitutes receive, until the enclosing `UndoScope` ends."""
+    set_attribute(_current, "isolation", isolation)
 
 
 def _refuse_thread(isolation: Isolation, thread: threading.Thread) -> None:
@@ -276,24 +273,21 @@ class Patches:
         # The patches are global, so only one thread at a time may apply them.
         self._lock = threading.RLock()
 
-    @contextmanager
-    def applied(self) -> Iterator[None]:
-        """A block with the replacements. They are undone after it, also after an exception."""
-        with self._lock:
-            try:
-                self._apply()
-                yield
-            finally:
-                self._undo()
+    def apply(self) -> None:
+        """Use the replacements until the enclosing `UndoScope` ends."""
+        hold(self._lock)
+        on_exit(self._undo)
+        self._apply()
 
-    @contextmanager
-    def suspended(self) -> Iterator[None]:
-        """A block inside `applied` that sees the real functions."""
+    def suspend(self) -> None:
+        """After `apply`, use the real functions until the enclosing `UndoScope` ends."""
+        on_exit(self._apply_again)
         self._undo()
-        try:
-            yield
-        finally:
-            self._apply()
+
+    def _apply_again(self) -> None:
+        # A replacement that an interruption has left must not be saved as the real method.
+        self._undo()
+        self._apply()
 
     def _apply(self) -> None:
         modules_key = (len(sys.modules), id(next(reversed(sys.modules.values()))))
@@ -318,14 +312,15 @@ class Patches:
         self._replaced_bindings.clear()
         for attribute in self._attributes:
             setattr(attribute.owner, attribute.name, attribute.real)
-        while self._replaced_methods:
-            _set_method(*self._replaced_methods.pop())
+        for owner, name, method in self._replaced_methods:
+            _set_method(owner, name, method)
+        self._replaced_methods.clear()
 
     def _search_modules(self) -> None:
         for real, substitute in self._functions().items():
             if id(real) not in self._replacements:
-                self._replacements[id(real)] = _Replacement(len(_FAKES))
                 _FAKES.append(_Fake(real, substitute))
+                self._replacements[id(real)] = _Replacement(len(_FAKES) - 1)
         for (owner, name), substitute in self._method_substitutes().items():
             if (owner, name) not in self._methods:
                 self._methods[owner, name] = _replacement_method(owner, name, substitute)
@@ -392,7 +387,8 @@ def _replacement_method(owner: type, name: str, substitute: Callable[..., Any]) 
 def _set_method(owner: type, name: str, method: Any) -> None:
     """Set a method, or with None restore the inherited one."""
     if method is None:
-        delattr(owner, name)
+        if name in vars(owner):
+            delattr(owner, name)
     elif owner.__flags__ & _IMMUTABLE_TYPE:
         # Replacing the class instead would break pickle, and libraries that compare types.
         gc.get_referents(vars(owner))[0][name] = method

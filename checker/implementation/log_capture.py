@@ -2,10 +2,16 @@
 
 import io
 import logging
+import sys
 from collections import deque
 from collections.abc import Iterator
-from contextlib import contextmanager, redirect_stderr
+from contextlib import contextmanager
 
+from splitbrain.host.undo import (
+    UndoScope,
+    on_exit,
+    set_attribute,
+)
 from splitbrain.traces.characters import log_line
 
 #: Of a longer log, this many lines are kept from its start, and as many from its end.
@@ -76,15 +82,11 @@ def capturing_python_log(log: LogBuffer) -> Iterator[None]:
     stream = io.TextIOWrapper(log, "utf-8", "backslashreplace", write_through=True)  # type: ignore[type-var]
     handler = logging.StreamHandler(stream)
     handler.setFormatter(_FORMATTER)
-    root_level = logging.root.level
-    call_handlers = logging.Logger.callHandlers
-    # A handler on the root would miss loggers that do not propagate, and the application's own
-    # handlers would print each record a second time.
-    logging.Logger.callHandlers = handler.emit  # type: ignore[method-assign, assignment]
-    logging.root.setLevel(logging.DEBUG)
-    try:
-        with redirect_stderr(stream):
-            yield
-    finally:
-        logging.root.setLevel(root_level)
-        logging.Logger.callHandlers = call_handlers  # type: ignore[method-assign]
+    with UndoScope():
+        # A handler on the root would miss loggers that do not propagate, and the application's own
+        # handlers would print each record a second time.
+        set_attribute(logging.Logger, "callHandlers", handler.emit)
+        on_exit(logging.root.setLevel, logging.root.level)
+        logging.root.setLevel(logging.DEBUG)
+        set_attribute(sys, "stderr", stream)
+        yield

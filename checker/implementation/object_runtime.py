@@ -13,6 +13,7 @@ from typing import Any
 import attrs
 
 from splitbrain.errors import CallError, ModelError, SplitbrainError
+from splitbrain.host.undo import UndoScope, restoring
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.cluster import ClusterSetup
 from splitbrain.implementation.coroutines import NeverRunError, refusing_dropped_coroutines
@@ -182,10 +183,13 @@ class _ObjectNode:
     def __del__(self) -> None:
         self._loops.close()
 
+    @restoring
     def run(self, inputs: Sequence[Input]) -> Observation:
         is_in_event = True
         try:
-            with self._isolation.active(), self._loops.collecting():
+            with UndoScope():
+                self._isolation.activate()
+                self._loops.collect()
                 for lifetime in _split_at_restarts(inputs):
                     self._apply_all(lifetime)
                 is_in_event = False
@@ -200,6 +204,7 @@ class _ObjectNode:
             self._runtime.has_drawn = True
         return observation
 
+    @restoring
     def run_logged(self, input: Input, log: LogBuffer) -> Observation:
         with capturing_python_log(log):
             return self.run((input,))

@@ -21,6 +21,7 @@ from splitbrain.errors import (
     did_you_mean,
     is_engine,
 )
+from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
@@ -394,6 +395,7 @@ def _generated(cls: Any) -> Any:
 _modules: dict[Path, tuple[bytes, ModuleType]] = {}
 
 
+@restoring
 def _module(path: Path) -> ModuleType:
     """Load a user's file once, and make the modules beside it importable."""
     try:
@@ -412,7 +414,7 @@ def _module(path: Path) -> ModuleType:
     module.__file__ = str(path)
     sys.modules[name] = module
     install_finder()
-    sys.path.insert(0, str(whole.parent))
+    add_import_folder(0, str(whole.parent))
     try:
         exec(compile(text, str(path), "exec"), vars(module))
     except SyntaxError as error:
@@ -426,8 +428,6 @@ def _module(path: Path) -> ModuleType:
     except (Exception, SystemExit) as error:
         what = f"{type(error).__name__}: {error}"
         raise ModelError(f"{_place_in(path, error)}: the file cannot be loaded: {what}") from error
-    finally:
-        sys.path.remove(str(whole.parent))
     if old := re.search(rf"^(?:from|import) ({'|'.join(OLD_PACKAGES)})\b".encode(), text, re.M):
         from splitbrain.compat.modules import print_import_notice
 

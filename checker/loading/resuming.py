@@ -15,6 +15,7 @@ from traceback import walk_tb
 from types import FrameType
 
 from splitbrain.errors import ModelError
+from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading import registry
 from splitbrain.spec.locations import has_location
 from splitbrain.spec.values import field_problem
@@ -51,19 +52,16 @@ class Resumed:
         #: Whether a class has lost a method, which may be the handler of a message.
         self.lacks_method = False
 
+    @restoring
     def run(self, line: int, error: BaseException) -> None:
         """Continue after the statement at this line, which has raised the error."""
         statements = ast.parse(self._path.read_bytes()).body
-        folder = str(self._path.resolve().parent)
-        sys.path.insert(0, folder)
-        try:
-            failed, *rest = [each for each in statements if (each.end_lineno or 0) >= line]
-            if self._recover(failed, error):
-                for statement in rest:
-                    if not self._execute(statement):
-                        break
-        finally:
-            sys.path.remove(folder)
+        add_import_folder(0, str(self._path.resolve().parent))
+        failed, *rest = [each for each in statements if (each.end_lineno or 0) >= line]
+        if self._recover(failed, error):
+            for statement in rest:
+                if not self._execute(statement):
+                    break
 
     def _execute(self, statement: ast.stmt) -> bool:
         """Run a statement. Returns whether loading can continue."""

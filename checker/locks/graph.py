@@ -5,6 +5,7 @@ from itertools import islice
 from math import inf
 
 from splitbrain.errors import ModelError
+from splitbrain.host.undo import restoring
 from splitbrain.locks.choices import Bounds, Choice, Choices
 from splitbrain.locks.listener import Listener
 from splitbrain.locks.program import Program
@@ -52,6 +53,7 @@ class Graph:
         #: The search stops once `Program.work` exceeds this, which it does alike on every machine.
         self.max_work = inf
 
+    @restoring
     def successors(self, key: str) -> dict[str, str]:
         """The keys of the next states, each with the label of its edge."""
         state = self.states[key]
@@ -92,6 +94,7 @@ class Graph:
                 self._errors[key] = error
                 return
 
+    @restoring
     def retell(self, before: str, after: str, listener: Listener) -> None:
         """Tell a listener what happens on an edge."""
         steps = LockSteps(self._program, self._timing, listener, self._habits)

@@ -9,6 +9,7 @@ from typing import Annotated, Any, ClassVar, Self
 from attrs import evolve, frozen
 
 from splitbrain.errors import ModelError
+from splitbrain.host.undo import restoring
 from splitbrain.locks.calibration import Calibration, calibrate
 from splitbrain.locks.choices import Bounds
 from splitbrain.locks.faults import FAULT_PARAMETERS, FAULTS
@@ -190,6 +191,7 @@ class LockModel(Protocol[RunState]):
         return ""
 
     @cached_property
+    @restoring
     def calibration(self) -> Calibration:
         """The durations of the check."""
         program = self.program

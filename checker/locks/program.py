@@ -6,7 +6,7 @@ from functools import lru_cache
 from typing import Any
 
 from splitbrain.errors import ModelError, UsageError
-from splitbrain.implementation.isolation import set_current
+from splitbrain.host.undo import UndoScope
 from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import InputTree
 from splitbrain.locks.runtime.node import Node
@@ -107,11 +107,9 @@ class Program:
         seed = stable_hash((data, request, now_ms))
         server = Process(Identity(name), {}, self.input_tree.sites, self.rules, seed)
         server.now_ms = now_ms
-        set_current(server)
-        try:
+        with UndoScope():
+            server.enter()
             return self.stores[name].serve(data, request, now_ms)
-        finally:
-            set_current(None)
 
     def _call_kind(self, call: Call) -> int:
         """A number that is equal for the calls of one polling loop."""

@@ -6,6 +6,7 @@ from typing import Any
 from attrs import evolve
 
 from splitbrain.errors import UsageError
+from splitbrain.host.undo import restoring
 from splitbrain.locks import narration, scope
 from splitbrain.locks.deepening import fill_table
 from splitbrain.locks.fault_table import FaultTable
@@ -74,6 +75,7 @@ class LockSubject(Subject):
         finally:
             self.close()
 
+    @restoring
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
         """Repeat the runs on new processes, and watch every step for real clocks."""
         states = self.model.state_graph.states
@@ -89,6 +91,7 @@ class LockSubject(Subject):
         self.close()
         return scope.timing_text(self.model), *scope.notes(self.model)
 
+    @restoring
     def close(self) -> None:
         with sandbox():
             close_processes()

@@ -14,6 +14,7 @@ from attrs import evolve
 from splitbrain.checks.check import Report, Result
 from splitbrain.checks.plan import Plan, select_properties
 from splitbrain.errors import CallError
+from splitbrain.host.undo import restoring
 from splitbrain.runs.controls import Controls, changes_text, variant_text
 from splitbrain.runs.explanation import time_limit
 from splitbrain.runs.following import Follower
@@ -51,6 +52,7 @@ def record_compared(report: Report, result: Result, controls: Controls | None) -
     return compared(record(report, result), plan, system, result.run, controls)
 
 
+@restoring
 def compared(
     trace: Trace, plan: Plan, system: System, run: Run, controls: Controls | None
 ) -> Trace:

@@ -8,6 +8,7 @@ from typing import Any
 from attrs import evolve, frozen
 
 from splitbrain.host.signals import Timer
+from splitbrain.host.undo import restoring
 from splitbrain.runs.claims import culprits
 from splitbrain.runs.conflict import STATUS_FIELDS, Cell, Change, Conflict
 from splitbrain.runs.empty_fields import empty_fields
@@ -37,6 +38,7 @@ _ITEM_FORMATS = {
 }
 
 
+@restoring
 def explain(system: System, prop: Property | None, run: Run, trap: Trap | None) -> Explanation:
     """As much of the explanation as can be derived in time. A failure only makes it shorter."""
     if prop is None or prop is NO_FAILURE or prop is COMING_TO_REST:

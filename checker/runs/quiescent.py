@@ -13,6 +13,7 @@ from attrs import evolve
 
 from splitbrain.checks.check import Report, Result
 from splitbrain.errors import CallError
+from splitbrain.host.undo import restoring
 from splitbrain.runs.claims import supported_claim
 from splitbrain.search.graphs import Path, breadth_first
 from splitbrain.search.lasso import Lasso
@@ -69,6 +70,7 @@ def find_violation(
     return None
 
 
+@restoring
 def with_quiescent_faults(report: Report) -> tuple[Report, list[str]]:
     """Replace each counterexample that needs a race. Also returns the properties that keep theirs."""
     limits = report.plan.request.limits

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 import attrs
 
 from splitbrain.errors import CallError, UsageError
+from splitbrain.host.undo import restoring
 from splitbrain.runs.event_log import Line, read_logs, wrong_type
 from splitbrain.runs.log_matching import Cursor, Matcher
 from splitbrain.runs.positions import Position, Step
@@ -75,6 +76,7 @@ class _Node(NamedTuple):
     unobserved: int = 0
 
 
+@restoring
 def validate(
     start: Simulation, files: Sequence[str], limits: Limits, gaps: bool = False
 ) -> Validation:

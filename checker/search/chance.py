@@ -1,6 +1,5 @@
 """Detects calls to clocks and random numbers, whose effect two calls may not reveal."""
 
-import gc
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -8,6 +7,7 @@ from types import FrameType
 from typing import Any
 
 from splitbrain.errors import is_engine
+from splitbrain.host.undo import UndoScope, pause_garbage_collection, set_profile
 
 #: Nondeterministic functions of the standard library, by module and name.
 CLOCKS = {
@@ -33,16 +33,11 @@ def noticed() -> Iterator[set[str]]:
     if sys.getprofile() is not None:
         yield found
         return
-    # The garbage collector calls code outside the model: finalizers and callbacks.
-    collects = gc.isenabled()
-    gc.disable()
-    sys.setprofile(look)
-    try:
+    with UndoScope():
+        # The garbage collector calls code outside the model: finalizers and callbacks.
+        pause_garbage_collection()
+        set_profile(look)
         yield found
-    finally:
-        sys.setprofile(None)
-        if collects:
-            gc.enable()
 
 
 def _chance(function: Any) -> str:

@@ -14,6 +14,7 @@ from types import NoneType
 from typing import Any
 
 from splitbrain.errors import ModelError
+from splitbrain.host.undo import restoring
 from splitbrain.search.chance import noticed
 from splitbrain.search.monitor import Monitor
 from splitbrain.search.repeating import divergence
@@ -103,6 +104,7 @@ def _share(calls: Sequence[Any], least: int = COPIED_CALLS) -> Iterator[tuple[bo
         yield at < COPIED_CALLS, watched, calls[-1 - at % count * len(calls) // count]
 
 
+@restoring
 def _compare(
     ask: Callable[..., Any],
     args: Sequence[Any],

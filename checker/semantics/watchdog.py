@@ -17,6 +17,7 @@ import attrs
 
 from splitbrain.host.memory import resident
 from splitbrain.host.signals import Timer, on_interrupt
+from splitbrain.host.undo import restoring
 from splitbrain.semantics.stop_reason import StopReason
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -48,6 +49,7 @@ class Stopped(BaseException):
         self.reason = reason
 
 
+@restoring
 def run_until_stopped(search: Callable[[], StopReason | None]) -> StopReason | None:
     """Return a search's reason for ending, also if a limit or an interrupt ends it by an exception."""
     try:

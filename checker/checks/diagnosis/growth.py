@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.checks.diagnosis.parts import Part, fields_of, parts_of
 from splitbrain.checks.diagnosis.walks import STYLE_COUNT, walk
+from splitbrain.host.undo import restoring
 from splitbrain.semantics.state import Action, ClusterState
 from splitbrain.semantics.system import System
 from splitbrain.semantics.watchdog import Stopped, Watchdog
@@ -33,6 +34,7 @@ class Growth(NamedTuple):
     needs_set_network: bool
 
 
+@restoring
 def growing(system: System) -> tuple[Growth, ...]:
     """The result of a few walks, after a search."""
     search = find_growth(system, STYLE_COUNT)

@@ -1,7 +1,6 @@
 """An asyncio event loop on simulated time and sockets."""
 
 import asyncio
-import warnings
 from collections.abc import Callable
 from contextlib import suppress
 from types import FrameType
@@ -9,6 +8,7 @@ from typing import Any
 
 from greenlet import GreenletExit
 
+from splitbrain.host.undo import UndoScope, catch_warnings
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.runtime import guards, sockets
 from splitbrain.locks.runtime.hashing import with_repeatable_hash
@@ -76,11 +76,9 @@ class EventLoop(asyncio.BaseEventLoop):
     def discard_tasks(self) -> None:
         """End all coroutines, which the garbage collector would resume outside the sandbox."""
         for task in self._tasks:
-            # Their cleanup creates coroutines that are never awaited.
-            with (
-                warnings.catch_warnings(action="ignore"),
-                suppress(Exception, GreenletExit, asyncio.CancelledError),
-            ):
+            with UndoScope(), suppress(Exception, GreenletExit, asyncio.CancelledError):
+                # Their cleanup creates coroutines that are never awaited.
+                catch_warnings(action="ignore")
                 for _ in range(MAX_UNWINDS):
                     task.get_coro().throw(GreenletExit())
 

@@ -6,9 +6,8 @@ that would change a suspended process, wait for ever, or reach a real server.
 
 import gc
 import sys
-import warnings
 
-from splitbrain.implementation.isolation import set_current
+from splitbrain.host.undo import catch_warnings, restoring, set_attribute
 from splitbrain.locks.runtime.process import Identity, Process
 
 #: The processes after which all are discarded and collected. Their drivers keep real descriptors.
@@ -37,20 +36,16 @@ class Garbage:
         if self._collector:
             gc.freeze()
 
+    @restoring
     def collect_new(self) -> None:
         """Collect the objects since `hide`. Their finalisers can reach nothing, and stay silent."""
         if self._collector is None:
             return
-        hook = sys.unraisablehook
-        sys.unraisablehook = lambda error: None
-        set_current(self._collector)
-        try:
-            with warnings.catch_warnings(action="ignore"):
-                gc.collect()
-        finally:
-            set_current(None)
-            sys.unraisablehook = hook
-            self._collector.refusal = None
+        set_attribute(sys, "unraisablehook", lambda error: None)
+        catch_warnings(action="ignore")
+        self._collector.refusal = None
+        self._collector.enter()
+        gc.collect()
 
     def collect_all(self) -> None:
         """Collect everything. No process may be suspended."""

@@ -15,8 +15,14 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
+from greenlet import getcurrent
+
+from splitbrain.host.undo import (
+    UndoScope,
+    set_profile,
+)
 from splitbrain.implementation.isolation import current
-from splitbrain.locks.runtime.process import Process, RunEndedError
+from splitbrain.locks.runtime.process import Process, RunEndedError, Strand
 from splitbrain.locks.runtime.routes import STORE_DOMAIN, routed_ports
 from splitbrain.locks.runtime.sockets import USE_A_STORE
 
@@ -125,7 +131,9 @@ class StepWatch:
             self._first_cpu_seconds = process_time()
             self._ticks = 0
         self._ticks += 1
-        if process.refusal or process_time() - self._first_cpu_seconds > STEP_SECONDS:
+        # Between its threads, the process is already raising the refusal, or is being closed.
+        ignores_refusal = process.refusal and isinstance(getcurrent(), Strand)
+        if ignores_refusal or process_time() - self._first_cpu_seconds > STEP_SECONDS:
             self._step = None
             process.refuse("is in an endless loop: time passes only while it sleeps or waits")
         if self._ticks * TICK_SECONDS > BLOCKED_SECONDS:
@@ -136,16 +144,9 @@ class StepWatch:
 @contextmanager
 def detecting_real_clocks() -> Iterator[None]:
     """Reject a step that calls a clock through a reference which the sandbox cannot replace."""
-    previous = sys.getprofile()
-    sys.setprofile(_on_call)
-    try:
+    with UndoScope():
+        set_profile(_on_call)
         yield
-    finally:
-        if previous is None or callable(previous):
-            sys.setprofile(previous)
-        else:
-            # cProfile's object is not a profile function.
-            previous.enable()
 
 
 def _on_call(frame: FrameType, event: str, function: Any) -> None:

@@ -7,13 +7,14 @@ Whatever its address, it connects to a private Unix socket of this process. Whil
 import asyncio
 import os
 from _socket import socket as real_socket
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from collections.abc import Mapping
+from contextlib import suppress
 from functools import cache
 from os import putenv, unsetenv
 from pathlib import Path
 from socket import AddressFamily
 
+from splitbrain.host.undo import on_exit
 from splitbrain.locks.runtime import guards, sockets
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
@@ -38,21 +39,15 @@ _CANCEL_HEADER = (16).to_bytes(4) + (80877102).to_bytes(4)
 _CHUNK_BYTES = 4096
 
 
-@contextmanager
-def barred() -> Iterator[None]:
-    """A block in which libpq sees none of the user's variables, and connects only to a bridge."""
-    saved = {name: os.environ[name] for name in os.environ if name.startswith("PG")}
-    try:
-        for name in saved:
+def bar() -> None:
+    """Until the scope ends, libpq sees none of the user's variables, and connects only to a bridge."""
+    for name in os.environ:
+        if name.startswith("PG"):
+            on_exit(putenv, name, os.environ[name])
             unsetenv(name)
-        for name, value in _BARRIER.items():
-            putenv(name, value)
-        yield
-    finally:
-        for name in _BARRIER:
-            unsetenv(name)
-        for name, value in saved.items():
-            putenv(name, value)
+    for name, value in _BARRIER.items():
+        on_exit(unsetenv, name)
+        putenv(name, value)
 
 
 @cache

@@ -6,8 +6,7 @@ A module that was imported before the check stays shared: a test may have change
 import ast
 import linecache
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from functools import lru_cache
 from importlib import import_module
 from importlib.machinery import ModuleSpec
@@ -15,6 +14,7 @@ from importlib.util import find_spec, module_from_spec, resolve_name
 from types import CodeType, FunctionType, ModuleType
 from typing import NamedTuple
 
+from splitbrain.host.undo import on_exit
 from splitbrain.loading.source_import import SourceLoader
 from splitbrain.locks.runtime.overrides import Overrides
 from splitbrain.locks.runtime.packages import is_application, is_application_module
@@ -90,24 +90,35 @@ class Modules:
     def __init__(self, application: Application, overrides: Overrides) -> None:
         self._application = application
         self._overrides = overrides
-        self._others: dict[str, ModuleType] = {}
+        self._own: dict[str, ModuleType] = {}
+        self._shared: dict[str, ModuleType] = {}
         self._separators = dict(SEPARATORS)
 
-    def swap(self) -> None:
-        """Exchange the modules of the process and any shared ones of the same names."""
-        names = self._application.sources
-        removed = {name: sys.modules.pop(name) for name in names if name in sys.modules}
-        sys.modules.update(self._others)
-        self._others = removed
+    def apply(self) -> None:
+        """Use the modules of the process until the enclosing `UndoScope` ends."""
+        self._replace(self._shared, self._own)
 
-    @contextmanager
-    def swapped(self) -> Iterator[None]:
-        """A block with the other set of modules."""
-        self.swap()
-        try:
-            yield
-        finally:
-            self.swap()
+    def suspend(self) -> None:
+        """After `apply`, use any shared modules of the same names until the scope ends."""
+        self._replace(self._own, self._shared)
+
+    def _replace(self, old: dict[str, ModuleType], new: dict[str, ModuleType]) -> None:
+        self._save(old)
+        on_exit(self._install, old)
+        self._install(new)
+        on_exit(self._save, new)
+
+    def _save(self, modules: dict[str, ModuleType]) -> None:
+        for name in self._application.sources:
+            if name in sys.modules:
+                modules[name] = sys.modules[name]
+            else:
+                modules.pop(name, None)
+
+    def _install(self, modules: dict[str, ModuleType]) -> None:
+        for name in self._application.sources:
+            sys.modules.pop(name, None)
+        sys.modules.update(modules)
 
     def separate_libraries(self) -> None:
         """Give the process its own state in the libraries that any process has imported by now."""

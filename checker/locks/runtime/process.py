@@ -15,6 +15,7 @@ from attrs import define
 from greenlet import GreenletExit, getcurrent, greenlet
 
 from splitbrain.errors import ModelError, UsageError
+from splitbrain.host.undo import UndoScope, on_exit, restoring, set_profile
 from splitbrain.implementation.isolation import START_SECONDS, Isolation, set_current
 from splitbrain.locks.runtime.calls import Call, Input, Observation, Reply, Uncaught
 from splitbrain.locks.runtime.claims import Claims
@@ -137,30 +138,29 @@ class Process(Isolation):
 
     # The search calls the following methods.
 
+    @restoring
     def step(self, given: Input) -> Observation:
         """Apply an input, and run until every thread waits. Raises ModelError."""
         self.now_ms = given.now_ms
         self.step_count += 1
-        self._enter()
-        try:
-            if given.cancels and self.main_task:
-                self._cancel(self.main_task)
-            if given.reply is not None:
-                self._reply_count += 1
-                self._open_calls.pop(given.call_number).on_reply(given.reply)
-            self._run_threads()
-            return self._observe()
-        finally:
-            self._leave()
+        self.enter()
+        if given.cancels and self.main_task:
+            self._cancel(self.main_task)
+        if given.reply is not None:
+            self._reply_count += 1
+            self._open_calls.pop(given.call_number).on_reply(given.reply)
+        self._run_threads()
+        return self._observe()
 
     def _cancel(self, main_task: asyncio.Task[Any]) -> None:
         if main_task.cancel() and self.rules > 1:
             self.cancelled_frame = main_task.get_stack()[0]
 
+    @restoring
     def close(self) -> None:
         """Unwind all threads and tasks, so that their `finally` blocks run inside the sandbox."""
         self._is_closed = True
-        self._enter()
+        self.enter()
         try:
             for strand in list(self._strands):
                 self._unwind(strand)
@@ -168,7 +168,6 @@ class Process(Isolation):
                 self._unwind(self.spawn(loop.discard_tasks, is_daemon=True), starts=True)
         finally:
             self.sessions.close_relays()
-            self._leave()
 
     def _unwind(self, strand: Strand, starts: bool = False) -> None:
         if starts:
@@ -182,18 +181,15 @@ class Process(Isolation):
                 self._switch(strand, strand.throw)
         _unfinished.append(strand)
 
-    def _enter(self) -> None:
+    def enter(self) -> None:
+        """Let the following code run as this process, until the enclosing `UndoScope` ends."""
+        self.overrides.apply()
+        if self.modules:
+            self.modules.apply()
+        # Only now can `StepWatch` raise, which it does again at each tick.
         set_current(self)
-        self.overrides.swap()
         if self.modules:
-            self.modules.swap()
             self.modules.separate_libraries()
-
-    def _leave(self) -> None:
-        if self.modules:
-            self.modules.swap()
-        self.overrides.swap()
-        set_current(None)
 
     def _run_threads(self) -> None:
         for _ in range(MAX_SWITCHES):
@@ -221,17 +217,16 @@ class Process(Isolation):
 
     def _switch(self, strand: Strand, resume: Callable[[], object]) -> None:
         strand.parent = getcurrent()
-        outer_loop = asyncio._get_running_loop()
-        outer_hooks = sys.get_asyncgen_hooks()
-        asyncio._set_running_loop(strand.running_loop)
-        sys.set_asyncgen_hooks(*strand.generator_hooks)
-        try:
-            resume()
-        finally:
-            strand.running_loop = asyncio._get_running_loop()
-            strand.generator_hooks = sys.get_asyncgen_hooks()
-            asyncio._set_running_loop(outer_loop)
-            sys.set_asyncgen_hooks(*outer_hooks)
+        with UndoScope():
+            on_exit(asyncio._set_running_loop, asyncio._get_running_loop())
+            on_exit(sys.set_asyncgen_hooks, *sys.get_asyncgen_hooks())
+            asyncio._set_running_loop(strand.running_loop)
+            sys.set_asyncgen_hooks(*strand.generator_hooks)
+            try:
+                resume()
+            finally:
+                strand.running_loop = asyncio._get_running_loop()
+                strand.generator_hooks = sys.get_asyncgen_hooks()
 
     def _observe(self) -> Observation:
         sessions = self.sessions.open_ids()
@@ -327,10 +322,10 @@ class Process(Isolation):
         finally:
             if task:
                 asyncio._enter_task(task.get_loop(), task)
-        # A greenlet ignores a profile function that was set while it was suspended.
-        if callable(profile := sys.getprofile()):
-            sys.setprofile(None)
-            sys.setprofile(profile)
+        # A greenlet ignores a profile function that was set while it was suspended, until it is reset.
+        if callable(sys.getprofile()):
+            with UndoScope():
+                set_profile(None)
         is_met = bool(condition())
         if end_piece and not is_met:
             end_piece()

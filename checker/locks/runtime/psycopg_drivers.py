@@ -1,12 +1,12 @@
 """The substitutes through which psycopg2 and psycopg 3 connect to a `Bridge`, and wait for it."""
 
 import sys
-from collections.abc import Callable, Generator, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Generator
 from functools import partial
 from importlib import import_module
 from typing import Any
 
+from splitbrain.host.undo import on_exit
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.runtime.libpq import Bridge, bridge_of, readable, require_store
 from splitbrain.locks.runtime.process import Process
@@ -75,18 +75,18 @@ def methods() -> dict[tuple[type, str], Callable[..., Any]]:
     return {key: substitute for key, substitute in substitutes.items() if hasattr(*key)}
 
 
-@contextmanager
-def waiting_in_python() -> Iterator[None]:
-    """A block in which psycopg2, even if it is imported later, does not wait in C."""
+def wait_in_python() -> None:
+    """Until the scope ends, psycopg2 does not wait in C, even if it is imported later."""
     previous = None
     if extensions := sys.modules.get("psycopg2.extensions"):
         previous = extensions.get_wait_callback()
-        extensions.set_wait_callback(_wait_psycopg2)
-    try:
-        yield
-    finally:
-        if extensions := sys.modules.get("psycopg2.extensions"):
-            extensions.set_wait_callback(previous)
+    on_exit(_set_wait_callback, previous)
+    _set_wait_callback(_wait_psycopg2)
+
+
+def _set_wait_callback(callback: Any) -> None:
+    if extensions := sys.modules.get("psycopg2.extensions"):
+        extensions.set_wait_callback(callback)
 
 
 def _connect_psycopg2(real: Any, process: Process, /, dsn: str = "", **options: Any) -> Any:

@@ -6,7 +6,6 @@
 import _threading_local
 import asyncio
 import atexit
-import gc
 import importlib
 import io
 import logging.config
@@ -25,12 +24,20 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from contextlib import contextmanager
 from datetime import UTC, date, datetime, tzinfo
 from functools import partial
 from typing import Any
 
 from splitbrain.host.signals import Timer
+from splitbrain.host.undo import (
+    UndoScope,
+    add_import_folder,
+    hold,
+    on_exit,
+    pause_garbage_collection,
+    set_attribute,
+)
 from splitbrain.implementation.isolation import Patches
 from splitbrain.locks.runtime import (
     event_loop,
@@ -73,7 +80,10 @@ def _import(process: Process, name: str, *args: Any) -> Any:
         return module
     # A library may use the modules of the process, but the patches must not search and keep them.
     try:
-        with modules.swapped(), _PATCHES.suspended(), modules.swapped():
+        with UndoScope():
+            modules.suspend()
+            _PATCHES.suspend()
+            modules.apply()
             return _real_import(name, *args)
     finally:
         modules.separate_libraries()
@@ -82,15 +92,11 @@ def _import(process: Process, name: str, *args: Any) -> Any:
 def _import_shared(process: Process, name: str, *args: Any) -> Any:
     # As in a script, `main` can import the modules beside its file.
     folder = process.sites.folder
-    is_added = folder not in sys.path
-    if is_added:
-        sys.path.append(folder)
-    try:
-        with _PATCHES.suspended():
-            return _real_import(name, *args)
-    finally:
-        if is_added:
-            sys.path.remove(folder)
+    with UndoScope():
+        if folder not in sys.path:
+            add_import_folder(len(sys.path), folder)
+        _PATCHES.suspend()
+        return _real_import(name, *args)
 
 
 def _now(process: Process, cls: type[datetime], tz: tzinfo | None = None) -> datetime:
@@ -240,23 +246,16 @@ class _Discard(io.TextIOBase):
 def sandbox() -> Iterator[None]:
     """The block in which processes and stores run. Their output is discarded."""
     guards.install_audit_hook()
-    collects = gc.isenabled()
-    output: Any = _Discard()
-    # A collection would run the finalisers of one process in the middle of another's step.
-    gc.disable()
-    try:
-        with (
-            _ONE_THREAD,
-            Timer("wall", guards.StepWatch()) as timer,
-            redirect_stdout(output),
-            redirect_stderr(output),
-            libpq.barred(),
-            psycopg_drivers.waiting_in_python(),
-            _PATCHES.applied(),
-        ):
+    with UndoScope():
+        hold(_ONE_THREAD)
+        # A collection would run the finalisers of one process in the middle of another's step.
+        pause_garbage_collection()
+        on_exit(garbage.hide)
+        with Timer("wall", guards.StepWatch()) as timer, UndoScope():
+            set_attribute(sys, "stdout", _Discard())
+            set_attribute(sys, "stderr", _Discard())
+            libpq.bar()
+            psycopg_drivers.wait_in_python()
+            _PATCHES.apply()
             timer.start(guards.TICK_SECONDS, guards.TICK_SECONDS)
             yield
-    finally:
-        garbage.hide()
-        if collects:
-            gc.enable()

@@ -4,7 +4,6 @@ import ast
 import builtins
 import inspect
 import linecache
-import warnings
 from collections.abc import Iterator
 from functools import lru_cache
 from types import CodeType, FunctionType
@@ -12,6 +11,7 @@ from typing import Any
 
 import attrs
 
+from splitbrain.host.undo import catch_warnings, restoring
 from splitbrain.proofs.trusted.refusal import RefusedError
 
 Definition = ast.FunctionDef | ast.Lambda
@@ -95,13 +95,13 @@ def source_of(function: FunctionType) -> Source:
 
 
 @lru_cache(maxsize=64)
+@restoring
 def _parse(text: str) -> tuple[list[Definition], list[CodeType]]:
     """Return the function definitions in a file, and the code objects that it compiles to."""
+    catch_warnings(action="ignore")
     try:
-        with warnings.catch_warnings():
-            warnings.simplefilter("ignore")
-            tree = ast.parse(text)
-            compiled = [compile(text, "<model>", "exec", dont_inherit=True)]
+        tree = ast.parse(text)
+        compiled = [compile(text, "<model>", "exec", dont_inherit=True)]
     except (SyntaxError, ValueError):
         return [], []
     for code in compiled:

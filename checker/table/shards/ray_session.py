@@ -4,12 +4,13 @@ import logging
 import os
 import signal
 import socket
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from threading import current_thread, main_thread
 from typing import Any
 
 from splitbrain.errors import UsageError
+from splitbrain.host.undo import UndoScope, on_exit, restoring, set_attribute
 
 #: Seconds to wait for the head node to accept a connection. Ray itself retries for minutes.
 CONNECT_TIMEOUT = 10
@@ -21,12 +22,13 @@ def ray_session(address: str, cpus: int) -> Iterator[None]:
 
     With "auto", a connection that the calling program has made is used and left open.
     """
-    with _environment({"RAY_USAGE_STATS_ENABLED": "0"}), ExitStack() as stack:
+    with UndoScope(), ExitStack() as stack:
+        _set_variable("RAY_USAGE_STATS_ENABLED", "0")
         import ray
 
         if not ray.is_initialized():
             if address == "local":
-                stack.enter_context(_loopback())
+                _use_loopback()
             stack.callback(ray.shutdown)
             _connect(ray, address, cpus)
         elif address != "auto":
@@ -34,9 +36,12 @@ def ray_session(address: str, cpus: int) -> Iterator[None]:
         yield
 
 
+@restoring
 def _connect(ray: Any, address: str, cpus: int) -> None:
     options = {"num_cpus": cpus, "include_dashboard": False} if address == "local" else {}
-    handler = signal.getsignal(signal.SIGTERM)
+    if current_thread() is main_thread():
+        # Ray's handler would exit without a checkpoint or a report.
+        on_exit(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
     try:
         host, _, port = address.rpartition(":")
         if host:
@@ -44,14 +49,9 @@ def _connect(ray: Any, address: str, cpus: int) -> None:
         ray.init(address, logging_level=logging.ERROR, log_to_driver=False, **options)
     except (OSError, RuntimeError, ValueError, ray.exceptions.RayError) as error:
         raise UsageError(f"--cluster {address}: cannot connect to Ray: {error}") from error
-    finally:
-        # Ray's handler would exit without a checkpoint or a report.
-        if current_thread() is main_thread():
-            signal.signal(signal.SIGTERM, handler)
 
 
-@contextmanager
-def _loopback() -> Iterator[None]:
+def _use_loopback() -> None:
     """Make an embedded Ray use the loopback address.
 
     Ray has no option for this: it replaces a loopback address that is passed to `ray.init`. Its child
@@ -60,22 +60,13 @@ def _loopback() -> Iterator[None]:
     """
     from ray._private import ray_constants
 
-    before = ray_constants.ENABLE_RAY_CLUSTER
-    ray_constants.ENABLE_RAY_CLUSTER = False
-    try:
-        with _environment({"RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0"}):
-            yield
-    finally:
-        ray_constants.ENABLE_RAY_CLUSTER = before
+    set_attribute(ray_constants, "ENABLE_RAY_CLUSTER", False)
+    _set_variable("RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER", "0")
 
 
-@contextmanager
-def _environment(variables: Mapping[str, str]) -> Iterator[None]:
-    before = {name: os.environ[name] for name in variables if name in os.environ}
-    os.environ.update(variables)
-    try:
-        yield
-    finally:
-        for name in variables:
-            os.environ.pop(name, None)
-        os.environ.update(before)
+def _set_variable(name: str, value: str) -> None:
+    if name in os.environ:
+        on_exit(os.environ.update, {name: os.environ[name]})
+    else:
+        on_exit(os.environ.pop, name, None)
+    os.environ[name] = value

@@ -7,7 +7,8 @@ from functools import cache
 from itertools import count
 
 from splitbrain.errors import UsageError
-from splitbrain.implementation.isolation import current, set_current
+from splitbrain.host.undo import UndoScope
+from splitbrain.implementation.isolation import set_current
 from splitbrain.locks.runtime.calls import UnsupportedError
 from splitbrain.locks.stores.postgres.connection import ServerError
 from splitbrain.locks.stores.postgres.database import Database
@@ -69,21 +70,19 @@ class Replayer:
     @contextmanager
     def _using(self, schema: str) -> Iterator[Executor]:
         database, _ = self._databases[schema]
-        isolation = current()
-        # The guards would refuse our own sockets and signals.
-        set_current(None)
         try:
-            if self._active is not database or self._executor is None:
-                self._activate(database)
-            executor = self._executor or Executor(database)
-            # An exception leaves the sessions in an unknown state.
-            self._executor = None
-            yield executor
-            self._executor = executor
+            with UndoScope():
+                # The guards would refuse our own sockets and signals.
+                set_current(None)
+                if self._active is not database or self._executor is None:
+                    self._activate(database)
+                executor = self._executor or Executor(database)
+                # An exception leaves the sessions in an unknown state.
+                self._executor = None
+                yield executor
+                self._executor = executor
         except (OSError, ServerError) as error:
             raise UnsupportedError(f"cannot be run on the private PostgreSQL: {error}") from None
-        finally:
-            set_current(isolation)
 
     def greeting(self, schema: str, options: Settings) -> tuple[list[Message], Timeouts]:
         """The first replies to a new session, and its timeouts. Raises UnsupportedError."""
