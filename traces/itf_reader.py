@@ -18,7 +18,7 @@ _CONTAINERS = ("#tup", "#set", "#map", "#bigint")
 HARNESS_VALUES: dict[str, tuple[Any, ...]] = {
     "random": ("repeated", "varied"),
     "recovery": (1, 2),
-    "locks": (1, 2),
+    "locks": (1, 2, 3),
 }
 
 

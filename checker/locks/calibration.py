@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from splitbrain.locks.habits import learn_habits
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import LEARNED_HABITS, LONG_TRIALS
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.trials import MAX_TRIAL_STEPS, Trial, initial_state
@@ -77,7 +78,7 @@ def calibrate(
     delay_ms = 2 * longest_sleep_ms
     if is_session_lock and takeover is None:
         delay_ms = max(delay_ms, longest_sleep_ms + _reconnect_delay_ms(program, nodes, able[-1]))
-    if program.rules > 1:
+    if LONG_TRIALS.is_in(program.rules):
         # A leader may keep the lock between its pieces of work.
         delay_ms += together.longest_break_ms
     takeover_ms = lease_ms + max(lease_ms, delay_ms)
@@ -85,7 +86,7 @@ def calibrate(
         takeover_ms = to_ms(takeover)
     # After the last new step there is time for a long fault, and then for its consequences.
     horizon_ms = together.last_news_ms + takeover_ms + max(takeover_ms, grace_ms) + lease_ms
-    if program.rules > 1 and able:
+    if LONG_TRIALS.is_in(program.rules) and able:
         horizon_ms += _time_to_fail_open_ms(program, nodes, able[-1])
     notice_ms = 0
     stop_ms = None
@@ -102,7 +103,7 @@ def calibrate(
     )
     timing = Timing(lease_ms, grace_ms, takeover_ms, horizon_ms)
     habits = Habits()
-    if program.rules > 1:
+    if LEARNED_HABITS.is_in(program.rules):
         habits = learn_habits(program, nodes, able, timing, runs_once or not origin)
         contenders = [together.state.contenders[index] for index in able]
         ended = [each.identity.name for each in contenders if each.status is ENDED]
@@ -135,12 +136,12 @@ def _run_together(program: Program, nodes: int, lease_ms: int) -> tuple[Trial, i
         calling = {flight.sender for flight in state.flights}
         # A sleep after the last attempt is no interval between polls.
         for index in range(nodes):
-            if index in calling or program.rules == 1:
+            if index in calling or not LEARNED_HABITS.is_in(program.rules):
                 longest_sleep_ms = max(longest_sleep_ms, sleeps_ms[index])
         quiet_ms = MAX_TRIAL_LEASES * lease_ms
         if program.session_stores and lease_ms == NEVER:
             quiet_ms = QUIET_MS
-        if program.rules > 1 and step < MAX_QUIET_STEPS:
+        if LONG_TRIALS.is_in(program.rules) and step < MAX_QUIET_STEPS:
             quiet_ms = max(quiet_ms, QUIET_MS)
         if state.now_ms > trial.last_news_ms + quiet_ms and state.flights:
             break
@@ -204,7 +205,10 @@ def _measured_lease_ms(
     # The successor gives up, so find the earliest start at which it succeeds.
     starts = range(MAX_LEASE_SECONDS + 1)
     max_steps = MAX_TRIAL_STEPS
-    if program.rules > 1 and succession_ms(MAX_LEASE_SECONDS, MAX_BISECTION_STEPS) is not None:
+    if (
+        LONG_TRIALS.is_in(program.rules)
+        and succession_ms(MAX_LEASE_SECONDS, MAX_BISECTION_STEPS) is not None
+    ):
         max_steps = MAX_BISECTION_STEPS
     earliest = bisect_left(starts, True, key=lambda at: succession_ms(at, max_steps) is not None)
     return succession_ms(earliest)

@@ -9,6 +9,7 @@ from itertools import combinations, product
 from typing import Any, NamedTuple
 
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import EARLY_CANCELLATION, ORDERED_STARTS, SKEW_EXCEEDS_LEASE
 from splitbrain.locks.runtime.calls import Failure, Input, Observation, Reply
 from splitbrain.locks.state import (
     BLOCKED,
@@ -61,7 +62,7 @@ class Choices:
         self._timing = timing
         self._bounds = bounds
         #: Whether late contenders start in the order of their names, and two only after the fault.
-        self._limits_starts = program.rules > 1 and bounds.repeats == 1
+        self._limits_starts = ORDERED_STARTS.is_in(program.rules) and bounds.repeats == 1
         self._steps = LockSteps(program, timing, habits=habits)
 
     def at(self, state: LockState) -> list[Choice]:
@@ -82,7 +83,7 @@ class Choices:
             choices = self._time_choices(state, has_pending)
             if self._habits.lacks_third and state.tested_holder < 0:
                 choices += _replacements(state)
-            if "cancellations" in state.budgets and self._program.rules > 1:
+            if "cancellations" in state.budgets and EARLY_CANCELLATION.is_in(self._program.rules):
                 choices += self._early_cancellations(state)
         elif can_branch:
             choices = self._call_choices(state, ready)
@@ -144,7 +145,7 @@ class Choices:
     def _beginnings(self, state: LockState) -> Iterator[Choice]:
         count = len(state.contenders)
         skew_ms = self._timing.lease_ms
-        if self._program.rules > 1:
+        if SKEW_EXCEEDS_LEASE.is_in(self._program.rules):
             # A lease that has just been renewed must look expired, also in whole seconds.
             skew_ms += 1000
         skews = []

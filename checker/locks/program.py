@@ -7,6 +7,7 @@ from typing import Any
 
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.host.undo import UndoScope
+from splitbrain.locks.rules import DROPPED_PACKETS
 from splitbrain.locks.runtime.calls import Call, Failure, Reply, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import InputTree
 from splitbrain.locks.runtime.node import Node
@@ -24,7 +25,7 @@ class Program:
     def __init__(
         self, main: Callable[[Node], Any], stores: Mapping[str, Store], rules: int
     ) -> None:
-        #: See `Harness.locks`. It is 1 only while a trace of release 0.6.0 is replayed.
+        #: The version of `rules.py`. It is an earlier one only while a stored trace is replayed.
         self.rules = rules
         self.stores = stores
         self.session_stores = {
@@ -58,7 +59,7 @@ class Program:
     def outage_replies(self, store: str) -> tuple[Reply, ...]:
         """The ways in which calls fail during an outage. TIMEOUT stands for dropped packets."""
         replies = self.stores[store].outage_replies
-        return (*replies, Failure.TIMEOUT) if self.rules > 1 else replies
+        return (*replies, Failure.TIMEOUT) if DROPPED_PACKETS.is_in(self.rules) else replies
 
     def serve(self, data: Any, call: Call, now_ms: int) -> Served:
         """The result of a call. Raises ModelError if its store does not support it."""

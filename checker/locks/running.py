@@ -3,6 +3,7 @@
 from splitbrain.locks.holding import Holding
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import RIVAL_THREADS
 from splitbrain.locks.runtime.calls import Input
 from splitbrain.locks.serving import Serving
 from splitbrain.locks.state import (
@@ -46,7 +47,7 @@ class Running:
         observation = contender.history.observation
         self._listener.on_step(contender.history)
         contender.timer_ms = observation.next_timer_ms
-        if self._program.rules > 1:
+        if RIVAL_THREADS.is_in(self._program.rules):
             contender.doubly_holds_until_ms = observation.doubly_holds_until_ms
         if self._habits.skipping_turns and turn(contender.history) in self._habits.skipping_turns:
             contender.skips_work = True

@@ -7,6 +7,7 @@ from typing import Any
 from splitbrain.errors import ModelError
 from splitbrain.locks.listener import Listener
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import DROPPED_PACKETS
 from splitbrain.locks.runtime.calls import Failure, SessionId, UnsupportedError
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.state import BLOCKED, READY, Contender, Flight, Habits, LockState
@@ -52,7 +53,7 @@ class Serving:
     def _note_write(self, state: LockState, flight: Flight, before: Any) -> None:
         call = flight.call
         state.up_to_date = ()
-        if "outages" in state.budgets and self._program.rules > 1:
+        if "outages" in state.budgets and DROPPED_PACKETS.is_in(self._program.rules):
             state.contenders[flight.sender].has_written = True
         if "failovers" in state.budgets and self._program.stores[call.store].loses_writes:
             state.replicas[call.store] = before

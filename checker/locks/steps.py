@@ -10,6 +10,7 @@ from splitbrain.locks.excuses import Excuses
 from splitbrain.locks.holding import Holding
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import PROMOTED_REPLICAS
 from splitbrain.locks.running import Running
 from splitbrain.locks.runtime.calls import Failure, Input, Reply, SessionId
 from splitbrain.locks.serving import Serving
@@ -291,7 +292,7 @@ class LockSteps:
         replica = state.replicas.pop(store)
         if "failovers" not in state.budgets:
             state.replicas.clear()
-        if self._program.rules > 1:
+        if PROMOTED_REPLICAS.is_in(self._program.rules):
             replica = self._program.stores[store].promoted(replica, state.now_ms)
         state.data[store] = self._program.stores[store].expire(replica, state.now_ms)
         self._listener.on_event(state, store, "fails over and loses its last write", is_fault=True)

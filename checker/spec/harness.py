@@ -7,7 +7,7 @@ import attrs
 #: The version of the recovery phase that new hunts use.
 NEWEST_RECOVERY = 2
 #: The version of the rules under which new checks run a lock.
-NEWEST_LOCKS = 2
+NEWEST_LOCKS = 3
 
 
 @attrs.frozen

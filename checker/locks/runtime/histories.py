@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from splitbrain.errors import ModelError
+from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime.calls import Input, Observation, SessionId
 from splitbrain.locks.runtime.event_loop import run_main
 from splitbrain.locks.runtime.garbage import garbage
@@ -165,11 +166,11 @@ class InputTree:
         process.routes = self._routes
         if self._has_sessions:
             garbage.add(process)
-        if self._rules > 1:
+        if SEPARATE_MACHINES.is_in(self._rules):
             process.modules = Modules(self._application, process.overrides)
 
         def run() -> None:
-            if self._rules > 1:
+            if SEPARATE_MACHINES.is_in(self._rules):
                 boot(process)
             result = self._main(Node(process))
             if inspect.iscoroutine(result):

@@ -4,12 +4,13 @@ import logging
 import sys
 from typing import Any
 
+from splitbrain.locks.rules import RECORDED_LOGS
 from splitbrain.locks.runtime.process import Process, first_line, summary
 
 
 def is_enabled_for(process: Process, logger: logging.Logger, level: int) -> bool:
     """`Logger.isEnabledFor`."""
-    return process.rules > 1 and level >= logging.WARNING
+    return RECORDED_LOGS.is_in(process.rules) and level >= logging.WARNING
 
 
 def add_handler(process: Process, logger: logging.Logger, handler: logging.Handler) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime import threads
 from splitbrain.locks.runtime.process import Process
 
@@ -37,7 +38,10 @@ def _init(real: Any, process: Process, pool: Any, /, *args: Any, **options: Any)
 
 
 def _get_connection(real: Any, process: Process, pool: Any, /, *args: Any, **options: Any) -> Any:
-    if process.rules > 1 and vars(pool).get("_splitbrain_process") is not process:
+    if (
+        SEPARATE_MACHINES.is_in(process.rules)
+        and vars(pool).get("_splitbrain_process") is not process
+    ):
         process.overrides.copy_attributes(pool)
         pool._splitbrain_process = process
         for name, value in vars(pool).items():

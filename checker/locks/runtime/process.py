@@ -17,6 +17,7 @@ from greenlet import GreenletExit, getcurrent, greenlet
 from splitbrain.errors import ModelError, UsageError
 from splitbrain.host.undo import UndoScope, on_exit, restoring, set_profile
 from splitbrain.implementation.isolation import START_SECONDS, Isolation, set_current
+from splitbrain.locks.rules import FRACTIONAL_CLOCK, WORK_OUTLASTS_MAIN
 from splitbrain.locks.runtime.calls import Call, Input, Observation, Reply, Uncaught
 from splitbrain.locks.runtime.claims import Claims
 from splitbrain.locks.runtime.modules import Modules
@@ -153,7 +154,7 @@ class Process(Isolation):
         return self._observe()
 
     def _cancel(self, main_task: asyncio.Task[Any]) -> None:
-        if main_task.cancel() and self.rules > 1:
+        if main_task.cancel() and WORK_OUTLASTS_MAIN.is_in(self.rules):
             self.cancelled_frame = main_task.get_stack()[0]
 
     @restoring
@@ -267,7 +268,7 @@ class Process(Isolation):
 
     def wall_seconds(self) -> float:
         elapsed = (self.now_ms + self.identity.skew_ms) / 1000
-        if self.rules > 1:
+        if FRACTIONAL_CLOCK.is_in(self.rules):
             # A real clock almost never shows a whole second, at which `isoformat` omits the decimals.
             elapsed += 1e-6
         return UNIX_START_SECONDS + elapsed

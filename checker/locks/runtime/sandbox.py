@@ -39,6 +39,7 @@ from splitbrain.host.undo import (
     set_attribute,
 )
 from splitbrain.implementation.isolation import Patches
+from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime import (
     event_loop,
     guards,
@@ -128,10 +129,10 @@ def _ignore(process: Process, /, *args: Any, **options: Any) -> None:
     """The substitute of a function whose effect the simulation does not need."""
 
 
-def _since_rules_2(
+def _on_own_machine(
     real: Any, substitute: Any, process: Process, /, *args: Any, **options: Any
 ) -> Any:
-    if process.rules == 1:
+    if not SEPARATE_MACHINES.is_in(process.rules):
         return real(*args, **options)
     return substitute(process, *args, **options)
 
@@ -191,7 +192,7 @@ def _functions() -> dict[Any, Callable[..., Any]]:
             if function := getattr(sys.modules.get(module), name, None):
                 functions[function] = _refuse_connection
     for real, substitute in newer.items():
-        functions[real] = partial(_since_rules_2, real, substitute)
+        functions[real] = partial(_on_own_machine, real, substitute)
     return functions | psycopg_drivers.functions()
 
 

@@ -8,6 +8,7 @@ from traceback import walk_stack
 from types import CodeType, FrameType
 from typing import NamedTuple
 
+from splitbrain.locks.rules import RECURSION_AS_LOOP
 from splitbrain.locks.runtime.packages import TRANSPORT
 
 
@@ -92,7 +93,7 @@ class Sites:
         return Site(self._number(origin, lines), user_line, library_line)
 
     def _number(self, origin: Site, lines: list[str]) -> int:
-        if self._rules == 1:
+        if not RECURSION_AS_LOOP.is_in(self._rules):
             return stable_hash((origin.number, lines))
         # Each line counts once, so that code which calls or starts its successor is a loop.
         distinct = tuple(dict.fromkeys([*self._lines[origin.number], *reversed(lines)]))

@@ -8,6 +8,7 @@ from collections.abc import Callable, Hashable, Iterable
 from typing import Any, Self
 
 from splitbrain.implementation.isolation import current
+from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime.calls import Failure, Reply, Session, UnsupportedError
 from splitbrain.locks.runtime.process import OpenCall, Process
 from splitbrain.locks.runtime.routes import host_of
@@ -64,7 +65,11 @@ class Socket:
 
     def send(self, data: bytes, flags: int = 0) -> int:
         user = current()
-        if user is not self._process and isinstance(user, Process) and user.rules > 1:
+        if (
+            user is not self._process
+            and isinstance(user, Process)
+            and SEPARATE_MACHINES.is_in(user.rules)
+        ):
             user.refuse("uses a connection of another process: create the client inside main")
         if self._session is None or self._failure:
             raise BrokenPipeError(32, "Broken pipe")

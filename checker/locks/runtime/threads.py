@@ -7,6 +7,7 @@ from typing import Any
 from greenlet import getcurrent
 
 from splitbrain.implementation.isolation import current
+from splitbrain.locks.rules import WORK_OUTLASTS_MAIN
 from splitbrain.locks.runtime.claims import inside_current_blocks
 from splitbrain.locks.runtime.process import Process
 
@@ -74,7 +75,7 @@ def submit(process: Process, pool: Any, function: Any, /, *args: Any, **keywords
     def end_job(done: object) -> None:
         process.pool_job_count -= 1
 
-    if process.rules > 1:
+    if WORK_OUTLASTS_MAIN.is_in(process.rules):
         process.pool_job_count += 1
         future.add_done_callback(end_job)
     return future

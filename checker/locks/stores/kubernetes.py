@@ -11,6 +11,7 @@ from urllib.parse import parse_qs, unquote, urlsplit
 from uuid import UUID
 
 from splitbrain.locks.extra import require
+from splitbrain.locks.rules import STRICT_STORES
 from splitbrain.locks.runtime.calls import Failure
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
@@ -203,8 +204,9 @@ def _parsed(head: str, body: bytes, rules: int) -> Request:
         content = json.loads(body or b"{}")
     except ValueError:
         raise unsupported("a body that is not JSON") from None
+    is_named_by_body = not name or not STRICT_STORES.is_in(rules)
     match method, content:
-        case "POST", {"metadata": {"name": str(given)}} if not name or rules == 1:
+        case "POST", {"metadata": {"name": str(given)}} if is_named_by_body:
             name = given
         case "GET" | "PUT" | "PATCH" | "DELETE", dict():
             pass
@@ -223,6 +225,10 @@ def _media_type(method: str, head: str, rules: int) -> str:
     declared = re.search(r"(?im)^content-type: *([^;\s]+)", head)
     media_type = declared[1] if declared else "application/json"
     accepted = _PATCH_TYPES if method == "PATCH" else ("application/json",)
-    if media_type not in accepted and method in ("POST", "PUT", "PATCH") and rules > 1:
+    if (
+        media_type not in accepted
+        and method in ("POST", "PUT", "PATCH")
+        and STRICT_STORES.is_in(rules)
+    ):
         raise unsupported(f"{method} with a body of type {media_type}")
     return media_type

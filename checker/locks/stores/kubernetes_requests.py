@@ -3,6 +3,7 @@
 import json
 from typing import NamedTuple
 
+from splitbrain.locks.rules import STRICT_STORES
 from splitbrain.locks.stores.kubernetes_schema import (
     DecodeError,
     Json,
@@ -43,7 +44,7 @@ class ApiError(Exception):
 
 def requested_object(request: Request, old: Json | None) -> Json | None:
     """The object after a request, or None if it is deleted. Raises ApiError."""
-    if request.rules == 1:
+    if not STRICT_STORES.is_in(request.rules):
         return _unvalidated_object(request, old)
     body: Json = json.loads(request.body or b"{}")
     if request.method == "POST":

@@ -6,6 +6,7 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from splitbrain.locks.extra import require
+from splitbrain.locks.rules import STRICT_STORES
 from splitbrain.locks.runtime.calls import UnsupportedError
 from splitbrain.locks.stores.redis_lua import PROLOGUE, define_globals
 from splitbrain.locks.stores.redis_protocol import (
@@ -71,7 +72,7 @@ class Backend:
         """Execute a request that does not block. `time.time` must give the simulated time."""
         self._load([key for key in keys if key.database == request.database])
         commands = request.commands
-        if request.rules > 1:
+        if STRICT_STORES.is_in(request.rules):
             commands = tuple(map(_prepared, commands))
         if request.is_transaction:
             commands = ((b"MULTI",), *commands, (b"EXEC",))
@@ -88,7 +89,7 @@ class Backend:
         after = [key for key in keys if key.database != request.database]
         after += [key for key in self._keys(request.database) if key.expiry_ms > now_ms]
         reply = encode(self._replies[-1], request.protocol)
-        if request.rules > 1 and reply.startswith(b"-"):
+        if STRICT_STORES.is_in(request.rules) and reply.startswith(b"-"):
             reply = _LUA_CONTEXT.sub(b"", reply)
         written = frozenset(self._written)
         if commands[0][0] == b"GETEX":

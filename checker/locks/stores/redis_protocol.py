@@ -4,6 +4,7 @@ from collections.abc import Hashable
 from hashlib import sha1
 from typing import Any, NamedTuple
 
+from splitbrain.locks.rules import STRICT_STORES
 from splitbrain.locks.runtime.calls import UnsupportedError
 from splitbrain.locks.runtime.process import Process
 
@@ -132,7 +133,7 @@ class RedisSession:
         if name == b"EVALSHA" and arguments:
             if script := self._scripts.get(arguments[0].lower()):
                 arguments = (script.source, *arguments[1:])
-            elif self._queued is not None and self._process.rules > 1:
+            elif self._queued is not None and STRICT_STORES.is_in(self._process.rules):
                 return self._handle_in_transaction(self._queued, MISSING_SCRIPT)
             else:
                 return b"-%s\r\n" % _NO_SCRIPT

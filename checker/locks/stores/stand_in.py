@@ -4,13 +4,14 @@ from abc import ABC, abstractmethod
 from typing import Any, NoReturn
 
 from splitbrain.implementation.isolation import current
+from splitbrain.locks.rules import STRICT_STORES
 from splitbrain.locks.runtime.process import Process
 
 
 def refusing_process() -> Process | None:
     """The running process, unless it replays a trace in which a store's gap was an exception."""
     process = current()
-    return process if isinstance(process, Process) and process.rules > 1 else None
+    return process if isinstance(process, Process) and STRICT_STORES.is_in(process.rules) else None
 
 
 class StandIn(ABC):

@@ -1,0 +1,58 @@
+"""The rules in which the releases differ when they run a lock.
+
+A trace stores only its choices and the version of the rules (`Harness.locks`), under which it replays.
+A new check has every rule. Version 1 is release 0.6.0, and version 2 is release 0.7.0.
+"""
+
+from typing import NamedTuple
+
+
+class Rule(NamedTuple):
+    """A behaviour that some version has introduced."""
+
+    first_version: int
+
+    def is_in(self, version: int) -> bool:
+        """Whether runs under this version follow the rule."""
+        return version >= self.first_version
+
+
+# Processes.
+
+#: Each process has its own modules, connections, environment, host name and hash seed.
+SEPARATE_MACHINES = Rule(2)
+#: Work can outlast `main`: in a thread pool, or after a cancellation.
+WORK_OUTLASTS_MAIN = Rule(2)
+#: The wall clock never shows a whole second.
+FRACTIONAL_CLOCK = Rule(2)
+#: The code's warnings and errors are recorded.
+RECORDED_LOGS = Rule(2)
+#: A line counts once in a site, so that recursion is a loop.
+RECURSION_AS_LOOP = Rule(2)
+#: Two threads or tasks of one process can be rival holders.
+RIVAL_THREADS = Rule(2)
+
+# Stores.
+
+#: A store refuses what its real server refuses, and what it does not simulate.
+STRICT_STORES = Rule(2)
+#: A failover has the further effects of `Store.promoted`.
+PROMOTED_REPLICAS = Rule(2)
+
+# Faults and choices.
+
+#: An outage can drop packets, instead of refusing them.
+DROPPED_PACKETS = Rule(2)
+#: A holder can be cancelled as soon as its sleep has begun.
+EARLY_CANCELLATION = Rule(2)
+#: A skewed clock is wrong by more than a lease.
+SKEW_EXCEEDS_LEASE = Rule(2)
+#: Late contenders start in the order of their names.
+ORDERED_STARTS = Rule(2)
+
+# Calibration.
+
+#: Trial runs are long enough for slow jobs, breaks between rounds, and code that fails open.
+LONG_TRIALS = Rule(2)
+#: Trial runs show whether contenders poll, give up or skip finished work.
+LEARNED_HABITS = Rule(2)
