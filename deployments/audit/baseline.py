@@ -75,7 +75,8 @@ def accept(
     judgements: Sequence[Judgement], baseline: Path, entries: Sequence[Accepted]
 ) -> tuple[list[Judgement], list[Accepted]]:
     """Return the judgements with the accepted ones marked, and the entries that match none."""
-    marked, unused = list(judgements), []
+    marked = list(judgements)
+    unused = []
     files = [{*map(ospath.realpath, judgement.files)} for judgement in judgements]
     for entry in entries:
         file = ospath.realpath(baseline.parent / entry.file)

@@ -43,7 +43,8 @@ def prepare_all(
     """
     systems = list(dict.fromkeys(system for system, _ in inventory.found.nodes))
     given = _given(systems, options)
-    rows, found = list[Prepared](), inventory.found
+    rows: list[Prepared] = []
+    found = inventory.found
     for system in systems:
         for cluster in group(system, inventory.nodes(system)):
             row = Prepared(Target(system, cluster, given[system]))
@@ -106,7 +107,8 @@ def systems_taking(systems: Sequence[SystemSpec], name: str, text: str) -> list[
 
 def describe(prepared: Prepared) -> Judgement:
     """Return what is known about a cluster before any search."""
-    cluster, problems = prepared.target.cluster, prepared.problems
+    cluster = prepared.target.cluster
+    problems = prepared.problems
     judgement = Judgement(
         prepared.target.system.product(cluster) or prepared.target.system.title,
         cluster.name,

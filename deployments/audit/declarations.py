@@ -37,12 +37,15 @@ def with_facts(settings: Settings, inventory: Inventory, row: Prepared) -> Prepa
         for facts in settings.facts
         if (facts.values or facts.require) and _covers(facts.scope, row)
     ]
-    values, places, notes = {}, dict[str, Place](), {}
+    values = {}
+    places: dict[str, Place] = {}
+    notes = {}
     for name, (text, place) in (item for facts in applying for item in facts.values.items()):
         with suppress(UsageError):  # It is a parameter of another system.
             for knob, value in parse_option(target, name, text).items():
                 if knob not in target.given:
-                    values[knob], places[knob] = value, place
+                    values[knob] = value
+                    places[knob] = place
                     notes[knob] = declaration(place, f"{name} = {text}")
     for check in row.checks:
         for knob in values.keys() & check.spec.parameters.keys():
@@ -76,7 +79,8 @@ def _variable_notes(settings: Settings, inventory: Inventory, row: Prepared) -> 
 
 def without_accepted_guesses(settings: Settings, row: Prepared, used: set[Acceptance]) -> Prepared:
     """Turn the guesses that the settings file accepts into assumptions. `used` receives the entries."""
-    cluster, accepted = row.target.cluster, dict[str, str]()
+    cluster = row.target.cluster
+    accepted: dict[str, str] = {}
     for guess, entry in product(cluster.guesses, settings.accepted):
         if guess.id == entry.guess and _covers(entry.scope, row):
             accepted[guess] = declaration(entry.scope.place, f"that {guess} ({entry.reason})")

@@ -25,7 +25,8 @@ from splitbrain.host.ospath import Path
 from splitbrain.traces.characters import printable
 
 #: Limit on the suggestions of one kind, and on the size of a file that is scanned.
-_MAX_LINES, _MAX_BYTES = 12, 200_000
+_MAX_LINES = 12
+_MAX_BYTES = 200_000
 _MAX_DEPTH = 8
 _IMAGE = re.compile(r"""\bimage: *["']?([\w./:-]+)""")
 #: A variable without a default.
@@ -49,7 +50,8 @@ _TAIL = """
 
 def draft(root: Path, systems: Sequence[SystemSpec]) -> str:
     """Return the text for a folder. It changes no result until a line is uncommented."""
-    walk, found = Walk(systems), dict[Source, list[SystemSpec]]()
+    walk = Walk(systems)
+    found: dict[Source, list[SystemSpec]] = {}
     for path in walk.files(root):
         with suppress(InputError, OSError):
             if not path.is_symlink() and path.is_file() and path.stat().st_size <= _MAX_BYTES:
@@ -79,7 +81,8 @@ def _paths(root: Path, systems: Sequence[SystemSpec]) -> Iterator[str]:
     rows, found = _rows([root], systems)
     groups: dict[Path, list[str]] = {}
     for depth in range(_MAX_DEPTH, -1, -1):
-        earlier, groups = groups, defaultdict(list)
+        earlier = groups
+        groups = defaultdict(list)
         for file, titles in found.items():
             groups[root.joinpath(*file.relative_to(root).parts[:depth])].append(titles)
         # A file without a row, such as a Service or a playbook, may still decide one.

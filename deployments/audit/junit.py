@@ -19,7 +19,8 @@ def to_junit(audit: Audit) -> str:
 
 
 def _case(judgement: Judgement) -> Case:
-    place, accepted = judgement.place, judgement.accepted
+    place = judgement.place
+    accepted = judgement.accepted
     skipped = accepted or (judgement.verdict == NO_VERDICT and not judgement.required)
     lines = []
     for finding in judgement.findings:

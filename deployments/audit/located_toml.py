@@ -109,10 +109,8 @@ def _lines(text: str) -> dict[_Keys, int]:
                     lines.setdefault(table, first)
             continue
         # Within a statement, keys and strings are found in their order.
-        code, at = (
-            re.sub(r"(?m)^\s*?#.*", lambda comment: "\n" * comment[0].count("\n"), statement),
-            0,
-        )
+        code = re.sub(r"(?m)^\s*?#.*", lambda comment: "\n" * comment[0].count("\n"), statement)
+        at = 0
         for keys, value in _nested(parsed):
             word = keys[-1] if isinstance(keys[-1], str) else value
             word = next(iter(word), "") if isinstance(word, dict) else str(word)
@@ -124,7 +122,8 @@ def _lines(text: str) -> dict[_Keys, int]:
 
 def _statements(text: str) -> Iterator[tuple[int, str, dict[str, Any]]]:
     """Yield the shortest runs of lines that are valid on their own, each with its first line."""
-    first, statement = 1, ""
+    first = 1
+    statement = ""
     for number, line in enumerate(text.split("\n"), 1):
         closes = not statement or re.search(r"[\]}]|'''|\"\"\"", line)
         statement += f"{line}\n"
@@ -134,7 +133,8 @@ def _statements(text: str) -> Iterator[tuple[int, str, dict[str, Any]]]:
             continue
         if parsed is not None:
             yield first, statement, parsed
-            first, statement = number + 1, ""
+            first = number + 1
+            statement = ""
 
 
 def _nested(value: Any, keys: _Keys = ()) -> Iterator[tuple[_Keys, Any]]:

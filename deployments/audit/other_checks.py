@@ -49,6 +49,7 @@ def _unread_models(source: Source) -> Iterator[Diagnostic]:
         (_LEASE, "leader election", f"splitbrain check kubernetes-lease {options}"),
     ):
         if match := sign.search(source.text):
-            place, message = source.place_at(match.start()), f"{subject} has no failure table"
+            place = source.place_at(match.start())
+            message = f"{subject} has no failure table"
             fix = f"Run: {command}"
             yield unknown(place, message, fix, cause=Cause.OTHER_CHECK, subject=subject)

@@ -176,7 +176,8 @@ def _rows(
     systems: Sequence[SystemSpec],
     request: Request,
 ) -> list[Prepared]:
-    settings, inventory = project.settings, project.inventory
+    settings = project.settings
+    inventory = project.inventory
     own = {system for system, _ in inventory.found.nodes}
     # An option may be for the clusters of another project.
     taken = [o for o in options if not (takers := systems_taking(systems, *o)) or own & {*takers}]
@@ -243,7 +244,8 @@ def _inventory(
 
 def _paths(settings: Settings, name: str) -> list[str]:
     """Return what to read for a named path: the declared paths in it, or else all of it."""
-    declared, root = settings.paths, settings.declarations.root
+    declared = settings.paths
+    root = settings.declarations.root
     if declared is None or root is None or not os.path.isdir(name):
         return [name]
     below = [str(path) for path in declared if is_within(path, name)]

@@ -34,7 +34,8 @@ def one_row_each(
     # A problem names the files that are listed because of it, so that a baseline accepts them too.
     parts: dict[Diagnostic, list[Place]] = defaultdict(list)
     for link in related(entries):
-        row, problem = rows.pop(link.part, None), _problem(link.part)
+        row = rows.pop(link.part, None)
+        problem = _problem(link.part)
         inventory.merged.append(unknown(link.part.place, str(link)))
         for owner in link.owners:
             if owner in rows:
@@ -72,7 +73,8 @@ def _guessing(row: Prepared, guess: Guess) -> Prepared:
 
 
 def _entry(row: Prepared) -> Entry:
-    cluster, specs = row.target.cluster, [check.spec for check in row.checks]
+    cluster = row.target.cluster
+    specs = [check.spec for check in row.checks]
     return Entry(row.target.system, cluster.place, cluster, specs, row.problems)
 
 
@@ -82,7 +84,8 @@ def _problem(part: Entry) -> Diagnostic:
 
 
 def _with_part(row: Prepared, link: Link, merged: Prepared | None) -> Prepared:
-    part, effect = link.part, link.relation.effect
+    part = link.part
+    effect = link.relation.effect
     if effect is Effect.ASSUMPTION:
         claim = "is no further" if part.is_single else "describes the same"
         return noting(row, f"{part.place.file} {claim} cluster")
@@ -105,7 +108,8 @@ def _union(row: Prepared, variant: Prepared) -> Prepared:
         evolve(c, spec=evolve(c.spec, diagnostics=both(c.spec.diagnostics, other.spec.diagnostics)))
         for c, other in zip(row.checks, variant.checks, strict=True)
     )
-    problems, warnings = both(row.problems, variant.problems), both(row.warnings, variant.warnings)
+    problems = both(row.problems, variant.problems)
+    warnings = both(row.warnings, variant.warnings)
     declared = with_id(variant.target.cluster.notes, DECLARED)
     return noting(Prepared(row.target, tuple(checks), problems, warnings), *declared)
 

@@ -217,7 +217,8 @@ class _Reader:
         for label in filter(None, (entry["name"], entry["namespace"])):
             if not re.fullmatch(r"[a-z0-9][a-z0-9.-]{0,62}", label.text()):
                 label.reject("expected lower-case letters, digits, '-' and '.'")
-        files, assigned = tuple(map(self.file, entry["values"].elements())), _leaves(entry["set"])
+        files = tuple(map(self.file, entry["values"].elements()))
+        assigned = _leaves(entry["set"])
         options = (
             f"--set-json={k}={json.dumps(v.value, default=str)}" for k, v in assigned.items()
         )
@@ -239,12 +240,15 @@ class _Reader:
         return ComposeFiles(files, variables, note)
 
     def image(self, name: str, entry: Located) -> ImageAlias:
-        like, environment, workdir = entry, {}, ""
+        like = entry
+        environment = {}
+        workdir = ""
         if isinstance(entry.value, dict):
             if not entry["like"]:
                 entry.reject('like is required; quote a name that has dots, as in "a.io/b"')
             like = entry.only(KEYS["images"].split())["like"]
-            environment, workdir = _variables(entry["environment"]), entry["workdir"].text()
+            environment = _variables(entry["environment"])
+            workdir = entry["workdir"].text()
             if entry["workdir"] and not workdir.startswith("/"):
                 entry["workdir"].reject("expected an absolute path in the image")
         specs = (system.image(like.text(required=True)) for system in self.systems)
@@ -264,7 +268,8 @@ class _Reader:
         return Scope(entry.place, paths, system=system, cluster=entry["cluster"].text())
 
     def facts(self, entry: Located) -> Facts:
-        scope, values = self.scope(entry), _leaves(entry["set"])
+        scope = self.scope(entry)
+        values = _leaves(entry["set"])
         systems = [s for s in self.systems if scope.system in ("", s.title.lower())]
         for name, value in values.items():
             _require_parameter(name, value, systems)
@@ -308,7 +313,9 @@ def _variables(table: Located) -> dict[str, Setting]:
 
 
 def _require_parameter(name: str, value: Located, systems: Sequence[SystemSpec]) -> None:
-    text, errors, known = value.scalar(), list[str](), list[str]()
+    text = value.scalar()
+    errors: list[str] = []
+    known: list[str] = []
     for target in (Target(system, Cluster(())) for system in systems):
         try:
             parse_option(target, name, text)

@@ -104,7 +104,8 @@ class Diagnostic:
     def error(self) -> "InputError":
         """Return the exception that carries it."""
         error = (InputError if self.rule == INVALID else UnknownValueError)(self.location, "")
-        error.diagnostic, error.args = self, (str(self),)
+        error.diagnostic = self
+        error.args = (str(self),)
         return error
 
     @property

@@ -18,13 +18,12 @@ _OF_ROLE = ("templates", "files")
 
 def versioned(process: Process, workspace: Workspace, program: str) -> Workload:
     """Return the workload, with the version of its image or the only one that its files name."""
-    workload, prefix = process.workload, program.upper()
+    workload = process.workload
+    prefix = program.upper()
     if workload.version:
         return workload
-    url, variable = (
-        rf"/{program}/(?:releases/download/)?|(?<![\w-]){program}-(?=v[\d.]+-)",
-        rf"\b(?i:{prefix}_(?:VER|VERSION|RELEASE))[= ]",
-    )
+    url = rf"/{program}/(?:releases/download/)?|(?<![\w-]){program}-(?=v[\d.]+-)"
+    variable = rf"\b(?i:{prefix}_(?:VER|VERSION|RELEASE))[= ]"
     pattern = re.compile(rf"""(?m)^[^#\n]*(?:{url}|{variable}["']?)v?(\d\.\d+\.\d+)""")
     found: dict[str, Place] = {}
     if (given := process.environment.get(f"{prefix}_VERSION")) and tag_version(given.text):

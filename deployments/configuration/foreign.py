@@ -80,7 +80,8 @@ FILES = (
     ("Helm values", r"(?:\w+\.)?(?:master|client|data|ingest)\.(?:replicas|replicaCount|heapSize)"),
 )
 
-_DEEPEST, _MOST = 4, 5_000
+_DEEPEST = 4
+_MOST = 5_000
 
 
 def template(text: str) -> str | None:

@@ -88,7 +88,8 @@ class Health:
     def __or__(self, other: "Health") -> "Health":
         outages = tuple(dict.fromkeys((*self.outages, *other.outages)))
         notices = tuple(dict.fromkeys((*self.notices, *other.notices)))
-        losses, changes = (*self.losses, *other.losses), {**self.changes, **other.changes}
+        losses = (*self.losses, *other.losses)
+        changes = {**self.changes, **other.changes}
         return Health(outages, losses, changes, notices)
 
     @property

@@ -40,7 +40,8 @@ def split_command(process: Process) -> tuple[Sequence[Setting], Sequence[Setting
     words = process.argv
     options: list[Setting] = []
     for index in range(1, len(words)):
-        word, previous = words[index], words[index - 1].text
+        word = words[index]
+        previous = words[index - 1].text
         if previous in _TAKES_VALUE:
             continue
         is_main = word.text.endswith((".jar", ".war")) or previous == "-jar" or not word.missing

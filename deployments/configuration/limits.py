@@ -19,7 +19,8 @@ from splitbrain.host.signals import Timer
 
 RULE = "input/limit"
 #: The default deadline and the shortest one, in CPU seconds: a busy machine changes no result.
-READ_SECONDS, MIN_SECONDS = 30.0, 5.0
+READ_SECONDS = 30.0
+MIN_SECONDS = 5.0
 BYTES = 1_000_000_000
 #: The timer repeats at this interval, because Python ignores an exception in a finaliser.
 _REPEAT = 0.1

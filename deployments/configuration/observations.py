@@ -6,7 +6,8 @@ from attrs import frozen
 
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 
-VOTERS, REPLICAS = "voters", "replicas"
+VOTERS = "voters"
+REPLICAS = "replicas"
 #: The advice for members that may all be running.
 INSPECT = "Check the members' logs, and the network between them."
 

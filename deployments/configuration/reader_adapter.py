@@ -89,10 +89,8 @@ class _Hooks:
         return [CheckSpec(self.model, place, parameters, result.open, context=result)]
 
     def membership(self, node: Node) -> Membership:
-        membership, name = (
-            self.reader.membership(node.document),
-            self.reader.named(node.document.settings),
-        )
+        membership = self.reader.membership(node.document)
+        name = self.reader.named(node.document.settings)
         # For a reader, one file is evidence of one cluster, and a shared list of peers alone is not.
         return evolve(
             membership,
@@ -115,7 +113,8 @@ class _Hooks:
         return [Node(d.workload or Workload(source.place()), d) for d in documents] or None
 
     def command_line(self, process: Process) -> CommandLine:
-        suffix, words = PurePath(self.reader.file).suffix, process.argv
+        suffix = PurePath(self.reader.file).suffix
+        words = process.argv
         files = tuple(w for w in words if PurePath(w.text).suffix == suffix and w.text[:1] != "-")
         mounted = process.files.find(self.reader.file)[-1:]
         files = files or tuple(Setting("file", path, process.workload.place) for path in mounted)
@@ -130,9 +129,11 @@ class _Hooks:
         return CommandLine(files, tuple(settings))
 
     def resource(self, resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
-        paths, tree = self.reader.resource, resource.tree
+        paths = self.reader.resource
+        tree = resource.tree
         assert paths is not None
-        version, replicas = _first(tree, [paths.version]), _first(tree, [paths.replicas])
+        version = _first(tree, [paths.version])
+        replicas = _first(tree, [paths.replicas])
         workload = evolve(resource.workload, version=version, replicas=replicas)
         entries = tree.get(*paths.settings.split("/")).entries
         settings = {name: value.setting(name) for name, value in entries.items()}
@@ -153,7 +154,8 @@ class _Hooks:
         for name, paths in (*chart.needs.items(), *chart.others.items()):
             if setting := _first(values, paths):
                 settings[name] = evolve(setting, name=name)
-        version, replicas = _first(values, chart.version), _first(values, chart.replicas)
+        version = _first(values, chart.version)
+        replicas = _first(values, chart.replicas)
         workload = Workload(values.place, "Helm values", "", version, replicas)
         return Node(workload, Document(values.place.file, settings, workload=workload))
 

@@ -26,7 +26,8 @@ class Scan:
         short = b" ".join([word for word in words if len(word) <= _MAX_WORD])
         # Most distinct words of a large file are numbers and ids.
         self._words = b" ".join({*short.translate(_LETTERS).split()})
-        self._text, self._results = text, dict[str, bool]()
+        self._text = text
+        self._results = dict[str, bool]()
 
     def contains(self, pattern: str) -> bool:
         """Whether a regular expression matches in the text, in any case."""
@@ -80,7 +81,9 @@ def _alternatives(pattern: str) -> list[tuple[list[bytes], str, re.Pattern[str]]
 
 def _split(pattern: str) -> Iterator[tuple[str, str]]:
     """Yield each alternative after its literal text, which has NUL in place of anything else."""
-    literals, part, depth = "", "", 0
+    literals = ""
+    part = ""
+    depth = 0
     for token in (*_TOKEN.findall(pattern), "|"):
         if token == "|" and not depth:
             yield literals.lower(), part

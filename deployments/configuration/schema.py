@@ -86,7 +86,8 @@ class Schema:
 
     def all(self, node: Node, name: str) -> list[Setting]:
         """Return every occurrence of a declared name or pattern, lowest precedence first."""
-        spec, document = self._names[self.normalise(name)], node.document
+        spec = self._names[self.normalise(name)]
+        document = node.document
         settings = document.directives or document.settings.values()
         return [setting for setting in settings if self.spec(setting.name) is spec]
 
@@ -109,7 +110,8 @@ class Schema:
         values = [self.value(node, name, release) for node in nodes]
         for node, value in zip(nodes, values, strict=True):
             if value.value != values[0].value:
-                first, second = values[0].place or nodes[0].place, value.place or node.place
+                first = values[0].place or nodes[0].place
+                second = value.place or node.place
                 raise ContradictionError(
                     f"{name} is {values[0].value} at {first} but {value.value} at {second}; it must"
                     " be the same on every node",

@@ -20,7 +20,8 @@ from splitbrain.configuration.foreign import template
 from splitbrain.configuration.versions import EVER, Release, release_of
 from splitbrain.traces.characters import printable
 
-TRUE, FALSE = ("true", "yes", "on", "1"), ("false", "no", "off", "0")
+TRUE = ("true", "yes", "on", "1")
+FALSE = ("false", "no", "off", "0")
 
 
 @frozen

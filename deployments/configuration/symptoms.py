@@ -18,8 +18,10 @@ from splitbrain.configuration.observations import (
 )
 from splitbrain.traces.characters import printable
 
-SEVERAL_LEADERS, DISAGREEMENT = "health/several-leaders", "health/members-disagree"
-TERMS_DIFFER, BEHIND = "health/terms-differ", "health/replica-behind"
+SEVERAL_LEADERS = "health/several-leaders"
+DISAGREEMENT = "health/members-disagree"
+TERMS_DIFFER = "health/terms-differ"
+BEHIND = "health/replica-behind"
 STALLED = "health/stalled"
 STOP_WRITES = "Stop the clients, back up each side, and rejoin one, which discards its writes."
 _FAILED = (Role.FAILED_LEADER, Role.FAILED)
@@ -63,7 +65,8 @@ def roles_shown(observations: Iterable[Observation]) -> str:
     members = [seen for seen in observations if isinstance(seen, Member)]
     if not members:
         return ""
-    leaders, terms = len(_having(members, Role.LEADER)), members[0].terms
+    leaders = len(_having(members, Role.LEADER))
+    terms = members[0].terms
     others = len({member.id for member in members}) - leaders
     counts = ((leaders, terms.leader), (others, "other " * bool(leaders) + terms.member))
     return " and ".join(f"{number} {noun}{'s' * (number > 1)}" for number, noun in counts if number)
@@ -73,7 +76,8 @@ def _several_leaders(members: Sequence[Member]) -> Iterator[Fact]:
     if len(leaders := _having(members, Role.LEADER)) < 2:
         return
     names = _joined(m.name if m.term is None else f"{m.name} (term {m.term})" for m in leaders)
-    second, terms = leaders[1], leaders[1].terms
+    second = leaders[1]
+    terms = leaders[1].terms
     problem = f"{len(leaders)} {terms.member}s act as the {terms.leader}: {names}"
     pairs = [pair for pair in combinations(leaders[:100], 2) if not _may_be_one(*pair)]
     if not pairs:

@@ -83,9 +83,11 @@ class Workspace:
             roots = filter(None, (self.root, *self.other_roots))
             if any(real.is_relative_to(self._resolve(root)) for root in roots):
                 return path if real.is_file() or real.is_dir() else None
-            problem, cause = "is outside the folder that is checked", Cause.ABSENT_FILE
+            problem = "is outside the folder that is checked"
+            cause = Cause.ABSENT_FILE
         except (OSError, ValueError, RuntimeError) as error:
-            problem, cause = f"cannot be read: {error}", Cause.OTHER
+            problem = f"cannot be read: {error}"
+            cause = Cause.OTHER
         message = f"{printable(str(path))} {problem}"
         raise unknown(reference, message, cause=cause, subject=str(path)).error()
 
@@ -115,7 +117,8 @@ class Workspace:
         a folder above. It may also end in the name of the referring file's folder. A numbered name,
         such as redis-7001.conf, only has to be unique.
         """
-        parts, folders = Path(path.replace("\\", "/")).parts[1:], Path(reference.file).parents
+        parts = Path(path.replace("\\", "/")).parts[1:]
+        folders = Path(reference.file).parents
         if isinstance(self.generated.get(Path(path)), Source):
             return Path(path)
         for start in range(len(parts)):
@@ -194,7 +197,8 @@ class Siblings:
     def _find(self, path: str) -> Path | None:
         if self.workspace.root is None:
             return None
-        file, parts = Path(self.place.file), Path(path.replace("\\", "/")).parts
+        file = Path(self.place.file)
+        parts = Path(path.replace("\\", "/")).parts
         for start in range(1, len(parts)) if ospath.isabs(path) else (0,):
             found = self.workspace.find(file.parent.joinpath(*parts[start:]), self.place)
             if found and not (start and found == file):

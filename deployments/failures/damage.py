@@ -21,7 +21,8 @@ _NOT_SEARCHED = "it was not searched without the members that are down"
 
 def table_now(evaluator: Evaluator) -> FailureTable:
     """Return the table of a cluster as it is now. No cell is better than in the intact cluster."""
-    table, health = build_table(evaluator), evaluator.check.spec.health
+    table = build_table(evaluator)
+    health = evaluator.check.spec.health
     table = evolve(table, findings=(*map(Finding, health.notices), *table.findings))
     if health.changes and table.cells and not health.doubts:
         return _degraded(table, evaluator, health)

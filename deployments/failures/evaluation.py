@@ -185,12 +185,14 @@ def _parts(search: Search, job: Job, results: JobResult) -> Iterator[Cell]:
     for question, names in search.properties.items():
         for name in names:
             result = results.properties[name]
-            verdict, reason = str(result.verdict), ""
+            verdict = str(result.verdict)
+            reason = ""
             if result.verdict is Verdict.HOLDS and results.absent:
                 verdict = "undetermined"
                 reason = f"never occurred in the search: {', '.join(results.absent)}"
             elif result.verdict in (Verdict.VACUOUS, Verdict.UNDETERMINED):
-                verdict, reason = "undetermined", f"{name}: {result.reason}"
+                verdict = "undetermined"
+                reason = f"{name}: {result.reason}"
             # The walks of a hunt depend on all its properties.
             others = [other for other in job.properties if job.walks and other != name]
             rerun = evolve(job, properties=(name, *others))
@@ -237,6 +239,7 @@ def explain(
     message = f"{trace.property} is violated: {reason or trace.sentence}"
     cause = question or "violated"
     if trace.property == STABLE_LEADER:
-        cause, message = "unstable-leader", f"a follower can force an election: {reason}"
+        cause = "unstable-leader"
+        message = f"a follower can force an election: {reason}"
     generic = Diagnostic(f"cluster/{cause}", "error", check.spec.place, message)
     return check.rules.explain(check.spec, violation) or generic

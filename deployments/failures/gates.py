@@ -39,7 +39,8 @@ def rollout_gate(cluster: Cluster, rules: ModelSpec) -> Value | Choice:
 
 
 def _tests_membership(node: Node, rules: ModelSpec) -> bool:
-    probe, pattern = node.workload.readiness, rules.rejoin_probes
+    probe = node.workload.readiness
+    pattern = rules.rejoin_probes
     pattern = pattern(node) if callable(pattern) else pattern
     text = probe.text if probe else ""
     return bool(pattern and re.search(pattern, text)) and not _ALWAYS_PASSES.search(text)

@@ -174,7 +174,8 @@ def run_job(job: Job, request: SearchRequest) -> JobResult:
 def _absent(report: Report) -> tuple[str, ...]:
     if not report.exploration.complete:
         return ()
-    environment, coverage = report.plan.environment, report.exploration.counts.coverage
+    environment = report.plan.environment
+    coverage = report.exploration.counts.coverage
     table = handlers(type(report.plan.protocol))
     absent = [name for name in faults(environment, table, False) if not coverage.get(name)]
     keys = report.system.event_names.of_handlers

@@ -139,7 +139,9 @@ def prepare(target: Target) -> Prepared:
     target = evolve(target, cluster=with_reported_version(target.cluster))
     prepared = _prepare(target)
     facts = facts_of(target.cluster)
-    system, cluster, health = target.system, target.cluster, outages(facts)
+    system = target.system
+    cluster = target.cluster
+    health = outages(facts)
     if prepared.checks:
         return _with_unclaimed(prepared, health)
     if not (prepared.problems or health or _has_members(cluster)):
@@ -191,7 +193,8 @@ def changed_checks(check: Check, changes: Mapping[str, Any]) -> tuple[Check, ...
 
 def degraded_checks(check: Check) -> list[Check]:
     """Return the checks of an intact cluster with the thresholds of a damaged one."""
-    facts, values = check.rules.facts, check.values
+    facts = check.rules.facts
+    values = check.values
     # Counts such as the voters on one host stay the same, unlike lists of members.
     counts = {name: values[name] for name in facts if type(values.get(name)) is int}
     checks = changed_checks(check, {**counts, **check.spec.health.changes})
@@ -200,7 +203,8 @@ def degraded_checks(check: Check) -> list[Check]:
 
 def _prepare(target: Target) -> Prepared:
     """Apply the fail-closed rules, then ask the system what to check."""
-    system, cluster = target.system, target.cluster
+    system = target.system
+    cluster = target.cluster
     for line in (seen for seen in observations_of(cluster) if isinstance(seen, Unread)):
         return Prepared(target, problems=(unknown(line.place, line.problem, line.fix),))
     if cluster.nodes == cluster.replies:
@@ -265,9 +269,11 @@ def _with_guesses(target: Target, specs: Sequence[CheckSpec]) -> Target:
 
 
 def _check(target: Target, spec: CheckSpec) -> Check:
-    rules, model = target.system.model(spec.model), target.model(spec.model)
+    rules = target.system.model(spec.model)
+    model = target.model(spec.model)
     assert rules is not None, f"{target.system.title} declares no model {spec.model}"
-    parameters, choices = dict(spec.parameters), spec.unspecified
+    parameters = dict(spec.parameters)
+    choices = spec.unspecified
     if "gate" in rules.facts and "gate" not in parameters and not spec.single:
         if isinstance(gate := rollout_gate(target.cluster, rules), Value):
             parameters["gate"] = gate

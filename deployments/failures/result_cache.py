@@ -36,14 +36,16 @@ def folder() -> Path | None:
 
 def load(job: Job) -> JobResult | None:
     """Return a cached result. Files that another user could have written are not read."""
-    place, name = folder(), _name(job)
+    place = folder()
+    name = _name(job)
     content = private_files.read(place, name, in_use=True) if place and name else None
     return pickle.loads(content) if content else None
 
 
 def save(job: Job, result: JobResult) -> None:
     """Cache a result if possible."""
-    place, name = folder(), _name(job)
+    place = folder()
+    name = _name(job)
     if place and name and _edited() < _STARTED and private_files.make_folder(place):
         with suppress(OSError):
             private_files.write(place, name, pickle.dumps(result))

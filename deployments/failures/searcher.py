@@ -20,7 +20,8 @@ if TYPE_CHECKING:
     from splitbrain.table.native.cache import Compilation
 
 #: The default time limit of one cluster in seconds, without and with `--deep`.
-SECONDS, DEEP_SECONDS = 180.0, 900.0
+SECONDS = 180.0
+DEEP_SECONDS = 900.0
 #: Optional searches end after this share of the limit, which leaves time for all others.
 _OPTIONAL_SHARE = 0.8
 _TICK = 0.2
@@ -53,9 +54,12 @@ class Searcher:
     def start_cluster(self, deep: bool = False) -> None:
         """Restart the time limit, and forget the searches that a limit cut short."""
         seconds = self.request.limits.seconds
-        default, self._is_deep = DEEP_SECONDS if deep else SECONDS, deep
-        now, seconds = time.time(), default if seconds is None else seconds
-        self._deadline, self._optional_deadline = now + seconds, now + _OPTIONAL_SHARE * seconds
+        default = DEEP_SECONDS if deep else SECONDS
+        self._is_deep = deep
+        now = time.time()
+        seconds = default if seconds is None else seconds
+        self._deadline = now + seconds
+        self._optional_deadline = now + _OPTIONAL_SHARE * seconds
         self._results = {job: result for job, result in self._results.items() if result.final}
 
     def run(self, jobs: Iterable[Job], optional: bool = False) -> dict[Job, JobResult]:

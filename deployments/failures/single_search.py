@@ -28,7 +28,8 @@ def uses_reader(check: Check) -> bool:
 
 def configuration_of(check: Check) -> Configuration:
     """Describe a check as the knobs of its model, with their origins."""
-    spec, target = check.spec, check.target
+    spec = check.spec
+    target = check.target
     origins = {name: parameter.origin for name, parameter in spec.parameters.items()}
     findings = (*spec.health.notices, *spec.health.losses, *spec.diagnostics)
     base = (
@@ -90,7 +91,8 @@ def _with_steps(check: Check, finding: Diagnostic) -> str:
 
 def default_check(check: Check, request: SearchRequest) -> FailureTable:
     """Check the model's default properties in its default environment; the table has no cells."""
-    configuration, place = configuration_of(check), check.spec.place
+    configuration = configuration_of(check)
+    place = check.spec.place
 
     def plan(values: Mapping[str, Any]) -> Plan:
         protocol = check.model.build(values)

@@ -22,7 +22,8 @@ from splitbrain.search.request import SearchRequest
 #: Seconds that all checks of one command take at most, unless the user says otherwise.
 SECONDS = 45.0
 #: Seconds that each of them has in any case, and the share of a case's time for the first of two.
-LEAST, HALF = 0.3, 0.5
+LEAST = 0.3
+HALF = 0.5
 #: How many random walks look at a cluster that is too large for a search, beside a smaller one that is
 #: explored: a matter of seconds.
 WALKS_OF_LARGE = 10
@@ -108,7 +109,8 @@ class Finding:
         if self.verdict is not self._searched:
             return self.case.doubt
         if self.verdict is Verdict.UNDETERMINED:
-            stopped, size = self.report.exploration.stopped, self.case.plan.protocol.nodes
+            stopped = self.report.exploration.stopped
+            size = self.case.plan.protocol.nodes
             if stopped is None:
                 # All was explored, and a bound of the scope leaves something open.
                 return ""
@@ -120,7 +122,8 @@ class Finding:
 
     def hosts(self, configuration: Configuration) -> dict[str, str]:
         """The host names of the processes in the displayed run; {} if the files do not give them."""
-        names, ids = configuration.hosts, self.report.system.ids
+        names = configuration.hosts
+        ids = self.report.system.ids
         distinct = len(ids) == len(names) == len({*names})
         return dict(zip(map(str, ids), names, strict=True)) if distinct else {}
 
@@ -202,7 +205,8 @@ def sweep(
     found: dict[int, Finding] = {}
     order = sorted(range(len(cases)), key=lambda number: cases[number].cost)
     for done, number in enumerate(order):
-        share, until = limits, None
+        share = limits
+        until = None
         if limits.seconds is not None:
             now = monotonic()
             until = now + (begun + limits.seconds - now) / (len(cases) - done)

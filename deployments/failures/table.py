@@ -146,7 +146,8 @@ def _stored_values(check: Check) -> Iterator[str]:
 
 def _spelt(table: FailureTable) -> FailureTable:
     """Give the findings and the fix the names of the user's files."""
-    spelling, fix = Spelling(table.check.target.system, table.check.target.cluster), table.fix
+    spelling = Spelling(table.check.target.system, table.check.target.cluster)
+    fix = table.fix
     findings = tuple(evolve(f, diagnostic=spelling.of(f.diagnostic)) for f in table.findings)
     if fix:
         fix = evolve(fix, edits=tuple(evolve(e, text=spelling.apply(e.text)) for e in fix.edits))
@@ -166,7 +167,8 @@ def _withdrawn(cells: Sequence[Cell], reason: str, denial: Denial = UNDECLARED) 
 def _searched(evaluator: Evaluator) -> FailureTable:
     """Search every case of a check, and look for a fix if one has an error."""
     check = evaluator.check
-    spec, choices = check.spec, check.spec.unspecified
+    spec = check.spec
+    choices = check.spec.unspecified
     diagnostics = [_within(found, evaluator.policy.scenarios) for found in spec.diagnostics]
     warnings = [Finding(diagnostic) for diagnostic in diagnostics]
     # `damage.py` applies the errors of a running cluster.

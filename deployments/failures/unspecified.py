@@ -81,7 +81,8 @@ def _by_size(choice: Choice, outcomes: Sequence[Outcome]) -> str:
     ]
     parts = []
     for number, (verdict, sizes) in enumerate(runs):
-        first, last = sizes[0], sizes[-1]
+        first = sizes[0]
+        last = sizes[-1]
         if number == len(runs) - 1 and choice.beyond and verdict is Verdict.VIOLATED:
             where = f"from {first}"
         elif number == 0 and len(sizes) > 1:

@@ -16,7 +16,9 @@ class Cluster:
     """Keeps the faults of the model apart from those that are added to steer the servers."""
 
     def __init__(self, driver: Driver[Any]) -> None:
-        self.driver, self.hosts, self.client = driver, driver.hosts, Client(driver)
+        self.driver = driver
+        self.hosts = driver.hosts
+        self.client = Client(driver)
         self.held: frozenset[Link] = frozenset()
         self.idle: frozenset[str] = frozenset()
         self._blocked: frozenset[Link] = frozenset()
@@ -27,7 +29,8 @@ class Cluster:
 
     def form(self, leader: str | None) -> None:
         """Start the servers. If the model starts with a leader, write and replicate the base key."""
-        driver, client = self.driver, self.client
+        driver = self.driver
+        client = self.client
         driver.form(leader)
         if leader is None:
             return
@@ -46,7 +49,8 @@ class Cluster:
 
     def restrain(self, held: Iterable[Link] = (), idle: Iterable[str] = ()) -> None:
         """Replace the added faults: blocked links and isolated nodes."""
-        self.held, self.idle = frozenset(held), frozenset(idle)
+        self.held = frozenset(held)
+        self.idle = frozenset(idle)
         cut_off = (link for link in permutations(self.hosts.address, 2) if self.idle & {*link})
         self._stale = frozenset(link for link in self._stale if link[0] in self.hosts.paused)
         one_way = {(a, b) for a, b in self._blocked if (b, a) not in self._blocked}
@@ -77,7 +81,8 @@ class Cluster:
             case "cut":
                 self._blocked |= self.driver.links(links)
             case "heal":
-                self._stale, self._blocked = self._stale | self._blocked, frozenset()
+                self._stale = self._stale | self._blocked
+                self._blocked = frozenset()
             case "pause":
                 self.hosts.pause(self.hosts.paused | {node})
             case "resume":

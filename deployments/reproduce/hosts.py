@@ -27,7 +27,8 @@ _LOCALNET = "/proc/sys/net/ipv4/conf/all/route_localnet"
 _ROOT = Path("/dev/shm")
 MAX_NODES = 32
 #: A routing table whose MTU passes TCP's handshakes and acknowledgements, but no message.
-_MUTED, _ACKNOWLEDGEMENT_BYTES = 100, 68
+_MUTED = 100
+_ACKNOWLEDGEMENT_BYTES = 68
 
 
 def _run(
@@ -68,7 +69,8 @@ class Hosts:
     def __init__(self, nodes: Sequence[str], loopback: bool = False) -> None:
         if os.getpid() != 1 or Path("/proc/net/route").read_text(encoding="utf-8").splitlines()[1:]:
             raise RuntimeError("servers may only be started inside the sandbox")
-        self._loopback, self._subnet = loopback, _LOOPBACK_SUBNET if loopback else _SUBNET
+        self._loopback = loopback
+        self._subnet = _LOOPBACK_SUBNET if loopback else _SUBNET
         self._router = f"{self._subnet}.1"
         self.address = {node: f"{self._subnet}.{number}" for number, node in enumerate(nodes, 11)}
         self.paused: set[str] = set()
@@ -118,7 +120,8 @@ class Hosts:
         assert holder.stdout
         holder.stdout.readline()
         self._namespaces[node] = holder
-        address, link = self.address[node], f"to-{node}"
+        address = self.address[node]
+        link = f"to-{node}"
         pair = f"link add name {link} type veth peer name eth0 netns {holder.pid}"
         narrow = f"route add {address} dev {link} table {_MUTED} mtu lock {_ACKNOWLEDGEMENT_BYTES}"
         route = f"route add {address} dev {link} src {self._router}"
@@ -168,7 +171,8 @@ class Hosts:
 
     def _processes(self, node: str) -> set[int]:
         """Return the processes of a machine, including those that left the server's group."""
-        holder, found = self._namespaces[node].pid, set()
+        holder = self._namespaces[node].pid
+        found = set()
         namespace = os.readlink(f"/proc/{holder}/ns/net")
         for pid in filter(str.isdigit, os.listdir("/proc")):
             with suppress(OSError):  # It has exited.
@@ -179,7 +183,8 @@ class Hosts:
     def _signal(self, node: str, number: signal.Signals) -> None:
         """Signal every process of a machine, also one that is forked meanwhile."""
         # A server that has just been started may not have entered its namespace yet.
-        pids, done = {self._servers[node].pid} if self.alive(node) else set(), set[int]()
+        pids = {self._servers[node].pid} if self.alive(node) else set()
+        done: set[int] = set()
         while pids := (pids | self._processes(node)) - done:
             for pid in pids:
                 with suppress(ProcessLookupError):
@@ -193,7 +198,8 @@ class Hosts:
 
     def move(self, node: str) -> None:
         """Give a stopped node an address that no node has had, as a new pod gets."""
-        blocked, muted = self._blocked, self._muted
+        blocked = self._blocked
+        muted = self._muted
         self.block([])
         self.mute([])
         self.address[node] = f"{self._subnet}.{next(self._unused)}"
@@ -219,18 +225,21 @@ class Hosts:
 
     def pause(self, nodes: Iterable[str]) -> None:
         """Stop exactly these servers, and resume all others."""
-        before, self.paused = self.paused, set(nodes)
+        before = self.paused
+        self.paused = set(nodes)
         for node in before ^ self.paused:
             self._signal(node, signal.SIGCONT if node in before else signal.SIGSTOP)
 
     def block(self, links: Iterable[Link]) -> None:
         """Silently drop the packets of exactly these (source, destination) pairs."""
-        before, self._blocked = self._blocked, frozenset(links)
+        before = self._blocked
+        self._blocked = frozenset(links)
         self._change_rules(before, self._blocked, "priority 100 blackhole")
 
     def mute(self, links: Iterable[Link]) -> None:
         """Silently drop the data of exactly these pairs, so that TCP still works the other way."""
-        before, self._muted = self._muted, frozenset(links)
+        before = self._muted
+        self._muted = frozenset(links)
         if bool(before) != bool(self._muted):
             # The router's "fragmentation needed" would make the sender split its packets.
             _ip([f"rule {'delete' if before else 'add'} iif lo ipproto 1 priority 50 blackhole"])

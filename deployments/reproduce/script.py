@@ -97,7 +97,8 @@ def project(driver: Driver[Any], state: ClusterState) -> dict[str, Expected]:
 def script_of(example: Counterexample, driver: Driver[Any]) -> Script:
     """Derive the script. Raises UsageError if the trace cannot be staged."""
     _check_stageable(example, driver)
-    timeline, trace = _Timeline(example, driver), example.trace
+    timeline = _Timeline(example, driver)
+    trace = example.trace
     texts = [event_line(step.action, trace.lanes) for step in trace.steps if step.action]
     steps = tuple(
         Step(
@@ -118,7 +119,8 @@ def script_of(example: Counterexample, driver: Driver[Any]) -> Script:
     world = example.states[-1].world
     restarts = world.down - world.dead() if "restart" in example.plan.properties[0].after else ()
     absent = {*map(str, restarts), *timeline.unstarted.difference(timeline.actors)}
-    restarted, isolated = tuple(sorted(absent)), timeline.seceded(len(steps))
+    restarted = tuple(sorted(absent))
+    isolated = timeline.seceded(len(steps))
     return Script(trace.property, next(leaders, None), steps, restarted, isolated)
 
 
@@ -136,7 +138,8 @@ def _check_stageable(example: Counterexample, driver: Driver[Any]) -> None:
 
 
 def _step_objection(example: Counterexample, driver: Driver[Any], at: int) -> str:
-    action, (before, after) = example.actions[at - 1], example.states[at - 1 : at + 1]
+    action = example.actions[at - 1]
+    before, after = example.states[at - 1 : at + 1]
     if action.kind == "crash" and example.plan.environment.storage == "write-back":
         return "it is a power loss, and a killed process keeps its unsynced writes"
     if action.kind == "ready" and "rejoined" not in driver.gates:
@@ -165,7 +168,8 @@ class _Timeline:
     """Looks ahead in a counterexample. All lists are indexed by step number."""
 
     def __init__(self, example: Counterexample, driver: Driver[Any]) -> None:
-        self.example, self.driver = example, driver
+        self.example = example
+        self.driver = driver
         self.states = [project(driver, state) for state in example.states]
         self.inputs = ["", *(input_of(driver, action) for action in example.actions)]
         self.actors = ["", *(str(action.process) for action in example.actions)]
@@ -238,10 +242,12 @@ class _Timeline:
 
     def equivalent(self, at: int, node: str, other: str) -> bool:
         """Whether two nodes have the same settings and data, and no fault separates them."""
-        states, world = self.states[at], self.example.states[at].world
+        states = self.states[at]
+        world = self.example.states[at].world
         if other not in states or states[other].leads or other in map(str, world.paused):
             return False
-        swap, blocked = {node: other, other: node}, links_of(world.blocked)
+        swap = {node: other, other: node}
+        blocked = links_of(world.blocked)
         return (
             self.driver.profile(node) == self.driver.profile(other)
             and states[node].writes == states[other].writes
@@ -254,7 +260,8 @@ class _Timeline:
         since = range(write.step, at + 1)
         if not since or not all(self.leads(n, write.writer) for n in since):
             return set()
-        nodes, end = set(self.driver.data_nodes()) - {write.writer}, self.phase_end(at)
+        nodes = set(self.driver.data_nodes()) - {write.writer}
+        end = self.phase_end(at)
         reads = [n for n in range(write.step, self.last + 1) if self.inputs[n] == "read"]
         if reads:
             # Only readers have to lag; the others may be needed for the acknowledgement.

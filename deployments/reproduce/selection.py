@@ -27,7 +27,8 @@ def reproducible(trace: Trace) -> Trace | None:
         timely = evolve(plan, protocol=evolve(plan.protocol, **driver.timely))
         example = restore(trace)
         if timely != plan or racing_steps(example.system, example.states):
-            system, prop = timely.system(), plan.properties[0]
+            system = timely.system()
+            prop = plan.properties[0]
             if found := find_violation(system, prop, MAX_STATES):
                 run, claim = found
                 example = restore(trace_of(timely, system, prop, claim.reason, run, claim.trap))

@@ -89,7 +89,8 @@ def attach(driver: Driver[Any], program: str) -> str:
             f"{program} reports no known version ({output.strip()[:200]!r});"
             f" install the server: {server.install}"
         )
-    driver.program, driver.version = program, tuple(map(int, re.findall(r"\d+", match["version"])))
+    driver.program = program
+    driver.version = tuple(map(int, re.findall(r"\d+", match["version"])))
     name = f"{server.name or match['name']} {match['version']}"
     if driver.version < server.oldest:
         oldest = ".".join(map(str, server.oldest))

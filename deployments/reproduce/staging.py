@@ -57,16 +57,20 @@ class Job:
         try:
             stage.play(server)
             evidence = self.driver.symptoms[self.script.property](stage.client)
-            verdict, reason = "reproduced" if evidence else "not-observed", evidence.text
+            verdict = "reproduced" if evidence else "not-observed"
+            reason = evidence.text
         except DivergedError as error:
-            verdict, reason = "diverged", str(error)
+            verdict = "diverged"
+            reason = str(error)
         stage.finish_record()
         return Outcome(verdict, reason, server, stage.records, self.driver.hosts.files())
 
 
 class _Stage:
     def __init__(self, job: Job, emit: Emit) -> None:
-        self.job, self.driver, self.emit = job, job.driver, emit
+        self.job = job
+        self.driver = job.driver
+        self.emit = emit
         self.cluster = Cluster(job.driver)
         self.client = self.cluster.client
         #: The server that plays each process of the model.
@@ -84,7 +88,8 @@ class _Stage:
         self.records[-1].servers.append(text)
 
     def finish_record(self) -> None:
-        known, self.exited = self.exited, self.driver.hosts.exits()
+        known = self.exited
+        self.exited = self.driver.hosts.exits()
         for node in sorted(self.exited.keys() - known.keys()):
             self.note(f"{node} has exited; its log ends: {self.exited[node][:200]}")
         self.records[-1].seconds = round(monotonic() - self.begun, 1)
@@ -155,7 +160,8 @@ class _Stage:
         if not acknowledged and self.job.control and self.cluster.held:
             # A control without an acknowledged write would show nothing.
             self.note(f"{node} does not acknowledge {key} while replication is blocked")
-            self.holding, self.released = False, self.released | self.silenced
+            self.holding = False
+            self.released = self.released | self.silenced
             self.restrain(frozenset(), self.cluster.idle)
             acknowledged = within(self.driver.settle, lambda: self.client.write(node, key))
         return f"{node} {'acknowledges' if acknowledged else 'does not acknowledge'} {key}"
@@ -199,7 +205,9 @@ class _Stage:
         return False
 
     def elected(self, milestone: Milestone) -> bool:
-        cast, node, leaders = self.cast, milestone.node, self.client.leaders()
+        cast = self.cast
+        node = milestone.node
+        leaders = self.client.leaders()
         if cast[node] in leaders:
             return True
         for rival in milestone.rivals:

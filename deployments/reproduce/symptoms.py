@@ -84,7 +84,8 @@ def no_running_copy(client: Client) -> Evidence:
 
 def diverging_writes(client: Client) -> Evidence:
     """Two servers accept a write now, and neither has the other's."""
-    keys, stores = client.writers(), client.driver.stores
+    keys = client.writers()
+    stores = client.driver.stores
     for a, b in combinations(keys, 2):
         if stores(a, keys[b]) is False and stores(b, keys[a]) is False:
             return Evidence(True, f"{a} and {b} each accept writes that the other lacks")
@@ -98,7 +99,8 @@ def two_writers(client: Client) -> Evidence:
 
 def no_writer(client: Client) -> Evidence:
     """There is no single server that accepts writes and to which all clients are sent."""
-    driver, seen = client.driver, []
+    driver = client.driver
+    seen = []
 
     def available() -> bool:
         writers = [*client.writers()]
@@ -117,7 +119,8 @@ def no_writer(client: Client) -> Evidence:
 
 def not_rejoined(client: Client) -> Evidence:
     """Some server does not pass its readiness probe."""
-    driver, absent = client.driver, list[str]()
+    driver = client.driver
+    absent: list[str] = []
 
     def complete() -> bool:
         absent[:] = (node for node in driver.nodes() if not driver.ready(node))

@@ -13,7 +13,8 @@ class DivergedError(Exception):
 
 def within(seconds: float, probe: Callable[[], T]) -> T:
     """Return the first true result of `probe`, or its last result at the deadline."""
-    deadline, pause = monotonic() + seconds, 0.02
+    deadline = monotonic() + seconds
+    pause = 0.02
     while not (result := probe()) and monotonic() < deadline:
         sleep(pause)
         pause = min(2 * pause, 0.4)

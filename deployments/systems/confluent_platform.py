@@ -9,7 +9,8 @@ from splitbrain.configuration.formats.tree import Tree
 from splitbrain.configuration.pods import RENDER
 from splitbrain.configuration.settings import Setting, Workload
 
-CHART, LAST_TAG = "cp-helm-charts", "6.1.0"
+CHART = "cp-helm-charts"
+LAST_TAG = "6.1.0"
 
 
 def is_resource(resource: Resource) -> bool:
@@ -19,7 +20,8 @@ def is_resource(resource: Resource) -> bool:
 
 def replicas(resource: Resource) -> Setting:
     """Return the number of pods. Raises InputError unless they are all the servers, as generated."""
-    spec, fix = resource.tree.get("spec"), "Check the properties of all its pods."
+    spec = resource.tree.get("spec")
+    fix = "Check the properties of all its pods."
     annotations = resource.tree.get("metadata", "annotations").entries.items()
     remote = [value for name, value in annotations if name.endswith("id-offset")]
     remote += [spec.get("peers"), spec.get("configOverrides", "peers")]
@@ -33,7 +35,8 @@ def replicas(resource: Resource) -> Setting:
 
 def overrides(resource: Resource) -> list[Setting]:
     """Return the lines that replace generated settings. Raises InputError."""
-    lines, settings = resource.tree.get("spec", "configOverrides", "server"), []
+    lines = resource.tree.get("spec", "configOverrides", "server")
+    settings = []
     for line in lines.elements or filter(None, [lines] if lines.text or lines.entries else []):
         name, equals, value = line.text.partition("=")
         if not (equals and lines.elements) or "\n" in line.text.strip():
@@ -45,7 +48,8 @@ def overrides(resource: Resource) -> list[Setting]:
 def subchart(values: Tree, name: str) -> Tree | None:
     """Return the values of cp-kafka or cp-zookeeper, if these values install it."""
     if values.get(INSTALLED) and (inner := values.entries.keys() & {CHART, "cp-kafka"}):
-        chart, values = min(inner), values.get(min(inner))
+        chart = min(inner)
+        values = values.get(min(inner))
     elif values.get("cp-kafka").entries:
         chart = CHART
     elif values.get("brokers").text and values.get("configurationOverrides"):
@@ -55,7 +59,8 @@ def subchart(values: Tree, name: str) -> Tree | None:
     own = values if chart == name else values.get(name)
     if "false" in (values.get("enabled").text, own.get("enabled").text):
         return None
-    pin, image = values.get(PINNED), own.get("image")
+    pin = values.get(PINNED)
+    image = own.get("image")
     if not re.fullmatch(r"|\*|[v~^]?0\.[3-6]\b.*", pin.text):
         raise UnknownValueError(pin.place, "the defaults of its pinned version are not known")
     if image and not re.search(r"cp-(?:kafka|server|enterprise-kafka|zookeeper)$", image.text):

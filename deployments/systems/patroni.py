@@ -18,7 +18,9 @@ from splitbrain.configuration.settings import (
 
 #: Found only in a node's settings file.
 SIGN = re.compile(r"(?ms)\A(?=.*^postgresql:)(?=.*^(?:scope|restapi):)")
-_DCS, _MODE, _MARGIN = "bootstrap.dcs.", "watchdog.mode", "watchdog.safety_margin"
+_DCS = "bootstrap.dcs."
+_MODE = "watchdog.mode"
+_MARGIN = "watchdog.safety_margin"
 _INTEGERS = (
     "ttl",
     "loop_wait",
@@ -75,7 +77,8 @@ def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Conf
     origins = {knob: Origin("read", str(s.place)) for knob, s in settings.items()}
     names = {file.settings["name"].text for file in files if "name" in file.settings}
     if len(names) > 1:
-        knobs["nodes"], origins["nodes"] = len(names), Origin("derived", "one for each name")
+        knobs["nodes"] = len(names)
+        origins["nodes"] = Origin("derived", "one for each name")
     is_open = "watchdog_mode" not in given and knobs.get("watchdog_mode") in (None, "automatic")
     if is_open:
         knobs.pop("watchdog_mode", None)

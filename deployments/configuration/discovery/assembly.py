@@ -122,7 +122,8 @@ class Assembler:
 
     def _lookalike(self, process: Process) -> list[tuple[SystemSpec, Node]]:
         """Report a container of an unknown image that appears to run a supported system."""
-        image, name = process.image, process.workload.name
+        image = process.image
+        name = process.workload.name
         repository = split_reference(image.text)[0] if image else "-"
         unresolved = bool(image.missing if image else process.unknown)
         for system in self.systems:
@@ -271,7 +272,8 @@ def _files(
     system: SystemSpec, process: Process, image: ImageSpec | None, command: CommandLine
 ) -> Iterator[Source]:
     """Yield the settings files that the server reads. Raises InputError if one is unknown."""
-    name, built_in = process.workload.name or "the server", bool(image and image.complete)
+    name = process.workload.name or "the server"
+    built_in = bool(image and image.complete)
     for path in command.files:
         if source := process.files.read(path.text):
             yield source

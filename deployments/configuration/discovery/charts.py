@@ -137,7 +137,8 @@ def _subcharts(system: SystemSpec, values: Tree) -> list[Tree]:
 
 def read_release(release: Release, systems: Sequence[SystemSpec], workspace: Workspace) -> Found:
     """Return the nodes of a release of a supported system, or the reason why they are unknown."""
-    found, chart = Found(), release.chart
+    found = Found()
+    chart = release.chart
     if not (any(release.layers) or release.unapplied) and _is_local(chart, workspace):
         return found  # Its folder is checked like any other.
     name = printable(chart.text.rstrip("/").rpartition("/")[2])

@@ -58,7 +58,8 @@ class HostScripts:
         ]
 
     def _load(self, source: Source) -> Deployment:
-        used, self.workspace.used = self.workspace.used, set()
+        used = self.workspace.used
+        self.workspace.used = set()
         deployment = Deployment()
         # A copy of a system's own start script deploys nothing.
         commands = (source.basename,), (source.basename, "start")
@@ -71,7 +72,8 @@ class HostScripts:
         if re.match(r"tests?\b", source.basename):
             # The files that a test leaves behind are not those of the deployment.
             deployment.problems = [entry for entry in deployment.problems if entry[0] is source]
-        self._results[source], self.workspace.used = (deployment, self.workspace.used), used
+        self._results[source] = (deployment, self.workspace.used)
+        self.workspace.used = used
         return deployment
 
     def take(self, source: Source) -> Deployment | None:

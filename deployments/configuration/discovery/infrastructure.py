@@ -116,7 +116,8 @@ def _refused(
     reason: Diagnostic, sources: Sequence[Source], discovery: Discovery
 ) -> tuple[Found, set[str]]:
     """Report the systems of a definition. The scripts that it names get no verdict of their own."""
-    workspace, named = evolve(discovery.workspace, used=set()), []
+    workspace = evolve(discovery.workspace, used=set())
+    named = []
     for source in sources:
         folder = Path(source.file).parent
         for word in dict.fromkeys(re.findall(r"[\w./-]+\.\w+", source.text)):
@@ -125,7 +126,8 @@ def _refused(
                 with suppress(InputError):
                     if (file := workspace.find(path, source.place())) and file.is_file():
                         named.append(workspace.read(file))
-    texts, found = [*sources, *named], Found()
+    texts = [*sources, *named]
+    found = Found()
     for system in discovery.systems:
         own = [text for text in texts if system.mentioned(f"{text.basename} {text.text}")]
         started = any(system.is_started_by(text.text) for text in own)

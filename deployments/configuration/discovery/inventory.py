@@ -110,7 +110,8 @@ class Inventory:
             if (file := ospath.abspath(problem.location.file)) in self._refused:
                 raise InputError(problem.location, problem.message, problem.fix)
             self._refused[file] = problem
-            self.found, self.files = Found(problems=[*self._refused.values()]), 0
+            self.found = Found(problems=[*self._refused.values()])
+            self.files = 0
             for state in (self.skipped, self.omitted, self.walked, self._auxiliary, self._seen):
                 state.clear()
 
@@ -274,7 +275,8 @@ class Inventory:
 
     def _is_new(self, path: str | Path) -> bool:
         self._seen.add(ospath.abspath(path))
-        new, self.files = len(self._seen) > self.files, len(self._seen)
+        new = len(self._seen) > self.files
+        self.files = len(self._seen)
         self.progress(self.files)
         return new
 
@@ -296,7 +298,8 @@ class Inventory:
 
     def _settings(self, source: Source, discovery: Discovery) -> Found:
         """Read a named file as settings, even if it would not be recognised in a folder."""
-        system, place = self.expected, source.place()
+        system = self.expected
+        place = source.place()
         with reading(place):
             found = discovery.settings(source, [system] if system else self.systems, named=True)
         if any(_has_settings(*entry) for entry in found.nodes):
@@ -361,7 +364,8 @@ class Inventory:
         return sources
 
     def _file(self, path: Path, workspace: Workspace) -> Source | None:
-        place, text = Place(printable(str(path)), 1), ""
+        place = Place(printable(str(path)), 1)
+        text = ""
         if self._is_refused(path):
             return None
         try:

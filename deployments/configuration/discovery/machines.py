@@ -99,7 +99,8 @@ def _has_puppet_class(system: SystemSpec, hosts: Sequence[Machine]) -> bool:
 
 def _running(host: Machine, discovery: Discovery) -> tuple[Found, Problems]:
     """Return the nodes of a host, and its settings that could not be read."""
-    deployment, problems = _started(host), Problems()
+    deployment = _started(host)
+    problems = Problems()
     deployment.resources += (
         evolve(
             call, workload=evolve(host.workload, place=call.tree.place, notes=call.workload.notes)
@@ -189,7 +190,9 @@ def _is_role_file(path: str, file: File | None) -> bool:
 
 def _started(host: Machine) -> Deployment:
     """Return what the host's tasks, init scripts, units and Compose files start."""
-    workload, state, texts = host.workload, host.state, list(written(host.state))
+    workload = host.workload
+    state = host.state
+    texts = list(written(host.state))
     for text in (text for text in texts if re.search(r"/init\.d/|^/etc/init/", text.name)):
         start = evolve(state, script=text.name, arguments=("start",), unknown=())
         lines = from_source(text) if "/init.d/" in text.name else upstart.script(from_source(text))
@@ -214,8 +217,10 @@ def _started(host: Machine) -> Deployment:
 
 def _resolve(deployment: Deployment, host: Machine, discovery: Discovery) -> Found:
     """The relative paths of a host's Compose files lead to the files of that host."""
-    texts, workspace = list(written(host.state)), discovery.workspace
-    outer, workspace.generated = workspace.generated, dict(workspace.generated)
+    texts = list(written(host.state))
+    workspace = discovery.workspace
+    outer = workspace.generated
+    workspace.generated = dict(workspace.generated)
     for project, text in product(filter(compose.is_compose, texts), texts):
         relative = below(text.name, os.path.dirname(project.name))
         if relative and not _is_spoiled(text, host):
@@ -239,7 +244,8 @@ def _is_unpacked(text: Source, host: Machine) -> bool:
 
 def _configured(host: Machine, problems: Problems, started: Found, discovery: Discovery) -> Found:
     """Read the settings files that no command names, which a package's own service loads."""
-    found, files = Found(), host.state.files
+    found = Found()
+    files = host.state.files
     executed = set(files.provided.workspace.used)
     # A unit may pass the variables of its environment file as flags.
     processes = (node.process for _, node in started.nodes if node.process)
@@ -283,7 +289,8 @@ def _on_host(system: SystemSpec, node: Node, host: Machine) -> Node:
     """Give a node the host's network identity, and the version that the variables name."""
     machine = host.workload
     node = evolve(node, unknown=(*host.unapplied, *node.unknown))
-    own, version = node.workload, host.versions.get(system.title.lower())
+    own = node.workload
+    version = host.versions.get(system.title.lower())
     guesses = (
         Guess(f"the command at {p.location} changes no server", "script/unread-command")
         for p in host.suspects

@@ -40,7 +40,8 @@ def with_samples(
     projects: Sequence[Source], workspace: Workspace, search: Callable[[], Found]
 ) -> Found:
     """Search Compose files. Samples such as `.env.example` serve only where they matter."""
-    found, generated = search(), workspace.generated
+    found = search()
+    generated = workspace.generated
     workspace.generated = dict(generated)
     notes: dict[str, list[str]] = defaultdict(list)
     for source in projects if found.nodes else ():
@@ -117,7 +118,8 @@ def needs_guess(guessed: _Entries, plain: _Entries) -> bool:
 
 def _is_better(sampled: _Entries, plain: _Entries) -> bool:
     """Whether a sample supplies what a verdict lacks, or changes the parameters or the members."""
-    before, after = outcome(plain), outcome(sampled)
+    before = outcome(plain)
+    after = outcome(sampled)
     if before is None and after is None and _deciding(sampled) == _deciding(plain):
         return False
     # A sample that makes a cache of a cluster would leave no row to carry the guess.

@@ -55,7 +55,9 @@ _IMPORT = re.compile(r"(?m)^[- ] (?:[\w.]*import_playbook|include): *[\"']?([^\s
 
 def search(playbooks: Sequence[Source], discovery: Discovery) -> Found:
     """Return the nodes that the playbooks deploy."""
-    found, covered, clients = Found(), set[str](), set[str]()
+    found = Found()
+    covered: set[str] = set()
+    clients: set[str] = set()
     failures: list[Diagnostic] = []
     deployed = defaultdict(list)
     runs = list(_runs(playbooks, discovery))
@@ -91,7 +93,8 @@ def _unused_roles(
     deployed = {system for system, node in found.nodes if not node.unknown}
     if not deployed or any(run.problems for run in runs):
         return
-    project, parsed = runs[0].project, {path for run in runs for path in run.project.parsed}
+    project = runs[0].project
+    parsed = {path for run in runs for path in run.project.parsed}
     used = {role for path in parsed for role in path.parents if role.parent.name == "roles"}
     texts = (source.text for source in (*playbooks, *map(project.read, parsed)))
     code = re.sub(r"(?m)^\s*#.*", "", "\n".join(texts))
@@ -241,7 +244,9 @@ def _on_platforms(run: Run, discovery: Discovery) -> tuple[Run, Found]:
     candidates = [*platforms(run.project, run.is_relevant)]
     if not candidates or _outcome(general[1]):
         return general
-    supported, outcomes, doubtful = [], [], False
+    supported = []
+    outcomes = []
+    doubtful = False
     for facts, named in candidates:
         project = evolve(run.project, budget=Budget())
         variant = Run(project, run.inventory, run.programs, run.is_relevant, facts)
@@ -308,7 +313,8 @@ def _of_run(run: Run, discovery: Discovery) -> Found:
 
 
 def _workload(run: Run, host: Host) -> Workload:
-    place, inventory = run.project.place, printable(str(run.inventory.path))
+    place = run.project.place
+    inventory = printable(str(run.inventory.path))
     addresses = (host.variables.get(name) for name in ("ansible_host", "ansible_ssh_host"))
     note = f"{place.file} runs on all of {inventory}, without extra variables or tags"
     lone = run.inventory.placeholders == [host.name]

@@ -32,7 +32,8 @@ def as_declared(
     container: Container, workspace: Workspace, is_public: Callable[[str], bool]
 ) -> Container:
     """Replace a declared image by the one that it behaves like, or note that it is not known."""
-    name, images = container.image.text if container.image else "", workspace.declared.images
+    name = container.image.text if container.image else ""
+    images = workspace.declared.images
     init = tuple(as_declared(other, workspace, is_public) for other in container.init)
     if not (alias := images.get(name) or images.get(split_reference(name)[0])):
         workload = evolve(container.workload, image="" if is_public(name) else name)
@@ -60,7 +61,8 @@ def with_mounted_settings(
 
     That is so of a declared image with other paths, and of an unknown image beside `servers`.
     """
-    workload, image = container.workload, container.image
+    workload = container.workload
+    image = container.image
     if image and image.form == DECLARED:
         sources = [source for _, source in _mounted_settings(container, nodes, workspace)]
         # Servers that each read one file of a folder may share it.
@@ -130,7 +132,8 @@ def with_only_build(
     if not (container.image and (system := _undecided_system(container, nodes, systems))):
         return nodes
     candidates = builds.alternatives(container, system.mentioned)
-    workspace, results = builds.workspace, []
+    workspace = builds.workspace
+    results = []
     used = workspace.used
     for candidate in candidates if len(candidates) <= _MAX_CANDIDATES else ():
         workspace.used = set()
@@ -144,7 +147,8 @@ def with_only_build(
     if len(results) != 1:
         return nodes
     built, files = results[0]
-    before, after = _cluster(system, nodes), _cluster(system, built)
+    before = _cluster(system, nodes)
+    after = _cluster(system, built)
     # A guess that makes a cache of a cluster would leave no row to carry it.
     hidden = nodes and system.is_cluster(before) and not system.is_cluster(after)
     if hidden or any(n.unknown or _is_other_release(container.image.text, n) for n in after.nodes):
@@ -165,7 +169,8 @@ def _cluster(system: SystemSpec, nodes: _Nodes) -> Cluster:
 
 def _is_other_release(image: str, node: Node) -> bool:
     """A tag with another major version may count the image's own revisions."""
-    version, built = tag_version(split_reference(image)[1]), node.workload.release
+    version = tag_version(split_reference(image)[1])
+    built = node.workload.release
     if not ("." in version and node.workload.version):
         return False
     tagged = release_of(version)

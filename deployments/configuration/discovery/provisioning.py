@@ -28,7 +28,8 @@ FILES = (
     *("*.nix", "*.jsonnet", "*.bicep", "*.container"),
 )
 UNREAD_FIX = "Check the settings files of the deployed servers, or use --exclude."
-_SCRIPT, _VARIABLES = "script", "Ansible project"
+_SCRIPT = "script"
+_VARIABLES = "Ansible project"
 #: Each format, with patterns for its path and its text.
 _FORMATS = (
     ("Terraform configuration", r"\.tf$", ""),

@@ -67,7 +67,9 @@ def _ansible(sources: Sequence[Source], discovery: Discovery) -> Found:
 
 def _releases(sources: Sequence[Source], discovery: Discovery) -> Found:
     """Read the Helm releases of helmfiles, Terraform and commands."""
-    found, systems, workspace = Found(), discovery.systems, discovery.workspace
+    found = Found()
+    systems = discovery.systems
+    workspace = discovery.workspace
     for release in helm.of_kustomizations(sources, workspace):
         found.add(charts.read_release(release, systems, workspace))
     for source in sources:
@@ -112,7 +114,9 @@ def _backups(sources: Sequence[Source], discovery: Discovery) -> Found:
 
 def _compose(sources: Sequence[Source], discovery: Discovery) -> Found:
     """Scripts run first: they may write a project's files, build its images or start it."""
-    scripts, workspace, pending = discovery.scripts, discovery.workspace, discovery.pending
+    scripts = discovery.scripts
+    workspace = discovery.workspace
+    pending = discovery.pending
     scripts.run([source for source in pending.values() if not _is_project(source)])
     discovery.builds.read(command.source for command in scripts.commands)
     own = [s for s in sources if discovery.merge or not COPY.search(s.file)]
@@ -128,7 +132,8 @@ def _kubernetes(sources: Sequence[Source], discovery: Discovery) -> Found:
 
 
 def _compose_samples(sources: Sequence[Source], discovery: Discovery) -> Found:
-    own, commands = [*discovery.without_original(sources)], discovery.scripts.commands
+    own = [*discovery.without_original(sources)]
+    commands = discovery.scripts.commands
     return discovery.resolve(compose.load(own, discovery.workspace, discovery.merge, commands))
 
 

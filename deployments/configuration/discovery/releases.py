@@ -47,7 +47,8 @@ class Releases:
 
     def declared(self) -> Found:
         """Read the declared releases and Compose projects."""
-        found, declared = Found(), self.discovery.workspace.declared
+        found = Found()
+        declared = self.discovery.workspace.declared
         for release in declared.charts:
             found.add(self._chart(release))
         for project in declared.compose:
@@ -73,7 +74,8 @@ class Releases:
         return found
 
     def _chart(self, release: ChartRelease) -> Found:
-        folder, workspace = release.folder, self.discovery.workspace
+        folder = release.folder
+        workspace = self.discovery.workspace
         texts = dict(_texts(folder))
         if self.rendering:
             release = evolve(release, values=release.values + self._given(texts))
@@ -92,7 +94,8 @@ class Releases:
 
     def _given(self, texts: dict[Path, str]) -> HelmValues:
         """Return the values of the command line, without the names that a chart does not have."""
-        given, text = self.discovery.workspace.declared.helm, "\n".join(texts.values())
+        given = self.discovery.workspace.declared.helm
+        text = "\n".join(texts.values())
 
         def is_known(option: str) -> bool:
             key = re.escape(re.split(r"[.\[=]", option.removeprefix("--set="))[0])
@@ -110,7 +113,8 @@ class Releases:
 
     def _compose(self, project: ComposeFiles) -> Found:
         workspace = self.discovery.workspace
-        environ, workspace.environ = workspace.environ, {**workspace.environ, **project.variables}
+        environ = workspace.environ
+        workspace.environ = {**workspace.environ, **project.variables}
         try:
             sources = [workspace.read(file) for file in project.files]
             return _apart(self.discovery.search(sources, merge=True), project.note)
@@ -137,7 +141,8 @@ def _apart(found: Found, note: str) -> Found:
 def _require_known_names(release: ChartRelease, texts: dict[Path, str], output: Source) -> None:
     """Raise InputError for a name that neither the chart nor its output has. Helm ignores it."""
     known = {*_NAME.findall("\n".join(texts.values()))}
-    chart, rendered = release.folder / "Chart.yaml", output.text.lower()
+    chart = release.folder / "Chart.yaml"
+    rendered = output.text.lower()
     # The names of a packed dependency are not known.
     packed = set[str]()
     if any(path.suffix == ".tgz" for path in texts):
@@ -177,7 +182,8 @@ def _texts(folder: Path) -> Iterator[tuple[Path, str]]:
 
 def _may_run(system: SystemSpec, texts: dict[Path, str]) -> bool:
     """Whether the images, kinds, dependencies or workloads of a chart are named after a system."""
-    lines, words = [], set[str]()
+    lines = []
+    words: set[str] = set()
     for path, text in texts.items():
         if not system.mentioned(f"{path.name} {text}"):
             continue

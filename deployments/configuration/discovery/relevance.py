@@ -84,12 +84,14 @@ def script_filter(
     editors = {s for s, words in editing.items() if words & edited}
     # A script near a settings file may reach it through its folder or a pattern.
     for path in (Path(s.file) for s in used if not (is_command_file(s) or is_deployment(s))):
-        signs, above = {path.parent.name, f"*{path.suffix}"}, {*path.parents}
+        signs = {path.parent.name, f"*{path.suffix}"}
+        above = {*path.parents}
         editors |= {
             s for s, w in waiting.items() if w & signs and above & {*Path(s.file).parents[:2]}
         }
     concerned |= editors
-    names, new = set[str](), used
+    names: set[str] = set()
+    new = used
     while new:
         names.update(name for source in new for name in _signs_of_use(source))
         new = {s for s, words in waiting.items() if s not in concerned and words & names}

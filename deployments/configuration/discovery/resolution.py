@@ -120,7 +120,8 @@ class Resolver:
         systems = list(systems)
         if output := self.output(source, systems, named):
             return output
-        files, environ = files or Siblings(self.workspace, source.place()), self.workspace.environ
+        files = files or Siblings(self.workspace, source.place())
+        environ = self.workspace.environ
         refused = Found()
         for system in systems:
             try:
@@ -233,7 +234,8 @@ class Resolver:
     def _container(
         self, container: Container, assembler: Assembler
     ) -> list[tuple[SystemSpec, Node]]:
-        used, self.workspace.used = self.workspace.used, set()
+        used = self.workspace.used
+        self.workspace.used = set()
         with reading(container.workload.place):
             processes = startup.start(container, self.workspace, assembler.programs)
             nodes = [
@@ -315,7 +317,8 @@ def _started(
     run: Callable[[Container], list[tuple[SystemSpec, Node]]],
 ) -> tuple[Container, list[tuple[SystemSpec, Node]]]:
     """Run a container. A guess about a mount counts only if it can change a deciding value."""
-    nodes, notes = run(container), container.workload.notes
+    nodes = run(container)
+    notes = container.workload.notes
     guesses = {*with_id(notes, "files/host-copy"), *with_id(notes, "files/sample")}
     if nodes and (guesses := guesses - {*plain.workload.notes}):
         workload = evolve(container.workload, notes=tuple(n for n in notes if n not in guesses))

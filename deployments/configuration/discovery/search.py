@@ -74,7 +74,9 @@ class Discovery(Resolver):
 
         texts: all files of the tree. merge: Compose files combine, as with `compose -f A -f B`.
         """
-        self.merge, self.found, self.pending = merge, Found(), {s.file: s for s in sources}
+        self.merge = merge
+        self.found = Found()
+        self.pending = {s.file: s for s in sources}
         for platform in (p for p in self.platforms if texts is not None or not p.searches):
             offered = (texts or ()) if platform.searches else self.pending.values()
             own = [*filter(platform.claims, offered)]
@@ -147,7 +149,8 @@ class Discovery(Resolver):
 
     def _listed_members(self, source: Source) -> Found:
         """Return the servers of a Procfile or a similar file whose commands name their peers."""
-        found, own = Found(), evolve(self, workspace=evolve(self.workspace, used=set()), skipped=[])
+        found = Found()
+        own = evolve(self, workspace=evolve(self.workspace, used=set()), skipped=[])
         for script in command_files.as_scripts(source):
             code = script.text.replace("( ", "")
             if any(system.is_started_by(code) for system in self._mentioned(script)):

@@ -104,15 +104,19 @@ class Walk:
         readmes = (f"[Rr][Ee][Aa][Dd][Mm][Ee]{extension}" for extension in PROSE)
         auxiliary = _globs((*readmes, *provisioning.FILES, *references))
         markers = [system.distribution.marker for system in self.systems if system.distribution]
-        count, charts = 0, dict[str, _Chart]()
+        count = 0
+        charts: dict[str, _Chart] = {}
         for here, folders, names in os.walk(root, onerror=self._unlisted):
             here = str(Path(here))
             absolute = ospath.abspath(here)
             git = inherited.pop(here).enter(absolute)
             chart = self._chart(Path(here), names, charts.pop(here, None))
-            written, subfolders, kept = _written_files(Path(here), names), set(folders), set()
+            written = _written_files(Path(here), names)
+            subfolders = set(folders)
+            kept = set()
             for name in sorted({*folders, *names} - {".git", SETTINGS_FILE}):
-                path, is_folder = Path(here, name), name in subfolders
+                path = Path(here, name)
+                is_folder = name in subfolders
                 entry = f"{absolute}/{name}{'/' * is_folder}"
                 if chart and chart.is_standard(path):
                     continue
@@ -120,7 +124,8 @@ class Walk:
                 if is_folder and not reason:
                     reason = _unsearched_folder(path, root, markers, subfolders)
                 if name in written:
-                    path, reason = path.parent, "the reports of an earlier audit"
+                    path = path.parent
+                    reason = "the reports of an earlier audit"
                 elif not reason and git.skips(entry):
                     reason = "listed in .gitignore"
                 elif not reason and chart and chart.is_input(path, is_folder):
@@ -307,7 +312,8 @@ def _read_index(git: Path) -> bytes:
 
 def _outer_rules(root: Path) -> _GitRules:
     """Return the rules of the enclosing repository, unless they ignore the named folder itself."""
-    absolute, rules = Path(ospath.abspath(root)), _GitRules()
+    absolute = Path(ospath.abspath(root))
+    rules = _GitRules()
     for folder in reversed(absolute.parents):
         if rules.repository or os.path.exists(folder / ".git"):
             rules = rules.enter(str(folder))
@@ -316,7 +322,8 @@ def _outer_rules(root: Path) -> _GitRules:
 
 def is_git_ignored(folder: Path, root: Path) -> bool:
     """Whether the `.gitignore` files in `root` and below may keep a folder's settings out of Git."""
-    absolute, rules = Path(ospath.abspath(folder)), _GitRules()
+    absolute = Path(ospath.abspath(folder))
+    rules = _GitRules()
     for parent in (p for p in reversed(absolute.parents) if p.is_relative_to(root.resolve())):
         rules = rules.enter(str(parent))
     return any(_is_ignored(f"{absolute}/{name}", rules.ignores) for name in ("", "a.json", "a.hcl"))

@@ -58,12 +58,14 @@ def read_hcl(source: Source, strict_json: bool = False) -> list[Setting]:
 
 
 def _tokens(source: Source) -> Iterator[_Token]:
-    position, line = 0, 1
+    position = 0
+    line = 1
     while match := _TOKEN.match(source.text, position):
         kind = match["mark"] or match.lastgroup or ""
         if kind != "space":
             yield _Token(kind, match["body"] if kind == "heredoc" else match[0], line)
-        position, line = match.end(), line + match[0].count("\n")
+        position = match.end()
+        line = line + match[0].count("\n")
     yield _Token("end of file" if position == len(source.text) else "invalid", "", line)
 
 
@@ -170,5 +172,6 @@ class _Parser:
                 if f"${{{name}}}" in token.text or f"${{{name}}}" not in self.source.text
             ]
             missing += names or [token.text] * (token.kind == "placeholder")
-        name, place = ".".join(filter(None, path)), self.source.place(key.line)
+        name = ".".join(filter(None, path))
+        place = self.source.place(key.line)
         return Setting(name, value, place, tuple(dict.fromkeys(missing)))

@@ -91,7 +91,8 @@ class _Analysis(Statements):
     def on_string_fragment(self, node: Syntax) -> str:
         return text_of(node)
 
-    on_template_string, on_property_identifier = on_string, on_string_fragment
+    on_template_string = on_string
+    on_property_identifier = on_string_fragment
 
     def on_identifier(self, node: Syntax) -> Any:
         return self.scope.get(text_of(node), Unknown.INPUT)
@@ -124,7 +125,8 @@ class _Analysis(Statements):
 
     def property_of(self, node: Syntax) -> tuple[Value, str]:
         target, name, index = fields(node, "object property index")
-        owner, key = self.visit(target), self.visit(name or index).text
+        owner = self.visit(target)
+        key = self.visit(name or index).text
         if GAP in key:
             self.spoil(owner)
         return owner, key
@@ -140,7 +142,8 @@ class _Analysis(Statements):
     def assign(self, node: Syntax, value: Value) -> Value:
         start = len(self.changes)
         if node.type == "identifier":
-            name, scopes = text_of(node), self.scope.maps
+            name = text_of(node)
+            scopes = self.scope.maps
             variables = next((scope for scope in scopes if name in scope), scopes[-1])
             variables[name] = value
             self.changes.append((variables, name))
@@ -207,7 +210,8 @@ class _Analysis(Statements):
 
     def on_call_expression(self, node: Syntax) -> Any:
         function, constructor, listed = fields(node, "function constructor arguments")
-        callee, place = function or constructor, self.place(node)
+        callee = function or constructor
+        place = self.place(node)
         is_method = callee.child_by_field_name("object")
         receiver, method = self.property_of(callee) if is_method else (Value(place), "")
         target = receiver.get(method) if is_method else self.visit(callee)
@@ -264,10 +268,12 @@ class _Analysis(Statements):
             return float(len(array.data))
         if name == "splice" and [a.data in range(MAX_LENGTH) for a in arguments] == [True, True]:
             start, count = (int(argument.data) for argument in arguments)
-            removed, array.data[start : start + count] = array.data[start : start + count], []
+            removed = array.data[start : start + count]
+            array.data[start : start + count] = []
             self.changes.append((array, None))
             return removed
-        function, items = arguments[0].data, [*array.elements]
+        function = arguments[0].data
+        items = [*array.elements]
         if name not in ("forEach", "map", "filter", "find", "some") or not isinstance(
             function, Function
         ):
@@ -288,7 +294,9 @@ class _Analysis(Statements):
         """Analyse a function's body. Without `arguments` they are unknown."""
         self.uncalled.pop(function, None)
         single, listed, body = fields(function.node, "parameter parameters body")
-        place, outer, jumps = self.place(body), (self.scope, self.locals), len(self.jumps)
+        place = self.place(body)
+        outer = (self.scope, self.locals)
+        jumps = len(self.jumps)
         self.locals = {}
         self.scope = function.scope.new_child(self.locals)
         try:
@@ -307,5 +315,6 @@ class _Analysis(Statements):
             result = jump.value
         finally:
             self.scope, self.locals = outer
-        skipped, self.jumps = self.jumps[jumps:], self.jumps[:jumps]
+        skipped = self.jumps[jumps:]
+        self.jumps = self.jumps[:jumps]
         return Value(place, max(skipped)) if skipped else result

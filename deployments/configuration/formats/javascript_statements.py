@@ -26,7 +26,8 @@ from splitbrain.configuration.formats.javascript_values import (
 )
 from splitbrain.configuration.sources import Source
 
-MAX_STEPS, MAX_ITERATIONS = 200_000, 64
+MAX_STEPS = 200_000
+MAX_ITERATIONS = 64
 
 
 @frozen(eq=False)
@@ -39,7 +40,8 @@ class Jump(Exception):
     """A break, continue, return, throw or quit()."""
 
     def __init__(self, kind: str, value: Value) -> None:
-        self.kind, self.value = kind, value
+        self.kind = kind
+        self.value = value
 
 
 @define
@@ -117,7 +119,9 @@ class Statements(ABC):
         del self.changes[start:]
 
     def on_program(self, node: Syntax) -> Value | None:
-        outer, self.scope, result = self.scope, self.scope.new_child(), None
+        outer = self.scope
+        self.scope = self.scope.new_child()
+        result = None
         try:
             for child in sorted(children(node), key=lambda child: child.type != FUNCTIONS[0]):
                 result = self.visit(child)
@@ -133,10 +137,8 @@ class Statements(ABC):
 
     def on_variable_declarator(self, node: Syntax) -> None:
         name, initial = fields(node, "name value")
-        value, hoisted = (
-            self.visit(initial),
-            self.scope.maps[-1] if self.locals is None else self.locals,
-        )
+        value = self.visit(initial)
+        hoisted = self.scope.maps[-1] if self.locals is None else self.locals
         variables = self.scope.maps[0] if node.parent.type == "lexical_declaration" else hoisted
         if initial or text_of(name) not in variables:
             variables[text_of(name)] = value

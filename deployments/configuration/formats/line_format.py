@@ -54,7 +54,8 @@ def joined_lines(text: str, comments: str = "#") -> Iterator[tuple[int, str]]:
 
     A backslash at its end joins a line with the next; the number is that of the first.
     """
-    whole, first = "", 0
+    whole = ""
+    first = 0
     for number, line in enumerate((*text.split("\n"), ""), 1):
         if line.lstrip().startswith(tuple(comments)):
             continue

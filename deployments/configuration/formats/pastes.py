@@ -70,7 +70,8 @@ def clean(source: Source, is_output: Callable[[str], object], named: bool = Fals
     extension = splitext(source.basename)[1]
     if extension in (".js", ".yml", ".yaml") or not (named or extension in _TEXTS):
         return Paste(source, {}, False)
-    lines, removed = [], {}
+    lines = []
+    removed = {}
     for number, (output, other) in enumerate(_classified(source.text), 1):
         if other and (output or not is_output(other.strip())):
             removed[number] = other.strip()
@@ -87,7 +88,9 @@ def nesting(line: str) -> int:
 @lru_cache(maxsize=1)
 def _classified(text: str) -> list[tuple[str, str]]:
     """Divide each line into output and other text."""
-    parts, depth, previous = [("", "")], 0, ""
+    parts = [("", "")]
+    depth = 0
+    previous = ""
     for line in _unquoted(text):
         bare = line.strip()[:1000]
         if bare.startswith(("{", "[{", "}", "]")) or (depth > 0 and not _PROMPT.match(bare)):

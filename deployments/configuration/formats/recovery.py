@@ -19,7 +19,10 @@ def outline(source: Source) -> Tree:
     for line in source.text.expandtabs(2).split("\n"):
         match = _LINE.match(line)
         assert match is not None
-        indent, item, key, value = len(match[1]), bool(match[2]), match[3], match[4] or ""
+        indent = len(match[1])
+        item = bool(match[2])
+        key = match[3]
+        value = match[4] or ""
         if not (item or key):
             continue
         if is_open and (indent, item) > levels[-1]:

@@ -17,7 +17,9 @@ _END_OF_LINE = re.compile(r"[ \t]*\n?")
 
 def split_replies(source: Source) -> Iterator[Tree]:
     """Yield each JSON document, and each other line as a scalar. Malformed JSON is lines."""
-    text, start, line = source.text, 0, 1
+    text = source.text
+    start = 0
+    line = 1
     while match := _DOCUMENT.search(text, start):
         before = text[start : match.start()]
         first = line + before.count("\n")

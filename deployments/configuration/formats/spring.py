@@ -87,7 +87,8 @@ def _matches(condition: Setting, profiles: Collection[str]) -> bool:
     results = []
     for expression in items(condition):
         text = re.sub(r"[^\s!&|()]+", lambda name: str(int(name[0] in profiles)), expression)
-        text, reduced = "".join(text.split()), 1
+        text = "".join(text.split())
+        reduced = 1
         while reduced:
             text, reduced = re.subn(r"\(([^()]*)\)", lambda inner: flat(inner[1]), text)
         results.append(flat(text) == "1")
@@ -189,7 +190,8 @@ class Application:
 
     def overridden(self, profiles: Sequence[str], name: str) -> Setting | None:
         """Return a value that another in its file replaces, although they have the same profiles."""
-        key, first = canonical(name), dict[object, Setting]()
+        key = canonical(name)
+        first: dict[object, Setting] = {}
         for part in (part for layer in self.layers for part in layer if part.applies(profiles)):
             own = (s for s in (*part.repeated, *part.settings.values()) if canonical(s.name) == key)
             for setting in own:
@@ -208,7 +210,8 @@ class Application:
         values.update(
             {key: f"${{the value of {s.name}}}" for key, s in settings.items() if s.missing}
         )
-        substitution, resolved = Substitution(self.environ or {}, values), {}
+        substitution = Substitution(self.environ or {}, values)
+        resolved = {}
         for key in keys:
             setting = resolved[key] = settings[key]
             if not setting.missing:

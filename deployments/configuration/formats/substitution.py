@@ -48,7 +48,8 @@ class Substitution:
         self._left -= len(text)
         if self._left < 0 or len(open) > DEEPEST:
             raise ConfigurationError(f"{where} nests variables too deeply")
-        done, at = [], 0
+        done = []
+        at = 0
         while (start := text.find("${", at)) >= 0:
             end = _closing(text, start + 2)
             if end is None:  # plain text then, as in Elasticsearch

@@ -104,7 +104,8 @@ class Tree:
 
     def source(self, name: str) -> Source:
         """Return a scalar as an embedded file of this name."""
-        file, line = self.place.file, self.place.line
+        file = self.place.file
+        line = self.place.line
         if self.whole_file:
             return Source(file, self.text, name=name)
         lines = range(1, self.text.count("\n") + 2) if self.literal else (0,)
@@ -172,7 +173,9 @@ class _Builder:
         tag = "" if event.tag in _CORE_TAGS else event.tag
         if tag and tag not in self.tags:
             raise UnknownValueError(place, "unsupported YAML tag; quote a value that begins with !")
-        size, deepest, self.deepest = self.size, self.deepest, depth
+        size = self.size
+        deepest = self.deepest
+        self.deepest = depth
         self._count(place, 1, depth)
         if isinstance(event, yaml.ScalarEvent):
             tree = self._scalar(event, place, tag)
@@ -222,7 +225,8 @@ class _Builder:
                         raise InputError(key.place, "a merge key (<<) needs a mapping")
                     inherited |= base.data
             elif self.unique_keys and key.text in entries:
-                name, first = printable(key.text), entries[key.text].place
+                name = printable(key.text)
+                first = entries[key.text].place
                 raise InputError(key.place, f"the key {name} is already defined at {first}")
             else:
                 entries[key.text] = value

@@ -20,7 +20,9 @@ def without_bystanders(nodes: _Nodes) -> list[tuple[SystemSpec, Node]]:
             known[system, variable.place].append(node)
 
     def is_bystander(system: SystemSpec, node: Node) -> bool:
-        process, name, signs = node.process, node.workload.name, _signs(system, node)
+        process = node.process
+        name = node.workload.name
+        signs = _signs(system, node)
         if node.image or not (node.unknown and process and process.image and signs):
             return False
         text = " ".join((name, process.image.text, *(word.text for word in process.argv)))

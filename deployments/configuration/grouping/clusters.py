@@ -130,7 +130,8 @@ def _merge(groups: Sequence[_Group], keys: Callable[[_Group], Iterable[Hashable]
         for key in own_keys:
             # Only recent holders are tried, which keeps thousands of variants linear.
             for holder in reversed(holders[key][-8:]):
-                ours, theirs = owner[member], owner[holder]
+                ours = owner[member]
+                theirs = owner[holder]
                 if ours is not theirs and _compatible(ours, theirs):
                     theirs += ours
                     owner |= dict.fromkeys(ours, theirs)
@@ -155,7 +156,8 @@ def _compatible(first: _Group, second: _Group) -> bool:
 
 def _local_keys(member: _Member, names: set[tuple[str, str]]) -> Iterator[Hashable]:
     """Yield the evidence that counts within a scope, or within a folder."""
-    node, membership = member.node, member.membership
+    node = member.node
+    membership = member.membership
     area = member.scope or (member.folder, member.variant)
     if member.scope and not node.fragment:
         yield area, "replicas", node.place, node.workload.name
@@ -183,7 +185,8 @@ def _host_keys(
     """
 
     def keys(group: _Group) -> Iterator[Hashable]:
-        first, servers = group[0], [member for member in group if not member.node.fragment]
+        first = group[0]
+        servers = [member for member in group if not member.node.fragment]
         named = all(member.membership.name for member in servers)
         if any(m.folder != first.folder or m.membership.alone for m in group):
             return

@@ -71,7 +71,8 @@ def _covers(spec: CheckSpec, copy: CheckSpec, part: Entry, deployed: bool) -> bo
     """Whether two checks agree, apart from what only a deployment tells: size, storage, release."""
     if not copy.may_repeat(spec) or spec.name != copy.name:
         return False
-    values, rules = values_of(spec), part.system.model(copy.model)
+    values = values_of(spec)
+    rules = part.system.model(copy.model)
     if not (deployed and rules):
         return (values, spec.unspecified) == (values_of(copy), copy.unspecified)
     return all(

@@ -158,7 +158,8 @@ def values_of(spec: CheckSpec) -> dict[str, object]:
 def of_problem(problem: Diagnostic, systems: Sequence[SystemSpec]) -> Entry | None:
     """Return an unread file's entry, if the most specific evidence shows only one system."""
     file = problem.location.file
-    name, text = _TEMPLATE.sub("", os.path.basename(file)), lower_text(Path(file))
+    name = _TEMPLATE.sub("", os.path.basename(file))
+    text = lower_text(Path(file))
     mentioned = [system for system in systems if system.mentioned(name) or system.mentioned(text)]
     for candidates in (
         [system for system in systems if system.title == problem.system],

@@ -27,7 +27,8 @@ def guesses(
     """Yield the servers of one deployment that are numbered alike, or that a file lists together."""
     deployments = defaultdict(list)
     for cluster in (cluster for cluster in singles if cluster.servers):
-        workload, member = cluster.servers[0].workload, membership(system, cluster.servers[0])
+        workload = cluster.servers[0].workload
+        member = membership(system, cluster.servers[0])
         if workload.scope and workload.name and not member.alone:
             deployments[_HOST.sub(r"\1", workload.scope), member.cluster].append(cluster)
     for clusters in (clusters for clusters in deployments.values() if clusters[1:]):

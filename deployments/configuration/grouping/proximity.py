@@ -32,7 +32,8 @@ def _parent(path: str) -> PurePath:
 
 def nearest(group: Sequence[Node], candidates: Iterable[list[Node]]) -> list[list[Node]]:
     """Return the candidates within reach that share the deepest folder with a group."""
-    here, by_depth = folder(group).parts, defaultdict(list)
+    here = folder(group).parts
+    by_depth = defaultdict(list)
     for candidate in candidates:
         there = folder(candidate).parts
         depth = sum(takewhile(bool, map(str.__eq__, here, there)))

@@ -42,7 +42,8 @@ def is_stock(part: Entry, other: Entry) -> bool:
 
 def is_entry_point(part: Entry, owner: Entry) -> bool:
     """Whether an unread script's server reads only paths at which containers have files."""
-    script, deployed = part.cluster, owner.cluster
+    script = part.cluster
+    deployed = owner.cluster
     if not (all(map(_is_unread_script, script.nodes)) and _is_running(deployed)):
         return False
 
@@ -72,7 +73,8 @@ def is_spare(part: Entry, owner: Entry) -> bool:
 
 
 def _may_serve(part: Entry, owner: Entry) -> bool:
-    servers, deployed = part.servers, owner.cluster
+    servers = part.servers
+    deployed = owner.cluster
     return (
         all(_is_loose(node) or _is_image(node) for node in servers)
         and any(node.process for node in deployed.nodes)
@@ -110,7 +112,8 @@ def _is_image(node: Node) -> bool:
 
 def _is_shipped(system: SystemSpec, node: Node) -> bool:
     """Whether a file is in a vendored release, or is named like a saved original."""
-    path, release = Path(node.place.file), system.distribution
+    path = Path(node.place.file)
+    release = system.distribution
     return release is not None and (
         bool(re.search("default|orig", path.name))
         or any(os.path.exists(folder / release.marker) for folder in path.parents[:3])
@@ -119,7 +122,8 @@ def _is_shipped(system: SystemSpec, node: Node) -> bool:
 
 def _is_sample(system: SystemSpec, cluster: Cluster, running: bool) -> bool:
     """running: the files start other servers of this system."""
-    release, servers = system.distribution, cluster.servers
+    release = system.distribution
+    servers = cluster.servers
     # Several copies of a release that form one cluster are its hosts.
     if not release or len({Path(node.place.file).parent for node in servers}) > 1:
         return False
@@ -161,7 +165,8 @@ def _names_only(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
 
 def _is_spare(system: SystemSpec, unused: Cluster, deployed: Cluster) -> bool:
     """Whether files lie among those of a project's containers, and describe no other cluster."""
-    servers, folders = deployed.servers, {Path(file).parent for file in deployed.files}
+    servers = deployed.servers
+    folders = {Path(file).parent for file in deployed.files}
     if len(servers) < 2 or not all(map(_is_container, servers)):
         return False
     if any(n.process or not _is_beside(system, n.place.file, folders) for n in unused.nodes):
@@ -242,7 +247,8 @@ def _repeats(system: SystemSpec, copy: Cluster, deployed: Cluster) -> bool:
 
 
 def _is_copy(system: SystemSpec, copy: Node, server: Node) -> bool:
-    ours, theirs = copy.document.settings, server.document.settings
+    ours = copy.document.settings
+    theirs = server.document.settings
     added = (system.schema.spec(name) for name, s in theirs.items() if not (name in ours or s.form))
     lines = server.document.directives or tuple(theirs.values())
     return not any(spec and not (spec.ignored or spec.partial) for spec in added) and all(

@@ -36,7 +36,8 @@ def boot(machine: Machine, parts: Sequence[tuple[str, str]], place: Place) -> No
     A key of a later cloud-config file replaces that of an earlier one. Scripts run in the order of
     their names, after all files are written.
     """
-    config, scripts = _Config(machine), []
+    config = _Config(machine)
+    scripts = []
     for name, text in (inner for part in parts for inner in _unpacked(*part, place)):
         lines = split_lines(text, origin(text, place))
         if re.match(r"\s*#cloud-config(?![\w-])", text):
@@ -58,7 +59,8 @@ def _unpacked(name: str, text: str, place: Place) -> list[tuple[str, str]]:
     )
     if not header:
         return [(name, text)]
-    parts, places = list[tuple[str, str]](), origin(text, place)
+    parts: list[tuple[str, str]] = []
+    places = origin(text, place)
     mark = re.escape(f"--{header[1]}")
     for part in re.finditer(rf"(?m)^{mark}\n((?:.+\n)*)\n((?s:.*?))(?=^{mark}|\Z)", text):
         kind = re.search(r"text/(?:cloud-config|x-shellscript)(?![\w-])", part[1])
@@ -131,7 +133,8 @@ class _Config:
     def write(self) -> None:
         machine = self.machine
         for file in sorted(self._elements("write_files"), key=lambda x: _is_true(x.get("defer"))):
-            path, content = self._text(file.get("path")), self._text(file.get("content"))
+            path = self._text(file.get("path"))
+            content = self._text(file.get("content"))
             encoded = file.get("encoding").text not in ("", "text/plain")
             flags = self._text(file.get("append")) + self._text(file.get("defer"))
             if encoded or self._entries(file).keys() - _FILE_KEYS or not flags.isascii():

@@ -46,7 +46,9 @@ def machines(source: Source, workspace: Workspace, programs: Programs) -> list[M
     (root,) = load(source, tags=_TAGS)
     if macro := root.get("Transform") or root.get("Resources", "Fn::Transform"):
         raise UnknownValueError(macro.place, "transforms are not applied")
-    stack, found, guesses = _Stack(root), [], [*_overrides(source, root, workspace)]
+    stack = _Stack(root)
+    found = []
+    guesses = [*_overrides(source, root, workspace)]
     resources = root.get("Resources").entries
     templates = [name for name, own in resources.items() if own.get("Type").text in _TEMPLATES]
     for name, resource in resources.items():
@@ -103,7 +105,8 @@ class _Stack:
             users = {key: user for key, user in resources if _launches(user, name)}
         notes: tuple[str, ...] = ("the stack's parameters have their defaults",)
         for key, user in (users or {name: Tree(resource.place)}).items():
-            size, place = self._size(user), resource.place
+            size = self._size(user)
+            place = resource.place
             count = Setting("count", "1", place)
             if size is None:
                 count = to_setting("count", placeholder("the number of machines"), place)
@@ -138,7 +141,9 @@ class _Stack:
         limit(self.steps, _MAX_STEPS)
         (key, inner), *others = [*tree.entries.items()] or [("", tree)]
         if tree.tag:
-            key, inner, others = f"Fn::{tree.tag[1:]}", evolve(tree, tag=""), []
+            key = f"Fn::{tree.tag[1:]}"
+            inner = evolve(tree, tag="")
+            others = []
         if not others and (key in ("Ref", "Condition") or key.startswith("Fn::")):
             with suppress(*FAILURES):
                 return self._function(key.removeprefix("Fn::"), self.value(inner), inner.place)
@@ -181,7 +186,8 @@ class _Stack:
 
     def _reference(self, name: str) -> Any:
         parameter = self.root.get("Parameters", name)
-        kind, default = parameter.get("Type").text, parameter.get("Default")
+        kind = parameter.get("Type").text
+        default = parameter.get("Default")
         if name == "AWS::NoValue":
             return None
         if default.data is None or "SSM::" in kind:

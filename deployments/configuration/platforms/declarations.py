@@ -125,7 +125,8 @@ def in_slot(container: Container, slot: int, hostname: str) -> Container:
             evolve(setting, value=_SLOT.sub(str(slot), setting.value), missing=missing)
         )
 
-    workload, name = container.workload, _SLOT.sub(str(slot), hostname)
+    workload = container.workload
+    name = _SLOT.sub(str(slot), hostname)
     if name != hostname and re.fullmatch(r"[\w.-]+", name):
         workload = evolve(workload, hostname=name, aliases=workload.aliases | {name.lower()})
     environment = {key: expand(value) for key, value in container.environment.items()}

@@ -62,7 +62,8 @@ def containers(launch: Launch, scope: str) -> list[Container]:
         unknown=problems,
         unknown_environment=unread,
     )
-    count, workload = last.get("replicas"), container.workload
+    count = last.get("replicas")
+    workload = container.workload
     if not count or not workload.replicas:
         return [container]
     if (
@@ -135,7 +136,8 @@ def _environment(
     options: _Options, state: State
 ) -> tuple[dict[str, Setting], tuple[Diagnostic, ...]]:
     lines: list[Line] = []
-    problems, environment = [], {}
+    problems = []
+    environment = {}
     for word in options.get("env-file", ()):
         file = state.files.get(word.text)
         if not file or file.problem or word.conditions:
@@ -211,7 +213,8 @@ def _mount(
         yield evolve(mount, absent=f"the volume {source}" if source else "")
         return
     path = files.resolve(source)
-    local, root = files.provided.local(path), files.at(path)
+    local = files.provided.local(path)
+    root = files.at(path)
     generated = local in files.provided.workspace.generated
     if root and root.source and path not in files.changes and not generated:
         local = Path(root.source.file)

@@ -67,7 +67,8 @@ _REQUIRED = re.compile(
 
 def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment:
     """Describe a container that runs the image unchanged. The number of replicas is unknown."""
-    folder, place = Path(source.file).parent, source.place()
+    folder = Path(source.file).parent
+    place = source.place()
     workload = Workload(place, Platform.DOCKERFILE, printable(folder.absolute().name))
     build = Build(place, context_of(source, workspace), source)
     required = _required_variables(source, build.context, workspace)
@@ -84,7 +85,8 @@ def _required_variables(
                 script = evolve(workspace, used=set()).read(path)
                 for match in _REQUIRED.finditer(script.text):
                     if not re.search(rf"(?m)^(?:ENV |[ \t]).*\b{match[1]}[ =]", source.text):
-                        place, variable = script.place_at(match.start()), match[1]
+                        place = script.place_at(match.start())
+                        variable = match[1]
                         yield variable, Setting(variable, f"${{{variable}}}", place, (variable,))
 
 
@@ -204,7 +206,9 @@ class _Image:
     def argv(self, instruction: Instruction) -> list[str]:
         if (words := instruction.exec_form) is not None:
             return words
-        text, places, document = instruction.text, instruction.places, instruction.document
+        text = instruction.text
+        places = instruction.places
+        document = instruction.document
         if document and re.fullmatch(r"<<\S+", text):
             return [
                 *self.shell,
@@ -253,7 +257,8 @@ class _Builder:
         return _Image(stage.image, State(files, self.build.place))
 
     def _apply(self, instruction: Instruction, image: _Image, interpreter: Interpreter) -> None:
-        state, name = image.state, instruction.name
+        state = image.state
+        name = instruction.name
         if name == "FROM":
             image.inherited = True
         elif name == "ARG":
@@ -274,9 +279,11 @@ class _Builder:
                 Setting(name, str(word), instruction.place) for word in image.argv(instruction)
             )
             if name == "CMD":
-                image.command, image.inherited = words, False
+                image.command = words
+                image.inherited = False
             else:
-                image.entrypoint, image.command = words, None if image.inherited else image.command
+                image.entrypoint = words
+                image.command = None if image.inherited else image.command
         elif name not in _IRRELEVANT:
             state.give_up("this Dockerfile instruction is not supported")
 
@@ -288,7 +295,8 @@ class _Builder:
         return FileSystem(evolve(self.empty.provided, mounts=mounts), "/")
 
     def _copy(self, instruction: Instruction, state: State) -> None:
-        words, place = [word.text for word in instruction.words(state)], instruction.place
+        words = [word.text for word in instruction.words(state)]
+        place = instruction.place
         if len(words) < 2 or instruction.options.keys() & {"parents", "exclude"}:
             raise UnknownValueError(place, f"this form of {instruction.name} is not supported")
         *sources, target = words
@@ -298,7 +306,8 @@ class _Builder:
         origin = self._origin(instruction)
         problem = unknown(place, "the copied file is not among the checked files", PROVIDE)
         for source in (path for pattern in sources for path in _matches(pattern, origin)):
-            file, name = origin.get(source), posixpath.basename(source)
+            file = origin.get(source)
+            name = posixpath.basename(source)
             inside = len(sources) > 1 or is_directory(state.files, target, source)
             path = f"{target}/{name.replace('*', placeholder('files'))}" if inside else target
             archive = instruction.name == "ADD" and re.search(r"\.(?:tar(?:\.\w+)?|tgz)$", name)

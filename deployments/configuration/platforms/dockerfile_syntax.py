@@ -47,7 +47,8 @@ class Instruction:
         """Split the text, remove quotes and substitute variables. Raises InputError."""
         listed = self.exec_form
         text = " ".join(f'"{word}"' for word in listed) if listed else self.text
-        parser, words = Parser(text, self.places), []
+        parser = Parser(text, self.places)
+        words = []
         while parser.take(r"(?:[ \t\n]|\\\n)*+(?=.)"):
             place = parser.place
             words.append(Line(expander(state).string(parser.parts(" \t\n")), place))
@@ -73,7 +74,9 @@ def instructions(source: Source) -> Iterator[Instruction]:
         head = re.match(r"\s*(\w+)((?:(?:\s|\\\n)+--\S+)*)(?:\s|\\\n)*", whole)
         if not head:
             raise UnknownValueError(first.place, "this is not a Dockerfile instruction")
-        name, text, document = head[1].upper(), whole[head.end() :], []
+        name = head[1].upper()
+        text = whole[head.end() :]
+        document = []
         if name in ("RUN", "COPY", "ADD"):
             for delimiter in re.findall(r"(?<!\S)<<-?['\"]?([A-Za-z_]\w*)", text):
                 for row in rows:

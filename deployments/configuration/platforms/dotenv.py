@@ -23,7 +23,8 @@ _ESCAPES = dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)) | {"$": "$$
 
 def read_dotenv(source: Source, outer: Lookup, earlier: Mapping[str, Tree]) -> dict[str, Tree]:
     """Return `earlier` updated by a file. References prefer `outer`. Raises InputError."""
-    variables, size = dict(earlier), 0
+    variables = dict(earlier)
+    size = 0
     for number, name, text in _assignments(source):
         place = source.place(number)
         if text is None:
@@ -58,9 +59,11 @@ def _assignments(source: Source) -> Iterator[tuple[int, str, str | None]]:
     """
     from dotenv.parser import parse_stream
 
-    text, end = source.text.removeprefix("\ufeff"), 0
+    text = source.text.removeprefix("\ufeff")
+    end = 0
     for binding in parse_stream(StringIO(re.sub(rf"(?m)^([ \t]*{_NAME}):", r"\1=", text))):
-        start, end = end, end + len(binding.original.string)
+        start = end
+        end = end + len(binding.original.string)
         statement = text[start:end].lstrip()
         number = binding.original.line + text.count("\n", start, end - len(statement))
         if binding.key is None and not binding.error:

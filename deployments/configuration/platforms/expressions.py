@@ -51,7 +51,8 @@ class Reader:
     def __init__(self, source: Source, grammar: object, prefix: str = "", suffix: str = "") -> None:
         import tree_sitter
 
-        self.source, self._offset = source, prefix.count("\n")
+        self.source = source
+        self._offset = prefix.count("\n")
         self.data = (prefix + source.text + suffix).encode(errors="replace")
         parser = tree_sitter.Parser(tree_sitter.Language(grammar))
         self.root: Syntax = parser.parse(self.data).root_node
@@ -114,7 +115,8 @@ def to_text(value: Any) -> str:
 
 def spliced(values: Iterable[Any], place: Place) -> Argument:
     """Concatenate values. Each line keeps the location at which it begins."""
-    texts, size = [], 0
+    texts = []
+    size = 0
     places: list[Place] = []
     for text in map(to_text, values):
         own = origin(text, place)

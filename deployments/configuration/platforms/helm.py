@@ -122,12 +122,14 @@ def _unapplied(options: Tree) -> list[Tree]:
 
 def _declared(chart: Tree, options: Tree, *others: Tree) -> Release:
     values = options.get("valuesObject") or options.get("valuesContent") or options.get("values")
-    layers, unapplied = list(values.elements or (values,)), [*others, *_unapplied(options)]
+    layers = list(values.elements or (values,))
+    unapplied = [*others, *_unapplied(options)]
     if values.text:
         try:
             layers = load(values.source("values.yaml"))
         except InputError:
-            layers, unapplied = [], [values]
+            layers = []
+            unapplied = [values]
     assigned = options.get("parameters") or options.get("set")
     pairs = [(item.get("name").text, item.get("value")) for item in assigned.elements]
     for name, value in (*pairs, *assigned.entries.items()):
@@ -176,10 +178,8 @@ def _edits(root: Tree) -> Iterator[Tree]:
 
 def _inflated(root: Tree, edits: Sequence[Tree], workspace: Workspace) -> Iterator[Release]:
     for entry in kustomization.charts(root, workspace):
-        name, files = (
-            entry.get("name") or entry.get("chartName"),
-            entry.get("additionalValuesFiles"),
-        )
+        name = entry.get("name") or entry.get("chartName")
+        files = entry.get("additionalValuesFiles")
         if "hashicorp" in (entry.get("repo") or entry.get("chartRepoUrl")).text:
             name = evolve(name, data=f"hashicorp/{name.text}")
         inline = entry.get("valuesInline") or entry.get("valuesLocal")
@@ -243,7 +243,9 @@ def _options(words: list[str]) -> Iterator[tuple[str, str]]:
 
 
 def _installed(chart: Tree, options: list[tuple[str, str]]) -> Release:
-    place, files, unapplied = chart.place, [], []
+    place = chart.place
+    files = []
+    unapplied = []
     assigned: dict[str, Tree] = {}
     for name, value in options:
         if name in ("-f", "--values"):

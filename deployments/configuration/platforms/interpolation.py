@@ -30,7 +30,8 @@ def check_expansion(added: int, place: Place) -> None:
 
 def interpolate(scalar: Tree, lookup: Lookup, depth: int = 0) -> Tree:
     """Replace variables. An unset one without a default stays `${NAME}`. Raises InputError."""
-    text, place = scalar.text, scalar.place
+    text = scalar.text
+    place = scalar.place
     if "$" not in text:
         return scalar
     if depth > MAX_NESTING:
@@ -40,7 +41,9 @@ def interpolate(scalar: Tree, lookup: Lookup, depth: int = 0) -> Tree:
     position = added = 0
     while match := _REFERENCE.search(text, position):
         parts.append(text[position : match.start()])
-        name, operator, position = match[1] or match[2], match[3], match.end()
+        name = match[1] or match[2]
+        operator = match[3]
+        position = match.end()
         if match[0] == "$$":
             value = Tree(place, "$")
         elif not name:
@@ -50,7 +53,8 @@ def interpolate(scalar: Tree, lookup: Lookup, depth: int = 0) -> Tree:
         else:
             end = _closing_brace(scalar, position)
             operand = interpolate(Tree(place, text[position:end]), lookup, depth + 1)
-            value, position = _choose(name, lookup(name), operator, operand), end + 1
+            value = _choose(name, lookup(name), operator, operand)
+            position = end + 1
         added += len(value.text)
         check_expansion(added, place)
         parts.append(value.text)

@@ -75,7 +75,8 @@ class Builds:
         """Record the builds of a GitHub Actions workflow."""
         jobs = (job for tree in load(source) for job in tree.get("jobs").entries.values())
         for options in (step.get("with") for job in jobs for step in job.get("steps").elements):
-            context, file = root / options.get("context").text, options.get("file").text
+            context = root / options.get("context").text
+            file = options.get("file").text
             path = self.workspace.find(
                 root / file if file else context / "Dockerfile", options.place
             )
@@ -86,7 +87,8 @@ class Builds:
                     )
 
     def _command(self, source: Source, match: re.Match[str]) -> None:
-        text, place = re.sub(r"\\\n|[\"']", "", f" {match[1]}"), source.place_at(match.start())
+        text = re.sub(r"\\\n|[\"']", "", f" {match[1]}")
+        place = source.place_at(match.start())
 
         def option(names: str) -> list[str]:
             return re.findall(rf"\s(?:{names})[=\s]+(\S+)", text)
@@ -144,7 +146,9 @@ class Builds:
 
         is_public: whether an image is well known. Only a build of exactly that reference replaces it.
         """
-        image, build, notes = container.image.text if container.image else "", container.build, []
+        image = container.image.text if container.image else ""
+        build = container.build
+        notes = []
         file = build.dockerfile if build else None
         here = Path(container.workload.place.file).parent
         if is_public(image) and isinstance(file, Path) and self._is_absent(file):
@@ -285,7 +289,8 @@ def with_shared_builds(containers: Sequence[Container]) -> Iterator[Container]:
     for container in (c for c in containers if c.build and not c.image):
         unnamed[container.workload.scope].append(container)
     for container in containers:
-        image, scope = container.image.text if container.image else "", container.workload.scope
+        image = container.image.text if container.image else ""
+        scope = container.workload.scope
         shared = evolve(container, build=container.build or builds.get((scope, image)))
         yield shared if shared.build else _with_implicit_build(shared, image, unnamed[scope])
 
@@ -314,7 +319,8 @@ def with_local_mounts(containers: Sequence[Container], workspace: Workspace) -> 
     }
     uses = Counter((file, path) for (file, _), path in found.items())
     for container in containers:
-        mounts, notes = [], []
+        mounts = []
+        notes = []
         for mount in container.mounts:
             path = found.get((mount.place.file, mount.host_path))
             if path and uses[mount.place.file, path] == 1:
@@ -327,7 +333,8 @@ def with_local_mounts(containers: Sequence[Container], workspace: Workspace) -> 
 
 def with_templates(container: Container, workspace: Workspace) -> Container:
     """Mount the only sample or template of each absent file, such as `redis.conf.example`."""
-    mounts, notes = [], []
+    mounts = []
+    notes = []
     for mount in container.mounts:
         path = mount.path
         with suppress(InputError):

@@ -148,7 +148,8 @@ class Machine:
 
     def upload(self, source: Path, target: str, place: Place) -> None:
         """Copy a file of the tree, or the content of a folder."""
-        workspace, files = self.state.files.provided.workspace, self.state.files
+        workspace = self.state.files.provided.workspace
+        files = self.state.files
         target = self._expanded(target)
         try:
             found = workspace.find(source, place) if is_known(str(source)) else None
@@ -190,10 +191,8 @@ class Machine:
             files = evolve(state.files, provided=evolve(state.files.provided, prepared=True))
             again = Interpreter(self.programs).script(command, evolve(state, files=files))
             if not again.aborted:
-                end, self.workload = (
-                    again,
-                    self.workload.assuming(_PREPARED),
-                )
+                end = again
+                self.workload = self.workload.assuming(_PREPARED)
         for problem in end.unknown:
             words = render(flatten(tuple(x for x in lines if x.place == problem.location))).split()
             if any(

@@ -84,7 +84,9 @@ def _as_script(source: Source, target: str) -> Source:
         plain = counts[name] == 1 and operator in ("", ":", "?") and not text.endswith("\\")
         if plain and len(expanded := expand(text)) < 1000:
             variables[name] = expanded
-    lines, skipping, conditions = [], False, 0
+    lines = []
+    skipping = False
+    conditions = 0
     for line in re.split(r"(?<!\\)\n", source.text):
         conditions += bool(re.match(r" *ifn?(?:eq|def)\b", line)) - line.lstrip().startswith(
             "endif"

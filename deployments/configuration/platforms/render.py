@@ -75,7 +75,9 @@ def fetch_command(chart: Path) -> str:
 
 def _helm_options(folder: Path, place: Place, workspace: Workspace) -> list[str]:
     """Refuse links that leave the workspace, and skip schemas, whose `$ref` Helm would fetch."""
-    waiting, seen, has_schema = [folder], {folder.resolve()}, False
+    waiting = [folder]
+    seen = {folder.resolve()}
+    has_schema = False
     while waiting:
         for path in waiting.pop().glob("*"):
             has_schema |= path.name == "values.schema.json" or path.suffix == ".tgz"
@@ -125,13 +127,15 @@ def _follow(
 
 def _run(command: list[str], place: Place, files: Mapping[str, str] | None = None) -> str:
     """files: written into the tool's working directory."""
-    title, program = " ".join(command[:2]), shutil.which(command[0])
+    title = " ".join(command[:2])
+    program = shutil.which(command[0])
     if program is None:
         raise InputError(place, f"{command[0]} is not on the PATH", "Install it to use --render.")
     with TemporaryDirectory() as scratch:
         environment = {name: os.environ[name] for name in _INHERITED if name in os.environ}
         environment |= {"HELM_NO_PLUGINS": "1", "HELM_PLUGINS": scratch, "KUBECONFIG": os.devnull}
-        output, errors = Path(scratch, "output"), Path(scratch, "errors")
+        output = Path(scratch, "output")
+        errors = Path(scratch, "errors")
         try:
             for name, text in (files or {}).items():
                 Path(scratch, name).write_text(text, "utf-8")

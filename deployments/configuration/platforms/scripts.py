@@ -75,7 +75,8 @@ def load(
     """
     state = processes.host_state(workspace, source.place())
     state.files = evolve(state.files, directory=_directory(source, state.files))
-    state.script, state.arguments = ospath.rooted(source.file), None
+    state.script = ospath.rooted(source.file)
+    state.arguments = None
     if re.match(r"#![^\n]*\b(?:da)?sh\b", source.text):
         state.options = frozenset({"xpg_echo"})
     packages.install(_preinstalled(source.text, programs), state, programs, source.place())

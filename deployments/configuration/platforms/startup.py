@@ -57,7 +57,8 @@ def _root(mount: Mount) -> str:
 
 def _with_empty_data(container: Container, workspace: Workspace) -> Container:
     """Assume that a bind-mounted data directory that is not among the files starts empty."""
-    mounts, notes = [], container.workload.notes
+    mounts = []
+    notes = container.workload.notes
     for mount in container.mounts:
         source = mount.path.name if mount.path else posixpath.basename(mount.host_path.rstrip("/"))
         if (
@@ -135,7 +136,8 @@ def _prepare(
 
 def _with_replaced_entrypoint(container: Container, files: FileSystem) -> Container:
     """Name the image's entry point if the deployment provides its own script at that path."""
-    image, place = files.provided.image, container.workload.place
+    image = files.provided.image
+    place = container.workload.place
     script = files.at(image.entrypoint) if image.entrypoint else None
     if container.entrypoint is not None or not script or script.problem:
         return container
@@ -180,7 +182,8 @@ def _initialise(
 
 
 def _run(container: Container, state: State, programs: Programs) -> list[Process]:
-    workspace, interpreter = state.files.provided.workspace, _interpreter(container, programs)
+    workspace = state.files.provided.workspace
+    interpreter = _interpreter(container, programs)
     plain = Process(
         container.workload,
         state.files,

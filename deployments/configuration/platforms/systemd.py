@@ -102,7 +102,8 @@ def installed(files: FileSystem, workload: Workload, programs: Programs) -> Depl
         # The unit of a package is read only once it is edited.
         if match and file and file.lines and (file.problem or not file.is_stock):
             units.setdefault(match[1], {})[match[2] or ""] = path
-    deployment, files = Deployment(), evolve(files, wiped={})  # Only a unit runs at each start.
+    deployment = Deployment()
+    files = evolve(files, wiped={})  # Only a unit runs at each start.
     for name, parts in units.items():
         paths = [parts[key] for key in sorted(parts)]
         result = _installed_unit(name, paths, files, workload, programs)
@@ -271,7 +272,8 @@ def _run(state: State, service: _Service, programs: Programs, installed: bool) -
 
 def _environment(service: _Service, state: State) -> None:
     """Set the variables anew, because an earlier command may have written an EnvironmentFile."""
-    state.variables, state.unknown_environment = {}, ()
+    state.variables = {}
+    state.unknown_environment = ()
     for setting in service.get("ExecStartPre", ()):
         state.place = setting.place
         for name in re.findall(r"\b(\w+)=", setting.text.partition(" set-environment ")[2]):
@@ -330,7 +332,8 @@ def _command(text: str, state: State, template: bool) -> list[str]:
         return state.value(name) if name in state.variables or state.unknown_environment else ""
 
     line = text.lstrip("-@+!:")
-    prefixes, words = text.removesuffix(line), list[str]()
+    prefixes = text.removesuffix(line)
+    words: list[str] = []
     for word in _split(line):
         is_argument = template and re.fullmatch(r"--[\w-]+", "".join(words[-1:]))
         if ":" in prefixes:

@@ -8,7 +8,8 @@ from splitbrain.configuration.shell.text import Line, Text
 def script(job: Text) -> Text:
     """Return a shell script that sets a job's variables and runs its start commands."""
     sections: dict[str, list[Line]] = {"env": [], "pre-start": [], "": []}
-    inside, continued = None, False
+    inside = None
+    continued = False
     for line in job:
         stanza = re.match(r"\s*((?:pre|post)-\w+|)\s*(script\s*$|exec\s)", line.text)
         if inside is not None and line.text.split() == ["end", "script"]:
@@ -24,7 +25,8 @@ def script(job: Text) -> Text:
         elif variable := re.match(r"(?s)\s*env\s+(\w+=.*)", line.text):
             sections["env"].append(line._replace(text=f"export {variable[1]}"))
         if continued and not line.text.endswith("\\\n"):
-            inside, continued = None, False
+            inside = None
+            continued = False
     before = sections["pre-start"]
     if before:
         before = [Line("(:\n", before[0].place), *before, Line("\n)\n", before[0].place)]

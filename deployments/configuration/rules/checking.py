@@ -33,14 +33,16 @@ def with_findings(
     searched = any(not spec.single for spec in specs)
     found = {"": [*(system.findings(cluster) if searched else _unsaved(system, cluster, specs))]}
     # A system's own finding of a cause is more specific than the shared one.
-    specs, explained = list(specs), {(d.rule, d.severity) for d in found[""]}
+    specs = list(specs)
+    explained = {(d.rule, d.severity) for d in found[""]}
 
     def checks_of(group: str) -> Sequence[int]:
         named = [index for index, spec in enumerate(specs) if group and spec.name == group]
         return named or range(len(specs))
 
     for group, servers in groups.items():
-        network, own = Network(servers), found.setdefault(group, [])
+        network = Network(servers)
+        own = found.setdefault(group, [])
         own += (refusal for server in servers for refusal in _refusals(server))
         if len(servers) > 1 or not all(specs[index].single for index in checks_of(group)):
             own += (d for d in network.findings() if (d.rule, d.severity) not in explained)
@@ -96,7 +98,8 @@ def _container_names(network: Network) -> Iterator[Diagnostic]:
     """The services of one file may be started one by one, each on its own machine."""
     owners: dict[object, object] = {}
     for workload in () if network.spans_machines() else (node.workload for node in network.nodes):
-        name, container = workload.container_name, (workload.place, workload.replica)
+        name = workload.container_name
+        container = (workload.place, workload.replica)
         if (
             name
             and owners.setdefault((workload.scope, workload.machine, name.text), container)

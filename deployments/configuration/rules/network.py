@@ -26,7 +26,8 @@ class Network:
     """The servers that must reach each other, by the names that lead to them."""
 
     def __init__(self, servers: Sequence[Facts]) -> None:
-        self.servers, self.nodes = servers, [server.node for server in servers]
+        self.servers = servers
+        self.nodes = [server.node for server in servers]
         self.apart = are_apart(self.nodes)
         self._named: dict[str, list[Facts]] = {}
         for server in servers:
@@ -91,7 +92,9 @@ class Network:
 
     def _problem(self, server: Facts, address: Address) -> Diagnostic | None:
         """Return why an address does not lead to a listener."""
-        host, port, place = address.host, address.port, address.place
+        host = address.host
+        port = address.port
+        place = address.place
         if not (named := self._named.get(host)):
             return self._unknown_pod(address) or self._unknown_container(server, address)
         target = named[0].node.workload
@@ -121,7 +124,8 @@ class Network:
         return self._unknown_pod(address)
 
     def _unknown_container(self, server: Facts, address: Address) -> Diagnostic | None:
-        host, workloads = address.host, [node.workload for node in self.nodes]
+        host = address.host
+        workloads = [node.workload for node in self.nodes]
         if not re.fullmatch(r"[a-z][\w-]*", host) or host in (
             "localhost",
             *server.node.workload.extra_hosts,
@@ -134,10 +138,8 @@ class Network:
         hosts = {peer.host for peer in (*server.peers, *server.advertised)}
         rule = "network/unknown-peer"
         by_name = address in server.peers and not hosts.isdisjoint(self._named)
-        message, fix = (
-            f"{host} is listed, but no container has that name",
-            "List the service names.",
-        )
+        message = f"{host} is listed, but no container has that name"
+        fix = "List the service names."
         if by_name and len({workload.scope for workload in workloads}) > 1:
             return None  # A further project on the same network may have it.
         if not by_name and any(address.port in dict(w.published or ()) for w in workloads):
@@ -207,7 +209,8 @@ class Network:
                     other.node.count and server.node.count
                 ) or other.identity != server.identity
                 message = f"several servers advertise {own.host}:{own.port}, so only one is reached"
-                fix, rule = "Advertise each server's own address.", "network/duplicate-address"
+                fix = "Advertise each server's own address."
+                rule = "network/duplicate-address"
                 yield finding(rule, own.place, message, fix, "error" if certain else "warning")
 
     def _loopback(self, server: Facts) -> Iterator[Diagnostic]:
@@ -217,14 +220,17 @@ class Network:
         closed = [own for own in server.listeners if own.purpose not in reached]
         local = [own for own in server.advertised if is_loopback(own.host)]
         if closed:
-            rule, own = "network/loopback-listener", closed[0]
+            rule = "network/loopback-listener"
+            own = closed[0]
             message = f"{own.setting} is a loopback address: the server listens only on loopback"
         elif local:
-            rule, own = "network/loopback-advertised", local[0]
+            rule = "network/loopback-advertised"
+            own = local[0]
             message = f"{own.setting} advertises the loopback address {own.host}"
         else:
             return
-        message, fix = f"{message}, so no other node reaches it", "Use an address that they reach."
+        message = f"{message}, so no other node reaches it"
+        fix = "Use an address that they reach."
         yield finding(rule, own.place, message, fix, "error" if server.essential else "warning")
 
     def _unpublished(self, server: Facts) -> Iterator[Diagnostic]:
@@ -239,7 +245,8 @@ class Network:
                 f"the nodes meet at their hosts' addresses, but port {' and '.join(closed)} of this"
                 " container is not published, so the others cannot connect to it"
             )
-            place, fix = next(iter(outside.values())).place, "Publish it, or use host networking."
+            place = next(iter(outside.values())).place
+            fix = "Publish it, or use host networking."
             yield finding("network/unpublished-port", place, message, fix, "warning")
 
     def _balancers(self, server: Facts) -> Iterator[Diagnostic]:
@@ -271,7 +278,8 @@ class Network:
 
 def _probes(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
     """Report probes that match this pattern, if they keep a pod's peers from starting or stop it."""
-    probe, gates = node.workload.liveness, (node.workload.gate, *node.workload.sidecar_gates)
+    probe = node.workload.liveness
+    gates = (node.workload.gate, *node.workload.sidecar_gates)
     if (
         needs_quorum
         and probe

@@ -10,7 +10,8 @@ from splitbrain.configuration.diagnostics import Denial, Diagnostic
 from splitbrain.configuration.rules.assumptions import ONLY_DELAYS
 from splitbrain.configuration.settings import Setting, unfilled
 
-HARMFUL, DIFFER = "settings/harmful", "settings/nodes-differ"
+HARMFUL = "settings/harmful"
+DIFFER = "settings/nodes-differ"
 SHORT_TIMEOUT = "settings/short-timeout"
 Lookup = Callable[[Node, str], Setting | None]
 _MILLISECONDS = {"": 1, "ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
@@ -131,7 +132,8 @@ def mixed_versions(
         if (version := node.workload.version) and re.match(r"v?\d+\.\d", version.text)
     }
     if len(versions) > 1:
-        old, new = versions[min(versions)], versions[max(versions)]
+        old = versions[min(versions)]
+        new = versions[max(versions)]
         message = f"the nodes run versions {old.text} and {new.text}, so {consequence}"
         yield Diagnostic(
             DIFFER,

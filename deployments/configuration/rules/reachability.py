@@ -36,7 +36,8 @@ def is_machine(host: str, nodes: Iterable[Node]) -> bool:
 
 def extra_interface(node: Node) -> str:
     """Name an interface that the other nodes do not reach, if the deployment gives the node one."""
-    workload, contained = node.workload, node.contained
+    workload = node.workload
+    contained = node.contained
     if workload.virtual_ip and workload.published:
         return "Swarm's ingress network"
     docker = workload.platform in (*ON_DOCKER, Platform.DOCKERFILE)

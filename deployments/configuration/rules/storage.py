@@ -33,14 +33,16 @@ def _is_hidden(node: Node, directory: Directory) -> bool:
 
 
 def _durability(node: Node, directory: Directory) -> Iterator[Diagnostic]:
-    path, setting = directory.path, directory.setting
+    path = directory.path
+    setting = directory.setting
     if not node.contained:
         if setting and not (node.image or node.volume) and re.match(r"\s*/tmp(?:/|$)", path):
             message = f"{setting.name} is in /tmp, which a reboot or a periodic clean-up may empty"
             fix = "Use a permanent directory."
             yield finding("storage/temporary-directory", setting.place, message, fix, "warning")
         return
-    volume, fix = node.storage(path), f"Mount a volume at {path}."
+    volume = node.storage(path)
+    fix = f"Mount a volume at {path}."
     if volume == node.storage("/"):
         for usual in directory.usual:
             if (other := node.storage(usual)).kind == "persistent":
@@ -77,7 +79,8 @@ def no_volume(node: Node, storage: Storage | None) -> Iterator[Diagnostic]:
 
 def _location(server: Facts, directory: Directory) -> object:
     """Return a key that is equal for two directories that are one, if they are on one host."""
-    node, workload = server.node, server.node.workload
+    node = server.node
+    workload = server.node.workload
     if not node.contained:
         local = server.peers and all(is_loopback(peer.host) for peer in server.peers)
         machine = server.machine or (
@@ -95,8 +98,10 @@ def _shared(
     server: Facts, other: Facts, directory: Directory, servers: Sequence[Facts]
 ) -> Iterator[Diagnostic]:
     """It is an error if the files show that both servers run on one host, or mount one claim."""
-    node, workload = server.node, server.node.workload
-    storage, on_one_host = node.storage(directory.path), True
+    node = server.node
+    workload = server.node.workload
+    storage = node.storage(directory.path)
+    on_one_host = True
     place = storage.place if node.contained else (directory.setting or node).place
     if not node.contained:
         if server.identity is not None and server.identity == other.identity:
@@ -118,5 +123,6 @@ def _shared(
         f"several servers have the same data directory, {directory.path} on {storage.description},"
         f" so {'' if on_one_host else 'on one host '}they lock or overwrite each other's files"
     )
-    fix, rule = "Give each server its own.", "storage/shared-directory"
+    fix = "Give each server its own."
+    rule = "storage/shared-directory"
     yield finding(rule, place, message, fix, "error" if on_one_host else "warning")

@@ -108,7 +108,8 @@ def _download(call: Call) -> bool:
 
 def _own_file(call: Call) -> File | None:
     """Return the file of the script's own folder that it downloads from GitHub, by name, to a path."""
-    provided, text = call.state.files.provided, " ".join(call.words)
+    provided = call.state.files.provided
+    text = " ".join(call.words)
     url = re.search(r" https://raw\.githubusercontent\.com/(?:[^/\s]+/){3}(\S+)/([^/\s]+)", text)
     named = _option(call, "-[a-z]*O" if call.name == "wget" else "-[a-zA-Z]*o|--output")
     if not (
@@ -126,7 +127,8 @@ def _archives(call: Call) -> list[str]:
 
 
 def _extract(call: Call, programs: Programs) -> bool:
-    state, files = call.state, call.state.files
+    state = call.state
+    files = call.state.files
     if not re.search(r"^\w*x|(?<!\S)(?:-\w*x|--extract)", " ".join(call.arguments)):
         return False
     name = next(filter(None, map(release_folder, _archives(call))), "")

@@ -76,7 +76,8 @@ class _Evaluation:
         value = self._binary(0)
         if not self._take("?"):
             return value
-        then, otherwise = self._before(":"), self._conditional()
+        then = self._before(":")
+        otherwise = self._conditional()
         return then if value else otherwise
 
     def _binary(self, lowest: int) -> int:

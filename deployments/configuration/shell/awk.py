@@ -22,7 +22,8 @@ def awk(call: Call) -> None:
         raise UndecidableError
     separators = {"FS": options.get("F", " "), "RS": "\n", program["separator"]: program["value"]}
     pattern = patterns.from_posix(program["pattern"] or "", extended=True)
-    content, output = flatten(call.exact_input(paths)), ""
+    content = flatten(call.exact_input(paths))
+    output = ""
     records = content.removesuffix(separators["RS"]).split(separators["RS"]) if content else []
     for number, record in enumerate(records, 1):
         if patterns.search(pattern, record) and int(program["number"] or number) == number:

@@ -61,7 +61,8 @@ def _unset(call: Call) -> None:
 
 
 def _set(call: Call) -> None:
-    words, state = call.arguments, call.state
+    words = call.arguments
+    state = call.state
     if not words:
         state.write(call.unknown_output())
     while words and re.fullmatch(r"[-+]\w+", words[0]):
@@ -102,7 +103,8 @@ def _change_directory(call: Call) -> None:
 
 def _read(call: Call) -> None:
     options, targets = call.options("rsea:p:d:t:n:u:")
-    state, lines = call.state, call.state.stdin
+    state = call.state
+    lines = call.state.stdin
     targets = [options["a"]] if "a" in options else targets or ["REPLY"]
     count = len(lines or ()) if options.get("d") == "" else 1
     text = flatten((lines or ())[:count])
@@ -117,7 +119,8 @@ def _read(call: Call) -> None:
             state.assign(name, {"0": placeholder(name)})
         state.status = state.stdin = None
         return
-    state.stdin, state.status = lines[count:], int("d" in options or not text.endswith("\n"))
+    state.stdin = lines[count:]
+    state.status = int("d" in options or not text.endswith("\n"))
     text = text if "r" in options else re.sub(r"\\(.)", r"\1", text)
     pattern = separator(state)
     text = text.removesuffix("\n").strip("".join(c for c in " \t\n" if re.match(pattern, c)))
@@ -168,7 +171,8 @@ def _constant(call: Call) -> None:
 
 
 def _leave_loop(call: Call) -> None:
-    call.state.flow, call.state.levels = call.name, int("".join(call.arguments) or 1)
+    call.state.levels = int("".join(call.arguments) or 1)
+    call.state.flow = call.name
 
 
 BUILTINS: dict[str, Callable[[Call], None]] = {

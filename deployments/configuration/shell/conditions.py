@@ -41,7 +41,8 @@ def _not(truth: bool | None) -> bool | None:
 
 def matches(pattern: str, text: str) -> bool | None:
     """Whether a glob pattern matches."""
-    pattern, text = UNSET.sub("", pattern), UNSET.sub("", text)
+    pattern = UNSET.sub("", pattern)
+    text = UNSET.sub("", text)
     if not pattern:
         return _not(_nonempty(text))
     try:
@@ -69,7 +70,9 @@ def evaluate(words: Sequence[str], state: State, *, extended: bool = False) -> b
 
 class _Test:
     def __init__(self, words: list[str], state: State, extended: bool) -> None:
-        self.words, self.state, self.extended = words, state, extended
+        self.words = words
+        self.state = state
+        self.extended = extended
 
     def _take(self, *choices: str) -> bool:
         return bool(self.words and self.words[0] in choices and self.words.pop(0))

@@ -66,7 +66,8 @@ class Dispatcher:
 
     def command(self, words: Sequence[str], state: State, *, functions: bool = True) -> list[State]:
         """Run a command, and return the states that may follow."""
-        call, name = Call(words, state), words[0]
+        call = Call(words, state)
+        name = words[0]
         if functions and name in state.functions:
             return self._function(call)
         if name in ("exit", "return"):
@@ -146,12 +147,14 @@ class Dispatcher:
         results = self.run([body], evolve(state, arguments=tuple(call.arguments), shadowed={}))
         for result in results:
             result.restore(result.shadowed)
-            result.arguments, result.shadowed = state.arguments, state.shadowed
+            result.arguments = state.arguments
+            result.shadowed = state.shadowed
             result.flow = result.flow.replace("return", "")
         return results
 
     def _source(self, call: Call) -> list[State]:
-        state, (path, *arguments) = call.state, call.arguments
+        state = call.state
+        path, *arguments = call.arguments
         lines = self.script(path, state, search=False)
         if lines is None:
             if self.programs.is_harmless(render(path), self.image):
@@ -197,7 +200,9 @@ class Dispatcher:
         return results
 
     def _shell(self, call: Call) -> list[State]:
-        words, flags, state = call.arguments, "", call.state
+        words = call.arguments
+        flags = ""
+        state = call.state
         while words and words[0].startswith(("-", "+")):
             option = words.pop(0)
             if not option.startswith("--"):
@@ -224,7 +229,8 @@ class Dispatcher:
         return [state.after(end) for end in self.interpret(lines, child)]
 
     def _program(self, call: Call, shell: str = "") -> list[State]:
-        state, words = call.state, tuple(map(render, call.words))
+        state = call.state
+        words = tuple(map(render, call.words))
         if not shell and (call.name in FILTERS or call.name in FILE_COMMANDS):
             self._utility(call)
         elif self.programs.is_server(words, "") and not self._runs_container(call):
@@ -299,7 +305,8 @@ class Dispatcher:
 
     def _ssh(self, call: Call) -> None:
         """Record the servers that start on another host, if their arguments list their peers."""
-        state, command = call.state, external.ssh_command(call.words)
+        state = call.state
+        command = external.ssh_command(call.words)
         provided = Provided(state.files.provided.workspace, call.place)
         inner = State(FileSystem(provided, IMAGE_DIRECTORY), call.place, stdin=state.stdin)
         for launch in join(self.interpret(split_lines(command, (call.place,)), inner)).launches:
@@ -325,7 +332,8 @@ class Dispatcher:
             call.print(derived(str(error) + flatten(call.unknown_output()), "") + "\n")
 
     def _unrecognised(self, call: Call, script: bool) -> None:
-        state, words = call.state, tuple(map(render, call.words))
+        state = call.state
+        words = tuple(map(render, call.words))
         if state.stdin and len(state.stdin) > 1:
             self._launch("input", call)
         elif words[1:] == ("completion", "bash") and external.QUERIES.fullmatch(call.name):

@@ -18,7 +18,8 @@ Result = tuple[State, tuple[str, ...]]
 
 def with_guesses(run: Callable[[Programs], Result], start: State, programs: Programs) -> Result:
     """Run a script. Guesses are made only if they save a server's files or its start."""
-    strict, earlier = run(programs), _harmful(start, programs)
+    strict = run(programs)
+    earlier = _harmful(start, programs)
     if _harmful(strict[0], programs) <= earlier:
         return strict
     places: dict[Place, None] = {}
@@ -44,12 +45,14 @@ def with_guesses(run: Callable[[Programs], Result], start: State, programs: Prog
 
 def with_conditional_files(state: State, programs: Programs) -> Result:
     """Guess that a script writes a spared system's files, if only a condition leaves that open."""
-    changes, guesses = dict(state.files.changes), dict[str, None]()
+    changes = dict(state.files.changes)
+    guesses: dict[str, None] = {}
     for path, file in state.files.changes.items():
         if not (file and file.lines and file.problem and file.problem.cause is Cause.CONDITION):
             continue
         if programs.spares(f"{path} {flatten(file.lines)}"):
-            changes[path], place = File(file.lines), file.problem.location
+            changes[path] = File(file.lines)
+            place = file.problem.location
             guesses[
                 Guess(
                     f"the files under the condition at {place} are written",

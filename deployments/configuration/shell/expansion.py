@@ -124,7 +124,8 @@ class Expander:
 
     def assign(self, assignment: Assignment) -> None:
         """Perform an assignment."""
-        name, value = assignment.name, assignment.value
+        name = assignment.name
+        value = assignment.value
         items = dict(self.state.variable(name).items)
         if isinstance(value, Word):
             key = (
@@ -189,7 +190,8 @@ class Expander:
         pieces: list[_Piece] = []
         size = 0
         for part in parts:
-            kind, start = "quoted" if part.quoted else "expanded", len(pieces)
+            kind = "quoted" if part.quoted else "expanded"
+            start = len(pieces)
             match part:
                 case Literal():
                     pieces.append((part.text, "quoted" if part.quoted else "literal"))
@@ -235,7 +237,8 @@ class Expander:
         return path
 
     def _parameter(self, part: Parameter, kind: str) -> list[_Piece]:
-        name, operator = part.name, part.operator
+        name = part.name
+        operator = part.operator
         index = self.string(part.index) if part.index else name if name in ("@", "*") else ""
         if part.prefix == "!" and not index and operator in ("@", "*"):
             found = sorted(self.state.names(name))
@@ -294,7 +297,8 @@ class Expander:
         self, part: Parameter, name: str, values: list[str], kind: str
     ) -> list[_Piece] | None:
         """Apply `${name:-word}` and its relatives. Returns None if the value itself is the result."""
-        action, text = part.operator[-1], UNSET.sub("", "".join(values))
+        action = part.operator[-1]
+        text = UNSET.sub("", "".join(values))
         present = bool(text if part.operator[0] == ":" else values)
         if action == "+" and text and not UNKNOWN.sub("", text):
             raise UndecidableError
@@ -345,7 +349,9 @@ class Expander:
             known(value)
         anchors = {"/#": r"\A%s", "/%": r"%s\Z"}.get(part.operator, "%s")
         expression = anchors % patterns.from_glob(pattern) or "(?!)"
-        replacement, result, end = self.string(part.second or ()), "", 0
+        replacement = self.string(part.second or ())
+        result = ""
+        end = 0
         for match in patterns.find_all(expression, value):
             result += value[end : match.start()] + replacement
             limit(len(result))

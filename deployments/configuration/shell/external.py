@@ -63,7 +63,8 @@ _WRAPPERS = {
 
 def unwrap(words: Sequence[str]) -> list[str] | None:
     """Return the command that a wrapper runs, or None if `words` is no wrapper."""
-    name, rest = basename(words[0]), list(words[1:])
+    name = basename(words[0])
+    rest = list(words[1:])
     if name in ("su", "runuser") and not any(map(_RUNUSER.match, rest[:3])):
         return _switched(rest)
     if (
@@ -94,7 +95,8 @@ def unwrap(words: Sequence[str]) -> list[str] | None:
 
 def _switched(words: list[str]) -> list[str] | None:
     """Return what `su` runs. Its options may follow its operands, and the last command counts."""
-    command, operands = None, []
+    command = None
+    operands = []
     while words:
         word = words.pop(0)
         if word == "--":
@@ -131,7 +133,8 @@ def remote_command(words: Sequence[str]) -> list[str]:
 
 def ssh_command(words: Sequence[str]) -> str:
     """Return the command that `ssh` sends; `sh` if it sends its standard input."""
-    rest, host = list(words[1:]), False
+    rest = list(words[1:])
+    host = False
     while rest and (rest[0].startswith("-") or not host):
         host |= not rest[0].startswith("-")
         del rest[: 2 if re.fullmatch(r"-[a-zA-Z]*[BbcDEeFIiJLlmOopQRSWw]", rest[0]) else 1]
@@ -140,7 +143,8 @@ def ssh_command(words: Sequence[str]) -> str:
 
 def is_script(words: Sequence[str], image: str = "") -> bool:
     """Whether a command looks like the user's own code, which could do anything."""
-    path, name = words[0], basename(words[0])
+    path = words[0]
+    name = basename(words[0])
     pip = re.match(r"(?:-m pip|(?:\S*/)?get-pip\.py)(?: |$)", " ".join(words[1:3]))
     if (name, *words[1:2]) == ("vault", "agent"):
         return True  # It renders templates to any path.

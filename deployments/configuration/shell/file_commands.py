@@ -138,7 +138,8 @@ def _mktemp(call: Call) -> None:
 
 def _tee(call: Call) -> None:
     options, paths = call.options("a", "append")
-    state, lines = call.state, call.input()
+    state = call.state
+    lines = call.input()
     for path in paths:
         if options:
             state.files = state.files.append(path, lines, call.place)

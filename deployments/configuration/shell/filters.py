@@ -44,7 +44,8 @@ def _map(call: Call, lines: Text, change: Callable[[str], str]) -> None:
 
 
 def _echo(call: Call) -> None:
-    words, flags = call.arguments, ""
+    words = call.arguments
+    flags = ""
     while words and re.fullmatch("-[neE]+", words[0]):
         flags += words.pop(0)
     text = " ".join(words) + ("" if "n" in flags else "\n")
@@ -100,7 +101,8 @@ def _env(call: Call) -> None:
 
 def _compgen(call: Call) -> None:
     options, prefixes = call.options("ev")
-    state, (prefix,) = call.state, prefixes or [""]
+    state = call.state
+    (prefix,) = prefixes or [""]
     if len(options) != 1:
         raise UndecidableError
     found = [n for n in state.names(known(prefix)) if "v" in options or state.variables[n].exported]
@@ -111,7 +113,8 @@ def _compgen(call: Call) -> None:
 def _ls(call: Call) -> None:
     """List paths of the checked tree. A folder of an image may hold further files."""
     options, paths = call.options("d1")
-    files, paths = call.state.files, paths or ["."]
+    files = call.state.files
+    paths = paths or ["."]
     for path in sorted(paths):
         file = files.get(path)
         if (
@@ -209,7 +212,8 @@ def _characters(text: str) -> str:
 
 def _tr(call: Call) -> None:
     options, operands = call.options("+dc")
-    sets, lines = [_characters(operand) for operand in operands], call.exact_input()
+    sets = [_characters(operand) for operand in operands]
+    lines = call.exact_input()
     if "d" in options:
         _map(
             call, lines, lambda text: "".join(c for c in text if (c in sets[0]) == ("c" in options))
@@ -225,13 +229,15 @@ def _tr(call: Call) -> None:
 def _head_or_tail(call: Call) -> None:
     words = [re.sub(r"^-(?=\d)", "-n", word) for word in call.words[:2]]
     options, paths = Call([*words, *call.words[2:]], call.state).options("n:")
-    count, lines = options.get("n", "10"), call.exact_input(paths)
+    count = options.get("n", "10")
+    lines = call.exact_input(paths)
     start = int(count) - 1 if count[0] == "+" else len(lines) - abs(int(count))
     call.state.write(lines[: int(count)] if call.name == "head" else lines[max(start, 0) :])
 
 
 def _wc(call: Call) -> None:
-    (option,), text = call.arguments, flatten(call.exact_input())
+    (option,) = call.arguments
+    text = flatten(call.exact_input())
     counts = {"-l": text.count("\n"), "-w": len(text.split())}
     call.print(f"{counts[option]}\n")
 
@@ -271,7 +277,8 @@ def _expr(call: Call) -> None:
 
 def _hostname(call: Call) -> None:
     name = call.state.hostname
-    short, domain = name.partition(".")[0], placeholder("DOMAIN")
+    short = name.partition(".")[0]
+    domain = placeholder("DOMAIN")
     forms = {"": name, "-s": short, "--short": short, "-f": f"{short}.{domain}", "-d": domain}
     form = forms["".join(call.arguments)]
     call.print((form if name else placeholder("HOSTNAME")) + "\n")

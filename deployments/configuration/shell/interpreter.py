@@ -93,7 +93,9 @@ class Interpreter:
                     [self._expander(state).string(redirect.target.parts)]
                 )
         end = join([state.after(end) for end in self._block(body, evolve(state, stdout=()))])
-        state.files, state.launches, state.unknown = end.files, end.launches, end.unknown
+        state.files = end.files
+        state.launches = end.launches
+        state.unknown = end.unknown
         state.status = end.status
         return end.stdout or ()
 
@@ -112,7 +114,8 @@ class Interpreter:
     def _node(self, node: Node, state: State) -> States:
         self._steps += 1
         limit(self._steps, MAX_STEPS)
-        state.place, state.aborted = node.place, False
+        state.place = node.place
+        state.aborted = False
         match node:
             case syntax.Command():
                 return self._simple(node, state)
@@ -139,7 +142,8 @@ class Interpreter:
             case syntax.Case():
                 return self._case(node, state)
             case syntax.Function():
-                state.functions, state.status = {**state.functions, node.name: node.body}, 0
+                state.functions = {**state.functions, node.name: node.body}
+                state.status = 0
             case syntax.Calculation():
                 let(self._expander(state).string(node.expression), state)
             case syntax.Conditional():
@@ -164,7 +168,9 @@ class Interpreter:
         return ends
 
     def _conditional(self, node: syntax.Conditional, state: State) -> None:
-        expander, words, previous = self._expander(state), [], ""
+        expander = self._expander(state)
+        words = []
+        previous = ""
         for word in node.words:
             expand = expander.pattern if previous in conditions.MATCHING else expander.string
             words.append(expand(word.parts))
@@ -219,13 +225,17 @@ class Interpreter:
         return [state]
 
     def _redirected(self, redirects: Sequence[Redirect], action: Action, state: State) -> States:
-        stdin, stdout, place = state.stdin, state.stdout, state.place
-        reads, target = False, None
+        stdin = state.stdin
+        stdout = state.stdout
+        place = state.place
+        reads = False
+        target = None
         for redirect in redirects:
             if redirect.operator[0] == ">" or redirect.operator == "<>":
                 target = self._open(redirect, state) or target
             elif redirect.descriptor in ("", "0"):
-                reads, state.stdin = True, self._input(redirect, state)
+                reads = True
+                state.stdin = self._input(redirect, state)
         if target:
             state.stdout = None if target == "/dev/null" else ()
         ends = action(state)
@@ -243,7 +253,8 @@ class Interpreter:
         if redirect.operator in ("<", "<&"):
             lines = content(expander.string(redirect.target.parts), state)
             return Call(["cat"], state).unknown_output() if lines is None else lines
-        result, size = [], 0
+        result = []
+        size = 0
         state.options |= {"document"}
         for word in [redirect.target] if redirect.operator == "<<<" else redirect.lines:
             text = expander.string(word.parts) + "\n"
@@ -271,7 +282,8 @@ class Interpreter:
         if len(node.stages) == 1:
             ends = self._node(node.stages[0], state)
         else:
-            current, statuses = evolve(state), []
+            current = evolve(state)
+            statuses = []
             for stage in node.stages[:-1]:
                 current.stdin = self._capture([stage], current)
                 statuses.append(current.status)
@@ -288,14 +300,16 @@ class Interpreter:
         return ends
 
     def _chain(self, node: syntax.Chain, state: State) -> States:
-        states, previous = self._node(node.first, state), node.first
+        states = self._node(node.first, state)
+        previous = node.first
         tested = False
         for expected, command in node.rest:
             tested = tested or _is_test(previous)
             taken, skipped = _partition(states, previous, expected)
             for end in skipped:
                 end.aborted = end.aborted or (expected and not end.flow and not tested)
-            states, previous = self._each([command], taken) + skipped, command
+            states = self._each([command], taken) + skipped
+            previous = command
         return states
 
     def _case(self, node: syntax.Case, state: State) -> States:
@@ -314,7 +328,8 @@ class Interpreter:
 
     def _for(self, node: syntax.For, state: State) -> States:
         everything = syntax.Word((syntax.Parameter("@", True),), "$@", (node.place,))
-        items, countable = [], True
+        items = []
+        countable = True
         for word in [everything] if node.words is None else node.words:
             fields = self._expander(state).fields([word])
             items += fields

@@ -13,10 +13,13 @@ _VARIABLE = re.compile(r"\$(\w+)")
 
 def jq(call: Call) -> None:
     """Run `.a.b = VALUE | ...`. Raises UndecidableError, ValueError or LookupError otherwise."""
-    words, operands, variables = call.arguments, [], {}
+    words = call.arguments
+    operands = []
+    variables = {}
     while words:
         if (word := words.pop(0)) in ("--arg", "--argjson"):
-            name, value = words.pop(0), words.pop(0)
+            name = words.pop(0)
+            value = words.pop(0)
             variables[name] = value if word == "--arg" else json.loads(value)
         elif not re.fullmatch("-[rM]+", word):
             operands.append(word)
@@ -38,12 +41,14 @@ def jq(call: Call) -> None:
 
 
 def _assignments(program: str, variables: dict[str, Any]) -> list[tuple[list[str], Any]]:
-    steps, rest = [], f"|{known(program)}"
+    steps = []
+    rest = f"|{known(program)}"
     while rest:
         if not (rest[0] == "|" and (target := _TARGET.match(rest, 1))):
             raise UndecidableError
         if variable := _VARIABLE.match(rest, target.end()):
-            value, end = variables[variable[1]], variable.end()
+            value = variables[variable[1]]
+            end = variable.end()
         else:
             value, end = json.JSONDecoder().raw_decode(rest, target.end())
         steps.append((target[1].split(".")[1:], value))

@@ -55,7 +55,8 @@ def xargs(call: Call) -> list[list[str]] | None:
     """Return the commands that `xargs` runs, or None if its input or an option is not known."""
     try:
         options, command = call.options("+rtn:I:")
-        text, command = known(flatten(call.state.stdin or ())), command or ["echo"]
+        text = known(flatten(call.state.stdin or ()))
+        command = command or ["echo"]
         items = shlex.split(text)
         size = int(options.get("n", MAX_WORDS))
     except (UndecidableError, ValueError):

@@ -91,7 +91,8 @@ class _Join:
         return joined
 
     def _variable(self, name: str, first: State, second: State) -> Variable:
-        left, right = first.variable(name), second.variable(name)
+        left = first.variable(name)
+        right = second.variable(name)
         if first.variables.get(name) == second.variables.get(name):
             return left
         if all(_COMPOSE.fullmatch(side.items.get("0", "")) for side in (left, right)):
@@ -196,7 +197,8 @@ class _Join:
         return self._value(first, second)
 
     def _launches(self, first: Sequence[Launch], second: Sequence[Launch]) -> tuple[Launch, ...]:
-        result, others = [], list(second)
+        result = []
+        others = list(second)
         for launch in first:
             alike = [other for other in others if other.identity == launch.identity]
             if not alike:

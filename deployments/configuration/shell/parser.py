@@ -69,7 +69,8 @@ class Parser(Scanner):
 
     def _here_document(self, redirect: Redirect) -> None:
         delimiter = re.sub(r"['\"\\]", "", redirect.target.raw)
-        start, body = self.position, ""
+        start = self.position
+        body = ""
         while match := self.take(r"[^\n]*\n|[^\n]+"):
             line = match[0].lstrip("\t" if redirect.operator == "<<-" else "").removesuffix("\n")
             if line == delimiter:
@@ -85,7 +86,8 @@ class Parser(Scanner):
         return body
 
     def _chain(self) -> Node:
-        first, rest = self._pipeline(), []
+        first = self._pipeline()
+        rest = []
         while operator := self._token(r"&&|\|\|"):
             self._lines()
             rest.append((operator[0] == "&&", self._pipeline()))
@@ -129,7 +131,8 @@ class Parser(Scanner):
         return parsers[keyword](place)
 
     def _if(self, place: Place) -> Node:
-        condition, then = self._until("then"), self.block()
+        condition = self._until("then")
+        then = self.block()
         if self.take("elif"):
             return syntax.If(place, condition, then, [self._if(self.place)])
         self.take("else")
@@ -165,7 +168,8 @@ class Parser(Scanner):
 
     def _case(self, place: Place) -> Node:
         self._token()
-        subject, branches = self.word(), []
+        subject = self.word()
+        branches = []
         if not self._closes("in"):
             self.fail()
         while not self._closes("esac" + _END):
@@ -199,7 +203,8 @@ class Parser(Scanner):
         return redirect
 
     def _simple(self, place: Place) -> Node:
-        assignments, redirects = [], []
+        assignments = []
+        redirects = []
         words: list[Word] = []
         while not self._token(r"(?=[\n;|)]|&(?!>)|\Z)"):
             assigns = not words or words[0].raw in syntax.DECLARATIONS

@@ -43,12 +43,14 @@ def arguments(argv: Iterable[Setting], workspace: Workspace) -> list[str]:
 
 def _line_places(word: Setting, workspace: Workspace) -> Sequence[Place]:
     """Find the lines of an inline script in its file, whatever the quoting style."""
-    place, lines = word.place, str(word.value).split("\n")
+    place = word.place
+    lines = str(word.value).split("\n")
     rows: list[str] = []
     with suppress(InputError):
         if len(lines) > 1 and (path := workspace.find(place.file, place)):
             rows = read_file(path).text.split("\n")
-    places, start = [], place.line - 1
+    places = []
+    start = place.line - 1
     for line in lines:
         candidates = [row.replace("$$", "$") for row in rows[start : start + 8]]
         for prefix in (line.strip()[:40], line.strip()[:4]):
@@ -85,7 +87,8 @@ def environment(state: State) -> dict[str, Setting]:
 
 def process(launch: Launch, workload: Workload) -> Process:
     """Describe a server or tool that a script starts."""
-    state, problems = launch.state, launch.state.unknown
+    state = launch.state
+    problems = launch.state.unknown
     if launch.condition and launch.kind == "tool":
         workload = workload.assuming(conditional_command(state.place))
     elif launch.condition:

@@ -26,7 +26,9 @@ class Scanner(ABC):
     """A position in a script. `places` has the origin of each line."""
 
     def __init__(self, text: str, places: Sequence[Place]) -> None:
-        self.text, self.places, self.position = text, places, 0
+        self.text = text
+        self.places = places
+        self.position = 0
         self._breaks = [match.start() for match in re.finditer("\n", text)]
 
     @abstractmethod

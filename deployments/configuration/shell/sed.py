@@ -164,7 +164,8 @@ class _Cycle:
             if patterns.reaches_unknown(command.pattern, line.text):
                 self.line = line._replace(conditions=doubt)
             return
-        text, end = "", 0
+        text = ""
+        end = 0
         for match in found:
             text += line.text[end : match.start()] + _replacement(command.text, match)
             limit(len(text))
@@ -253,7 +254,10 @@ def _edit(lines: Text, script: str, flags: str, place: Place) -> Text:
 def _arguments(call: Call) -> tuple[str, str, list[str]]:
     """Return the script, the one-letter flags and the files."""
     long = {"--in-place": "-i", "--expression": "-e", "--regexp-extended": "-E", "--quiet": "-n"}
-    words, scripts, operands, flags = call.arguments, [], [], ""
+    words = call.arguments
+    scripts = []
+    operands = []
+    flags = ""
     while words:
         word = words.pop(0)
         name, _, value = word.partition("=")
@@ -273,7 +277,8 @@ def _arguments(call: Call) -> tuple[str, str, list[str]]:
 def sed(call: Call) -> None:
     """Run sed. After an edit of an unknown file, its last known text includes the script."""
     script, flags, paths = _arguments(call)
-    state, place = call.state, call.place
+    state = call.state
+    place = call.place
     if "i" not in flags:
         state.write(_edit(call.input(paths), script, flags, place))
         return

@@ -196,7 +196,8 @@ class State:
     def give_up(self, problem: str | Diagnostic, *, variables: bool = False) -> None:
         """Record a construct that may change any file and, optionally, any variable."""
         found = unknown(self.place, problem) if isinstance(problem, str) else problem
-        self.unknown, self.status = self.unknown or (found,), None
+        self.unknown = self.unknown or (found,)
+        self.status = None
         if self.host:
             for path, file in self.files.changes.items():
                 if file and file.lines and (self.files.provided.guest or not file.source):

@@ -64,7 +64,8 @@ def _programs(call: Call, path: str, main: bool = False) -> Iterator[Line]:
     inherited = parser.get("supervisord", "environment", fallback="")
     for name in (name for name in parser if name.startswith("program:")):
         program = parser[name]
-        first, count = program.getint("numprocs_start", 0), program.getint("numprocs", 1)
+        first = program.getint("numprocs_start", 0)
+        count = program.getint("numprocs", 1)
         if count > MAX_REPLICAS or not program.getboolean("autostart", True):
             raise ValueError(name)
         place = next((line.place for line in file.lines if f"[{name}]" in line.text), call.place)

@@ -14,10 +14,13 @@ from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.sources import Source
 
 #: The most characters in a value or a file, and the most words in a list.
-MAX_SIZE, MAX_WORDS = 500_000, 2_000
+MAX_SIZE = 500_000
+MAX_WORDS = 2_000
 
 _PLANE = 0xF0000
-_OPEN, _UNSET, _NAME = "\U000ffffd", "\U000ffffc", "[\U000f0000-\U000ffffb]"
+_OPEN = "\U000ffffd"
+_UNSET = "\U000ffffc"
+_NAME = "[\U000f0000-\U000ffffb]"
 UNKNOWN = re.compile(f"[{_OPEN}{_UNSET}]{_NAME}*|{_NAME}+")
 UNSET = re.compile(f"{_UNSET}{_NAME}*")
 
@@ -143,7 +146,8 @@ def concatenate(first: Text, second: Text) -> Text:
     limit(sum(len(line.text) + 10 for line in first + second))
     if not first or not second or first[-1].text.endswith("\n"):
         return first + second
-    last, following = first[-1], second[0]
+    last = first[-1]
+    following = second[0]
     conditions = last.conditions + (following.conditions if following.text.strip() else ())
     return (*first[:-1], Line(last.text + following.text, last.place, conditions), *second[1:])
 

@@ -20,11 +20,16 @@ from splitbrain.models.systems.consul.scenarios import (
 )
 from splitbrain.models.systems.consul.settings import EXPECT
 
-SEVERAL, NEVER = "consul/several-bootstraps", "consul/no-bootstrap"
-EPHEMERAL, QUORUM = "consul/ephemeral-storage", "consul/quorum-lost"
-LEAVES, LEFT_ON = "consul/servers-leave", "consul/bootstrap-left-on"
-PRE_VOTE, ROLLOUT = "consul/pre-vote", "consul/rollout-outruns-autopilot"
-STALLED, STAR = "consul/stalled-leader", "consul/constrained-election"
+SEVERAL = "consul/several-bootstraps"
+NEVER = "consul/no-bootstrap"
+EPHEMERAL = "consul/ephemeral-storage"
+QUORUM = "consul/quorum-lost"
+LEAVES = "consul/servers-leave"
+LEFT_ON = "consul/bootstrap-left-on"
+PRE_VOTE = "consul/pre-vote"
+ROLLOUT = "consul/rollout-outruns-autopilot"
+STALLED = "consul/stalled-leader"
+STAR = "consul/constrained-election"
 PROMOTED = "consul/read-replica-votes"
 RULES = {
     PRE_VOTE: "Without pre-vote a server that restarts or reconnects can force an election.",
@@ -43,17 +48,20 @@ RULES = {
 
 def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     """Name the setting behind a violation in the failure table."""
-    values, unsafe = violation.values, violation.property in (SPLIT, LOSS)
+    values = violation.values
+    unsafe = violation.property in (SPLIT, LOSS)
     expects = bootstrapping(values)
     if cause := None if unsafe else _outage(violation):
         rule, parameter, fix = cause
         message = RULES[rule][0].lower() + RULES[rule][1:-1]
         return Diagnostic(rule, "error", spec.location(parameter), message, fix)
     if violation.scenario == "startup" and unsafe == can_split(expects, values["joined"]):
-        rule, parameter = SEVERAL if unsafe else NEVER, EXPECT
+        rule = SEVERAL if unsafe else NEVER
+        parameter = EXPECT
         message = _several(expects) if unsafe else _never(expects, values["joined"])
     elif ephemeral(values) and "disk-lost" in violation.actions:
-        rule, parameter = EPHEMERAL, "ephemeral"
+        rule = EPHEMERAL
+        parameter = "ephemeral"
         message = f"a server restarts with an empty data_dir, and then {violation.reason}"
     elif violation.scenario and not unsafe:
         rule = QUORUM
@@ -77,7 +85,8 @@ def _min_quorum(voters: int) -> str:
 
 def _outage(violation: Violation) -> tuple[str, str, str] | None:
     """Return the rule, the parameter and the fix of a violation that a majority does not prevent."""
-    values, scenario = violation.values, violation.scenario
+    values = violation.values
+    scenario = violation.scenario
     if violation.property == STABLE_LEADER:
         return PRE_VOTE, "pre_vote", "Run Consul 1.20 or later, without raft_prevote_disabled."
     if values["nodes"] < 3:
@@ -123,7 +132,8 @@ def _never(expects: tuple[int, ...], joined: bool) -> str:
 
 def fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
     """Yield the edits that lead towards the recommended deployment."""
-    size, place = values["nodes"], spec.location(EXPECT)
+    size = values["nodes"]
+    place = spec.location(EXPECT)
     if ephemeral(values):
         text = "put data_dir on a persistent volume"
         if "(-dev)" in spec.parameters["ephemeral"].origin.text:

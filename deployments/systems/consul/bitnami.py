@@ -45,7 +45,8 @@ def of_container(process: Process) -> Iterator[Setting]:
 def _gossip_key(process: Process) -> Iterator[Setting]:
     """Yield `encrypt`. It is empty if the start script generates a key."""
     name = "CONSUL_GOSSIP_ENCRYPTION"
-    switch, key = process.variable(name), process.variable(f"{name}_KEY")
+    switch = process.variable(name)
+    key = process.variable(f"{name}_KEY")
     if not switch or switch.text.lower() not in ("1", "yes", "true"):
         return
     if path := process.variable(f"{name}_KEY_FILE"):

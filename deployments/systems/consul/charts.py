@@ -68,7 +68,8 @@ def _image(values: Tree) -> Tree:
 
 
 def _is_official(values: Tree, named: bool) -> bool:
-    server, shared = values.get("server").entries, values.get("global")
+    server = values.get("server").entries
+    shared = values.get("global")
     if any(values.get(*mark.split(".")).data for mark in _MARKS):
         return True
     if "consul" in _image(values).text + shared.get("name").text:
@@ -147,7 +148,8 @@ def _official(values: Tree) -> list[Node]:
         return [
             Node(Workload(enabled.place), merged(enabled.place.file, ()), "values without servers")
         ]
-    replicas, note = values.get("server", "replicas"), "HashiCorp's chart"
+    replicas = values.get("server", "replicas")
+    note = "HashiCorp's chart"
     if not replicas:
         old = _predates_chart_1(values)
         replicas = evolve(replicas, data="3" if old else "1")
@@ -201,7 +203,8 @@ def _extra_config(server: Tree) -> list[Setting]:
 
 
 def _official_settings(values: Tree, replicas: Setting) -> Iterator[Setting]:
-    server, size = values.get("server"), size_of(replicas)
+    server = values.get("server")
+    size = size_of(replicas)
     # The chart's own federation secret names only the primary datacenter and its gateways.
     loaded = [
         volume.get("load")

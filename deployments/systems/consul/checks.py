@@ -224,7 +224,8 @@ def _require_stated_bootstrap(cluster: Cluster, voters: Sequence[Node], size: in
 
 def _require_modelled_leaves(cluster: Cluster, spec: CheckSpec) -> None:
     """Before 0.8, followers apply a change of members at commit. Only a leave makes one in a fault."""
-    leaves, version = spec.parameters.get("leave_on_terminate"), cluster.version
+    leaves = spec.parameters.get("leave_on_terminate")
+    version = cluster.version
     if version and release_of(version.text) < (0, 8) and (not leaves or leaves.value):
         message = f"Consul {version.text} changes membership by rules that are not modelled"
         raise UnknownValueError(version.place, message)
@@ -262,7 +263,8 @@ def _is_complete(voters: Sequence[Node]) -> bool:
             and not joins(voters[0])
             and not voters[0].workload.replicas
         )
-    platforms, alone = {node.workload.platform for node in voters}, len(voters) == 1
+    platforms = {node.workload.platform for node in voters}
+    alone = len(voters) == 1
     # A module or stack of one server may be called for each of several.
     if platforms == {Platform.VAGRANT} or (
         platforms in ({Platform.TERRAFORM}, {Platform.CLOUDFORMATION})
@@ -283,7 +285,8 @@ def _is_complete(voters: Sequence[Node]) -> bool:
 
 def _is_enclosed(node: Node) -> bool:
     """Whether a Compose service publishes neither Raft nor gossip, so that no other host joins it."""
-    ports, settings = node.workload.published, node.document.settings
+    ports = node.workload.published
+    settings = node.document.settings
     if ports is None or node.workload.platform is Platform.DOCKER:
         return False
     moved = settings.keys() & {"ports.server", "ports.serf_lan", *ADDRESSES}

@@ -69,7 +69,8 @@ def guessed_empty(node: Node) -> Sequence[str]:
 
 
 def _is_empty(mount: Mount, workspace: Workspace) -> bool:
-    project, path = Path(mount.place.file).parent, mount.path
+    project = Path(mount.place.file).parent
+    path = mount.path
     if not mount.created or project in workspace.generated or workspace.root is None:
         return False
     if path is None:
@@ -90,7 +91,8 @@ def _is_empty(mount: Mount, workspace: Workspace) -> bool:
 
 def _is_only_on_host(mount: Mount, provided: Provided) -> bool:
     """Whether a bind mount's source is absent, and the files cannot show its content."""
-    path, root = mount.path, provided.workspace.root
+    path = mount.path
+    root = provided.workspace.root
     if not (mount.host_path and root):
         return False
     try:

@@ -81,12 +81,15 @@ def merged(file: str, settings: Iterable[Setting]) -> Document:
     """Later scalars replace earlier ones, and lists are concatenated."""
     result: dict[str, Setting] = {}
     for setting in settings:
-        name, value = setting.name.lower(), setting.value
+        name = setting.name.lower()
+        value = setting.value
         if name in JOINS and isinstance(value, str):
             value = (value,)
-        old, missing = result.pop(name, None), setting.missing
+        old = result.pop(name, None)
+        missing = setting.missing
         if old and isinstance(old.value, tuple) and isinstance(value, tuple):
-            value, missing = old.value + value, old.missing + missing
+            value = old.value + value
+            missing = old.missing + missing
         result[name] = evolve(setting, value=value, missing=missing)
     return Document(file, result, "hcl")
 
@@ -201,7 +204,8 @@ def _agents(source: Source, documents: Mapping[str, Document]) -> list[list[str]
     """Return the files of each agent that loads `source`: a folder may hold those of several."""
 
     def clash(first: str, second: str) -> bool:
-        a, b = documents[first].settings, documents[second].settings
+        a = documents[first].settings
+        b = documents[second].settings
         repeated = [key for key in _IDENTITY if first != second and key in a and key in b]
         if _is_drop_in(source):
             return any(a[key].value != b[key].value for key in repeated if key in _IDENTITY[:2])

@@ -73,7 +73,8 @@ def _with_empty_folders(nodes: Sequence[Node]) -> Sequence[Node]:
 def _without_sidecars(nodes: Sequence[Node]) -> Sequence[Node]:
     """Guess that an application's unread command does not make the client beside it a server."""
     scopes = {node.workload.scope for node in nodes if node.count and is_server(node.document)}
-    guesses, sidecars = defaultdict(list), set()
+    guesses = defaultdict(list)
+    sidecars = set()
     for node in (n for n in nodes if n.unknown and n.count and n.workload.scope in scopes):
         client = joins(node) and not (is_server(node.document) or "consul" in node.workload.name)
         if client and all(problem.cause is Cause.UNREAD_CODE for problem in node.unknown):
@@ -99,7 +100,8 @@ def _doubting_founders(groups: list[list[Node]]) -> Iterator[list[Node]]:
     plain = [group for group in groups if not any(n.count or n.fragment for n in group)]
     joining = {area(g): g[0] for g in plain if any(map(joins, g)) and not _is_founder(g)}
     for group in groups:
-        guess, lone = None, _is_founder(group) and not group[0].count
+        guess = None
+        lone = _is_founder(group) and not group[0].count
         if lone and (other := joining.get(area(group))):
             guess = Guess(
                 f"the servers of {other.place.file} do not join this one", "members/not-joined"
@@ -191,10 +193,8 @@ def _is_unmounted(node: Node, projects: set[Path], undecided: set[Path]) -> bool
     """
     if node.process or node.count or node.unknown or _expectations([node]) != [0]:
         return False
-    directory, near = (
-        node.document.settings.get("data_dir"),
-        {_folder([node]), _folder([node]).parent},
-    )
+    directory = node.document.settings.get("data_dir")
+    near = {_folder([node]), _folder([node]).parent}
     official = directory.text == "/consul/data" if directory else not joins(node)
     return bool(near & undecided or (official and near & projects))
 

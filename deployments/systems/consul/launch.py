@@ -188,9 +188,11 @@ def _states_role(flags: Sequence[Setting]) -> bool:
 
 def _command(process: Process, image: str) -> tuple[list[Setting], dict[str, dict[str, Source]]]:
     """Return the agent's flags, and the directories and files that its image provides."""
-    words, place = [basename(word.text) for word in process.argv], process.workload.place
+    words = [basename(word.text) for word in process.argv]
+    place = process.workload.place
     scripted = not process.overrides_entrypoint or process.program == "docker-entrypoint.sh"
-    direct, official = "consul" in words[:2], OFFICIAL.matches(image)
+    direct = "consul" in words[:2]
+    official = OFFICIAL.matches(image)
     if scripted and PROGRIUM.matches(image):
         paths = Setting("config_dir", "/config", place), Setting("data_dir", "/data", place)
         role = [Setting("server", "true", place)] * image.endswith("-server")
@@ -242,9 +244,11 @@ def parse_flags(arguments: Sequence[Setting]) -> Iterator[Setting]:
             following = next(words, None)
             if following is None:
                 raise InputError(word.place, f"flag needs an argument: -{flag}")
-            value, missing = following.value, word.missing + following.missing
+            value = following.value
+            missing = word.missing + following.missing
         else:
-            value, missing = "true" if value is None else value, word.missing
+            value = "true" if value is None else value
+            missing = word.missing
         name = _RENAMED.get(flag) or re.sub(r"(.*)_port", r"ports.\1", flag.replace("-", "_"))
         yield Setting(name, value, word.place, missing, f"-{flag}")
 
@@ -285,7 +289,8 @@ def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> I
 
 
 def _reads(process: Process, path: Setting) -> Diagnostic:
-    name, kind = process.workload.name or "the agent", "" if _may_be_file(path) else "the folder "
+    name = process.workload.name or "the agent"
+    kind = "" if _may_be_file(path) else "the folder "
     problem = absent_settings(path.place, name, kind + path.text, _ABSENT)
     return evolve(problem, subject=path.text + "/" * bool(kind))
 

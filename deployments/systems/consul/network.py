@@ -42,7 +42,8 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     gossip, *others = {pitfalls.ports(node)[1] for node in servers} or {""}
     gossip = "" if others else gossip
     for node in servers:
-        settings, ports = node.document.settings, pitfalls.ports(node)
+        settings = node.document.settings
+        ports = pitfalls.ports(node)
         join = next(filter(None, map(settings.get, JOINS)), None)
         place, name = (join.place, join.name) if join else (node.place, JOINS[0])
         name = f"the image's default {name}" if join and join.form == "image" else name

@@ -31,7 +31,8 @@ def expanded(words: Sequence[Setting], workspace: Workspace) -> Iterator[Setting
 def _assigned_flags(name: str, script: str) -> list[str] | None:
     """Return the flags that a script assigns to a variable; None if it may hold anything else."""
     own = rf"\$\$?{name}\b|\$\$?\{{{name}(?::\+ )?\}}"
-    flags, initialised = [], False
+    flags = []
+    initialised = False
     for use in re.finditer(rf"(?<![${{])\b{name}\b(.*)", script):
         assignment = re.fullmatch(r"""(\+?)=((?:"[^"]*"|''|[^\s"';])*)\s*(?:;.*)?""", use[1])
         if not assignment:

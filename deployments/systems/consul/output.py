@@ -33,7 +33,8 @@ from splitbrain.models.systems.consul.settings import CLEANUP, MIN_QUORUM
 from splitbrain.traces.characters import printable
 
 #: The fragments that map the addresses of voters, or of all servers, to their names.
-PEERS, MEMBERS = "raft list-peers", "consul members"
+PEERS = "raft list-peers"
+MEMBERS = "consul members"
 KEYWORDS = r'State +Voter|"Voter"|Status +Type +Build|CleanupDeadServers|No cluster leader'
 _FIRST_LINE = re.compile(
     r"(?m)^(?:Node +(?:ID +Address +State +Voter|Address +Status +(?:Type|Tags))\b"
@@ -135,7 +136,8 @@ def _peer_facts(peers: Sequence[_Server], alive: Sequence[_Server]) -> Iterator[
     indexes = {p: int(p.index) for p in peers if re.fullmatch(r"[1-9][0-9]{0,19}", p.index)}
     most = min((index for peer, index in indexes.items() if peer.leads), default=0)
     for peer in peers:
-        name, behind = name_of(peer.name, peer.address), most - indexes.get(peer, most)
+        name = name_of(peer.name, peer.address)
+        behind = most - indexes.get(peer, most)
         role = Role.LEADER if peer.leads else Role.FOLLOWER if most else Role.LEADERLESS
         lag = f"it lacks {behind:,} entries" * (behind > _MAX_LAG)
         yield Member(peer.place, peer.address, name, role, Terms("server"), lag=lag)
@@ -160,9 +162,11 @@ def _voters(source: Source, servers: Sequence[_Server]) -> Node:
 
 
 def _line(line: Tree) -> Iterator[_Entry]:
-    place, text = line.place, line.text
+    place = line.place
+    text = line.text
     if row := _PEER.fullmatch(text):
-        leads, votes = row[3] == "leader", row[4] == "true"
+        leads = row[3] == "leader"
+        votes = row[4] == "true"
         yield _Server(place, PEERS, row[1], row[2], votes, leads=leads, index=row[5] or "")
     elif row := _MEMBER.fullmatch(text):
         if re.search(r"^server$|\brole=consul\b", row[4]):

@@ -73,7 +73,8 @@ def _route(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
 
 def _renumbered(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     """A server advertises its own port numbers, also with the address of its host."""
-    advertised, published = by_name(node, "advertise_addr"), node.workload.published or ()
+    advertised = by_name(node, "advertise_addr")
+    published = node.workload.published or ()
     host = plain(advertised)
     outside = is_machine(host, servers) or _PLACEHOLDER.fullmatch(
         advertised.text if advertised else ""

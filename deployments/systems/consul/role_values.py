@@ -28,7 +28,8 @@ def with_role_values(source: Source, files: Files) -> tuple[Source, tuple[str, .
     paths = (path for paths in files.workspace.by_name.values() for path in paths)
     texts = {path: files.workspace.text(path) for path in paths}
     texts[Path(source.file)] = "\n".join(_STATEMENT.findall(source.text))
-    own, notes = {role / part / "main.yml" for part in ("defaults", "vars")}, []
+    own = {role / part / "main.yml" for part in ("defaults", "vars")}
+    notes = []
 
     def filled(use: re.Match[str]) -> str:
         assignment = re.compile(rf"""\b{use[2]}["']? *(?::|=(?!=))""")

@@ -32,7 +32,8 @@ _SETTINGS = {
 
 def nodes(process: Process) -> list[Node]:
     """Return the server that the script starts. Raises InputError."""
-    words, place = [word.text for word in process.argv], process.argv[0].place
+    words = [word.text for word in process.argv]
+    place = process.argv[0].place
     if "--client" in words:
         return []
     files = {
@@ -65,7 +66,8 @@ def with_sizes(agents: Sequence[Node]) -> list[Node]:
     """The script asks the cloud for the size of its machine's group, which Terraform sets."""
 
     def group(node: Node) -> object:
-        setting, workload = node.document.settings.get(EXPECT), node.workload
+        setting = node.document.settings.get(EXPECT)
+        workload = node.workload
         asks = (
             setting
             and setting.missing == (_SIZE,)

@@ -37,7 +37,8 @@ from splitbrain.models.systems.consul.settings import EXPECT
 
 Expects = tuple[int, ...]
 Properties = dict[Question, tuple[str, ...]]
-SPLIT, LOSS = "one_leader_can_commit", "acknowledged_writes_survive"
+SPLIT = "one_leader_can_commit"
+LOSS = "acknowledged_writes_survive"
 SAFETY: Properties = {"split-brain": (SPLIT,), "data-loss": (LOSS,)}
 #: ephemeral: the servers that restart empty. voters_per_host: the most on one host. formed: the
 #: cluster is running. late_voters: the last servers, which take no part in bootstrap. enterprise: read
@@ -120,11 +121,14 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
 
 
 def _rows(values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
-    expects, joined = bootstrapping(values), values["joined"]
+    expects = bootstrapping(values)
+    joined = values["joined"]
     rows = [row for row in FAULTS if row != "host-down" or values["voters_per_host"]]
     small = reduced(expects) if reduce else expects
     start = _parameters(values, small, 0) | {"min_quorum": 0, "cleanup_dead_servers": True}
-    note, write, reason = _note(values, start), {"requests": 1}, ""
+    note = _note(values, start)
+    write = {"requests": 1}
+    reason = ""
     asked: Properties = {**SAFETY, "availability": ("writes_can_resume",)}
     if values["formed"]:
         yield Search("startup", asked, write, start | {"established": 1}, note)
@@ -157,7 +161,8 @@ def _rows(values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
 
 
 def _row(row: str, values: Values, expects: Expects, reduce: bool) -> Iterator[Search]:
-    size, faults = len(expects), dict(FAULTS[row])
+    size = len(expects)
+    faults = dict(FAULTS[row])
     wiped = ephemeral(values) if "restarts" in faults or row == ROLLING_RESTART else set()
     # Only a server that loses its data bootstraps again; None marks one that keeps it.
     servers = [k if number in wiped else None for number, k in enumerate(expects, 1)]
@@ -195,7 +200,8 @@ def _row(row: str, values: Values, expects: Expects, reduce: bool) -> Iterator[S
 
 def _rollouts(values: Values, servers: list[int | None]) -> Iterator[Search]:
     """Roll all servers or, if the rollout has many more states, any two in a row."""
-    leaves, numbers = values["leave_on_terminate"], range(1, len(servers) + 1)
+    leaves = values["leave_on_terminate"]
+    numbers = range(1, len(servers) + 1)
     lost = {number for number in numbers if servers[number - 1] is not None}
     plain = values["gate"] == "rejoined" and not (leaves or lost)
     resumes = "writes_resume_after_restart" if leaves else "writes_can_resume"
@@ -227,7 +233,8 @@ def _searches(
     row: str, values: Values, faults: Mapping[str, Any], servers: list[int | None]
 ) -> Iterator[Search]:
     """Yield a search for each kind of server that may lead when the fault occurs."""
-    faults, size = dict(faults), len(servers)
+    faults = dict(faults)
+    size = len(servers)
     if lost := [number for number, k in enumerate(servers, 1) if k is not None]:
         faults["lost_disks"] = one_each(lost)
     if row == "restart-all":
@@ -269,5 +276,6 @@ def _parameters(values: Values, expects: Expects, leader: int) -> dict[str, Any]
 
 
 def _note(values: Values, searched: Values) -> str:
-    size, small = values["nodes"], searched["nodes"]
+    size = values["nodes"]
+    small = searched["nodes"]
     return reduction_note(size, size // 2 + 1, small, "servers") if size > small else ""

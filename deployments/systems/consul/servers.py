@@ -72,7 +72,8 @@ def servers_of(cluster: Cluster) -> list[Node]:
 
 
 def _validate(node: Node) -> None:
-    expect, bootstrap = SCHEMA.value(node, EXPECT), SCHEMA.value(node, "bootstrap")
+    expect = SCHEMA.value(node, EXPECT)
+    bootstrap = SCHEMA.value(node, "bootstrap")
     # A plain file may get -server from a command that is not in the files.
     client = (node.process or SCHEMA.find(node, "server")) and not enabled(node, "server")
     several = expect.value > 1  # Consul turns 1 into bootstrap mode before it validates.

@@ -5,7 +5,8 @@ from splitbrain.configuration.schema import Schema, SettingSpec, ignored
 from splitbrain.configuration.settings import Setting, integer, require_filled
 
 EXPECT = "bootstrap_expect"
-CLEANUP, MIN_QUORUM = "autopilot.cleanup_dead_servers", "autopilot.min_quorum"
+CLEANUP = "autopilot.cleanup_dead_servers"
+MIN_QUORUM = "autopilot.min_quorum"
 JOINS = ("retry_join", "start_join")
 #: The cloud auto-join of releases before 1.0.
 AUTO_JOIN = r"retry_join_(ec2|gce|azure)"

@@ -46,7 +46,8 @@ def for_server(source: Source) -> Source:
     text, closing = _branch(iter(_STATEMENT.split(text)), source)
     if closing:
         raise UnknownValueError(source.place(), "the template closes a block that is not open")
-    lines, missing = [], dict(source.missing)
+    lines = []
+    missing = dict(source.missing)
     for number, line in enumerate(text.split("\n"), 1):
         names = {
             tag: " ".join(("the value of", *re.findall(r"\w+", tag)))
@@ -83,7 +84,8 @@ def _branch(parts: Iterator[str], source: Source) -> tuple[str, str]:
         if _SILENT.match(tag):
             text += _blank(tag)
         elif _OPENS.match(tag):
-            branches, closing = [], "else"
+            branches = []
+            closing = "else"
             while closing and not _CLOSES.match(closing):
                 branch, closing = _branch(parts, source)
                 branches.append(branch)

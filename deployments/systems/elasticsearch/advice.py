@@ -56,7 +56,8 @@ def one_voter(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
                     f"{alone.name} is {alone.text}, so the node ignores its seed hosts and forms a"
                     " cluster of its own"
                 )
-                rule, fix = "elasticsearch/separate-bootstrap", "Remove it to join the others."
+                rule = "elasticsearch/separate-bootstrap"
+                fix = "Remove it to join the others."
                 yield Diagnostic(rule, "warning", alone.place, message, fix)
             if nodes[1:]:
                 message = (

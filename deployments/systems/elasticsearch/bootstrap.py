@@ -18,7 +18,8 @@ from splitbrain.models.systems.elasticsearch.nodes import in_container
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA, listed
 from splitbrain.traces.characters import printable
 
-_HOST_NAME, _ITSELF = ("${metadata.name}", "${HOSTNAME}"), "its own host name"
+_HOST_NAME = ("${metadata.name}", "${HOSTNAME}")
+_ITSELF = "its own host name"
 
 
 @frozen

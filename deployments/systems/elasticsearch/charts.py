@@ -125,7 +125,8 @@ def _version(values: Tree, product: str) -> Setting:
     tags = (values.get("imageTag"), values.get("image", "tag"), values.get("esMajorVersion"))
     if tag := next((tag for tag in tags if tag.text[:1].isdigit()), None):
         return tag.setting(product)
-    quorum, replicas = values.get("minimumMasterNodes"), values.get("replicas").text or "3"
+    quorum = values.get("minimumMasterNodes")
+    replicas = values.get("replicas").text or "3"
     if quorum and replicas.isdecimal() and quorum.text != str(int(replicas[:9]) // 2 + 1):
         message = "imageTag is missing, and minimumMasterNodes applies only before version 7"
         raise UnknownValueError(quorum.place, message, _RENDER)
@@ -133,7 +134,8 @@ def _version(values: Tree, product: str) -> Setting:
 
 
 def _stable(values: Tree) -> Pods:
-    version, master = values.get("image", "tag") or values.get("appVersion"), values.get("master")
+    version = values.get("image", "tag") or values.get("appVersion")
+    master = values.get("master")
     for name, tree in (("appVersion", version), ("master.replicas", master.get("replicas"))):
         if not tree:
             raise UnknownValueError(values.place, f"{name} is missing", _RENDER)
@@ -151,7 +153,8 @@ def _stable(values: Tree) -> Pods:
 
 
 def _bitnami_product(values: Tree) -> str:
-    master, image = values.get("master"), values.get("image", "repository").text
+    master = values.get("master")
+    image = values.get("image", "repository").text
     roles = master.get("masterOnly") or (master.entries and values.get("coordinating").entries)
     if not (roles or re.search(r"bitnami\w*/(?:elastic|open)search$", image)):
         return ""
@@ -160,7 +163,8 @@ def _bitnami_product(values: Tree) -> str:
 
 def _bitnami(values: Tree, product: str) -> list[Node]:
     """The master and data pods. Coordinating and ingest pods hold neither votes nor shards."""
-    version, groups = values.get("image", "tag").setting(product), []
+    version = values.get("image", "tag").setting(product)
+    groups = []
     for role in ("master", "data"):
         part = values.get(role)
         workload = Workload(values.place, "Helm values", role, version, notes=_NOTES)

@@ -6,7 +6,8 @@ from splitbrain.configuration.distributions import ABRIDGED, Distribution
 from splitbrain.configuration.versions import Release
 
 #: Commented names that mark a stock file of an unknown release, and one that is only assumed.
-ANY_RELEASE, ASSUMED = "stock.any_release", "stock.assumed"
+ANY_RELEASE = "stock.any_release"
+ASSUMED = "stock.assumed"
 _COMMON = """#cluster.name: my-application
 #node.name: node-1
 #node.attr.rack: r1

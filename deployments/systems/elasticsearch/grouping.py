@@ -81,7 +81,8 @@ def _is_tribe(node: Node) -> bool:
 
 def _only_prepares(node: Node) -> bool:
     """Whether a node is an unused entry point, an untouched package, or a bare start command."""
-    settings, process = node.document.settings, node.process
+    settings = node.document.settings
+    process = node.process
     untouched = ANY_RELEASE in node.document.commented and {*settings} <= {DATA_PATH, "path.logs"}
     bare = (
         process and not (settings or process.unknown) and node.workload.platform is Platform.SCRIPT
@@ -102,8 +103,11 @@ def _identity(node: Node) -> object:
 
 def _are_hosts(first: list[Node], second: list[Node]) -> bool:
     """Whether distinct nodes with a project each share their cluster name and a seed host."""
-    nodes, a, b = first + second, membership(first[0]), membership(second[0])
-    scopes, names = {node.workload.scope for node in nodes}, {*map(hosts.node_name, nodes)} - {""}
+    nodes = first + second
+    a = membership(first[0])
+    b = membership(second[0])
+    scopes = {node.workload.scope for node in nodes}
+    names = {*map(hosts.node_name, nodes)} - {""}
     linked = a.peers & b.peers and a.cluster == b.cluster != ""
     return bool(linked) and len(scopes) == len(names) == len(nodes) and _are_near(first, second)
 
@@ -111,7 +115,8 @@ def _are_hosts(first: list[Node], second: list[Node]) -> bool:
 def _are_namesakes(first: list[Node], second: list[Node]) -> bool:
     """Whether files with one node name are for different hosts, of which each lists the other."""
     ours, theirs = ({a for node in g for a in hosts.own_addresses(node)} for g in (first, second))
-    a, b = membership(first[0]), membership(second[0])
+    a = membership(first[0])
+    b = membership(second[0])
     mutual = a.peers & theirs and b.peers & ours and not ours & theirs
     return bool(mutual) and a.name == b.name and _are_near(first, second)
 
@@ -138,7 +143,8 @@ def _are_near(first: list[Node], second: list[Node]) -> bool:
 
 def _are_roles(first: list[Node], second: list[Node]) -> bool:
     """Whether one group has the voters of the other, as with a script or a project for each role."""
-    a, b = membership(first[0]), membership(second[0])
+    a = membership(first[0])
+    b = membership(second[0])
     linked = a.peers & (b.peers | b.names) or b.peers & a.names or not (a.peers and b.peers)
     with suppress(InputError):
         one_votes = any(map(eligible, first)) != any(map(eligible, second))
@@ -150,7 +156,8 @@ def _are_roles(first: list[Node], second: list[Node]) -> bool:
 
 def _list_each_other(first: list[Node], second: list[Node]) -> bool:
     """Whether distinct nodes of one deployment were kept apart only by their cluster names."""
-    a, b = first[0], second[0]
+    a = first[0]
+    b = second[0]
     if a.workload.scope != b.workload.scope or not _are_near(first, second):
         return False
     names = [{name for node in g for name in hosts.own_names(node)} for g in (first, second)]

@@ -43,7 +43,8 @@ def entries(node: Node) -> tuple[str, ...]:
 
 def seeds(node: Node) -> dict[Peer, str]:
     """Return the distinct seed hosts, each with its spelling. Raises InputError."""
-    setting, port = known(node, HOSTS), own_port(node)
+    setting = known(node, HOSTS)
+    port = own_port(node)
     named = [entry for entry in entries(node) if entry.lower() not in _BLANK]
     return {_peer(setting, entry, port): entry for entry in named} if setting else {}
 
@@ -71,7 +72,8 @@ def seed_warnings(node: Node) -> Iterator[Diagnostic]:
         problems.append("has a blank or repeated entry, which may have been meant as another node")
     denies = NO_KNOWN_EFFECT if entries(node) else APART
     for problem in problems:
-        message, fix = f"{setting.name} {problem}", "List each master-eligible node once."
+        message = f"{setting.name} {problem}"
+        fix = "List each master-eligible node once."
         yield Diagnostic(
             "elasticsearch/seed-hosts", "warning", setting.place, message, fix, denies=denies
         )

@@ -109,7 +109,8 @@ def _official(process: Process, file: Document | None) -> Iterator[Setting]:
 
 def _add_on(process: Process, file: Document | None) -> Iterator[Setting]:
     """The image of Kubernetes' logging add-on finds its peers through a Service."""
-    place, variables = process.workload.place, process.environment
+    place = process.workload.place
+    variables = process.environment
     if file or not (5,) <= process.workload.release < (7,):
         message = "the start script of this image may write any discovery setting"
         raise UnknownValueError(place, message)
@@ -196,10 +197,8 @@ def _words(variable: Setting, name: str) -> Setting:
 
 def _base(release: Release) -> BaseImage:
     """Describe Elastic's image. Before version 7 its file may also set the quorum."""
-    home, text = (
-        "/usr/share/elasticsearch",
-        'cluster.name: "docker-cluster"\nnetwork.host: 0.0.0.0\n',
-    )
+    home = "/usr/share/elasticsearch"
+    text = 'cluster.name: "docker-cluster"\nnetwork.host: 0.0.0.0\n'
     return BaseImage(
         home, stock={f"{home}/config/elasticsearch.yml": text} if release >= (7,) else {}
     )

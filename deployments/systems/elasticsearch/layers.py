@@ -89,7 +89,8 @@ def _installed(node: Node, cluster: Cluster) -> Node:
     official = node.volume or (node.image and node.image.complete)
     if node.workload.version or official or is_opensearch(node) or len(majors) != 1:
         return node
-    modern, has_zen = runs_zen2(node), any(".zen." in name for name in node.document.settings)
+    modern = runs_zen2(node)
+    has_zen = any(".zen." in name for name in node.document.settings)
     if (modern or has_zen) and modern != (min(majors) >= (7,)):
         return node
     return evolve(node, workload=found[0])
@@ -97,7 +98,8 @@ def _installed(node: Node, cluster: Cluster) -> Node:
 
 def _with_host_name(node: Node) -> Node:
     """The container runtime and the server's start script export HOSTNAME."""
-    name, settings = node.workload.hostname, dict(node.document.settings)
+    name = node.workload.hostname
+    settings = dict(node.document.settings)
     overridden = node.process and "HOSTNAME" in node.process.environment
     for key, setting in settings.items() if name and in_container(node) and not overridden else ():
         if {*setting.missing} == {"HOSTNAME"}:

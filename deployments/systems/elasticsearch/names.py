@@ -1,9 +1,15 @@
 """The names of the settings that can decide a result."""
 
-CLUSTER, NAME, TYPE, DATA_PATH = "cluster.name", "node.name", "discovery.type", "path.data"
-MASTER, ROLES, VOTING_ONLY = "node.master", "node.roles", "node.voting_only"
+CLUSTER = "cluster.name"
+NAME = "node.name"
+TYPE = "discovery.type"
+DATA_PATH = "path.data"
+MASTER = "node.master"
+ROLES = "node.roles"
+VOTING_ONLY = "node.voting_only"
 DATA = "node.data"
-HOSTS, SEEDS = "discovery.zen.ping.unicast.hosts", "discovery.seed_hosts"
+HOSTS = "discovery.zen.ping.unicast.hosts"
+SEEDS = "discovery.seed_hosts"
 PROVIDERS = "discovery.seed_providers"
 ADDRESSES = (
     *("transport.publish_host", "network.publish_host", "transport.host", "network.host"),
@@ -14,8 +20,11 @@ PORTS = ("transport.profiles.default.port", "transport.port", "transport.tcp.por
 # Before version 7.
 MINIMUM = "discovery.zen.minimum_master_nodes"
 REJOIN = "discovery.zen.rejoin_on_master_gone"
-CLIENT, LOCAL, MODE = "node.client", "node.local", "node.mode"
-EXPECTED_MASTERS, EXPECTED = "gateway.expected_master_nodes", "gateway.expected_nodes"
+CLIENT = "node.client"
+LOCAL = "node.local"
+MODE = "node.mode"
+EXPECTED_MASTERS = "gateway.expected_master_nodes"
+EXPECTED = "gateway.expected_nodes"
 RECOVER_MASTERS = "gateway.recover_after_master_nodes"
 
 # Since version 7.

@@ -34,7 +34,8 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
     provided = any(SCHEMA.find(node, names.PROVIDERS) for node in nodes)
     for node in nodes:
         with suppress(InputError):
-            joins, setting = not standalone(node), SCHEMA.find(node, names.HOSTS)
+            joins = not standalone(node)
+            setting = SCHEMA.find(node, names.HOSTS)
             # Before version 2, multicast also finds the nodes.
             seeds = hosts.seeds(node) if joins and _since_2(node) and not provided else ()
             ports = filter(None, map(node.document.settings.get, names.PORTS))
@@ -198,7 +199,8 @@ def _master_service(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
 
 def _bridged(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Warn if a Docker container gives its bridge address to nodes on other machines."""
-    workload, settings = node.workload, node.document.settings
+    workload = node.workload
+    settings = node.document.settings
     peers = {host for host, _ in hosts.seeds(node)} - {hosts.LOOPBACK}
     remote = peers and all(is_remote_ip(h) and not any(_has(n, h) for n in nodes) for h in peers)
     bridged = workload.private_network and workload.published is not None and len(nodes) == 1

@@ -46,7 +46,8 @@ def standalone(node: Node) -> Setting | None:
 
 def membership(node: Node) -> Membership:
     """Return the evidence by which nodes are grouped."""
-    name, cluster = hosts.node_name(node).lower(), SCHEMA.find(node, names.CLUSTER)
+    name = hosts.node_name(node).lower()
+    cluster = SCHEMA.find(node, names.CLUSTER)
     peers: set[str] = set()
     alone = False
     with suppress(InputError):

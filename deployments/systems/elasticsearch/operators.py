@@ -28,14 +28,16 @@ _AUTOSCALING = "elasticsearch.alpha.elastic.co/autoscaling-spec"
 
 def read_resource(resource: Resource, scope: Sequence[Resource]) -> Iterable[Node]:
     """Return one node for each pod. Raises InputError."""
-    spec, eck = resource.tree.get("spec"), resource.kind == "Elasticsearch"
+    spec = resource.tree.get("spec")
+    eck = resource.kind == "Elasticsearch"
     key = "nodeSets" if eck else "nodePools"
     if not spec.get(key).elements:
         message = f"this {resource.kind} has no spec.{key}, and its operator generates the settings"
         raise UnknownValueError(
             resource.tree.place, message, "Check the StatefulSets that it creates."
         )
-    trees, policies = spec.get(key).elements, _policies(resource, scope)
+    trees = spec.get(key).elements
+    policies = _policies(resource, scope)
     groups = [
         _node_set(resource, tree, _count(tree, policies, trees))
         if eck

@@ -29,14 +29,16 @@ from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.elasticsearch.names import CLUSTER, NAME, ROLES
 from splitbrain.traces.characters import printable
 
-CAT_NODES, CLUSTER_SETTINGS = "_cat/nodes", "_cluster/settings"
+CAT_NODES = "_cat/nodes"
+CLUSTER_SETTINGS = "_cluster/settings"
 #: The form of a row of `_cat/nodes` that stands for a data node.
 DATA_ROW = "data node"
 KEYWORDS = (
     r"active_shards|_not_discovered_exception|last_committed_config|cluster(?:.{1,9}blocks|_uuid)"
 )
 #: The roles of facts, beside voters and the copies of shards.
-_CONFIGURED, _OTHERS = "voting configuration", "nodes"
+_CONFIGURED = "voting configuration"
+_OTHERS = "nodes"
 #: The sections of `_cluster/settings`, lowest precedence first.
 _LAYERS = ("defaults", "persistent", "transient")
 #: The default columns: address, statistics, role letters, role names (OpenSearch), master, name.
@@ -198,7 +200,8 @@ def _cat_nodes(source: Source, rows: Sequence[Tree]) -> list[Node]:
 def _node_facts(rows: Sequence[Tree]) -> Iterator[Observation]:
     silent = [row for row in rows if not row.entries.get("heap.percent", True)]
     for row in silent:
-        name, role = printable(row.get("name").text), VOTERS if _votes(row) else _OTHERS
+        name = printable(row.get("name").text)
+        role = VOTERS if _votes(row) else _OTHERS
         yield Down(row.place, name, "did not answer", role)
     if rows:
         yield Claim(rows[0].place, "the number of nodes", str(len(rows)))
@@ -217,7 +220,8 @@ def _colour(root: Tree) -> str:
 
 
 def _facts(root: Tree) -> Iterator[Observation]:
-    place, colour = root.get("status").place, _colour(root)
+    place = root.get("status").place
+    colour = _colour(root)
     found = (root.get(f"discovered_{name}").text for name in ("master", "cluster_manager"))
     if root.get("error", "type").text.endswith("_not_discovered_exception") or "false" in found:
         yield Outage(place, Cause.NO_LEADER, "no node is the master")

@@ -24,8 +24,10 @@ from splitbrain.models.systems.elasticsearch.nodes import eligible, holds_data
 from splitbrain.models.systems.elasticsearch.releases import release, runs_zen2
 from splitbrain.models.systems.elasticsearch.settings import SCHEMA
 
-_ALLOCATION, _CHECKS = "cluster.routing.allocation", "cluster.fault_detection"
-_MULTICAST, _SEEDS = "discovery.zen.ping.multicast", "elasticsearch/seed-hosts"
+_ALLOCATION = "cluster.routing.allocation"
+_CHECKS = "cluster.fault_detection"
+_MULTICAST = "discovery.zen.ping.multicast"
+_SEEDS = "elasticsearch/seed-hosts"
 _DROPS = "removes a healthy node or master"
 _PITFALLS = (
     Pitfall(

@@ -45,7 +45,8 @@ class Pods:
     def add_environment(self, entries: Tree) -> None:
         """Apply a container's `env` list. An empty value removes a generated variable."""
         for entry in entries.elements:
-            name, value = entry.get("name").text, entry.get("value").text
+            name = entry.get("name").text
+            value = entry.get("value").text
             indirect = entry.get("valueFrom") or re.search(r"\$\(|\{\{", value)
             variable = Setting(name, value, entry.place, ("a reference",) if indirect else ())
             if not indirect:

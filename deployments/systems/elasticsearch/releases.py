@@ -134,7 +134,8 @@ def runs_zen2(node: Node, comments: bool = True) -> bool:
 def zen_version(nodes: Sequence[Node], warnings: list[Diagnostic]) -> Value | Choice:
     """Return the version of the Zen model, or the versions that the files allow."""
     found = [clue for node in nodes for clue in evidence(node)]
-    conflict, why = "", "the files do not specify the version"
+    conflict = ""
+    why = "the files do not specify the version"
     if images := list(_images(nodes)):
         if odd := next((clue for clue in found if not possible(RELEASES, [clue, images[0]])), None):
             conflict = f"{odd.what} is not supported by {images[0].what}"

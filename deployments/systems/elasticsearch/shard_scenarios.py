@@ -9,11 +9,9 @@ from splitbrain.models.systems.elasticsearch.zen_scenarios import faults_of, res
 
 MODEL = "elasticsearch-shards"
 DOCUMENTS = "acknowledged_documents_survive"
-_ALLOCATED, _RESUMES, _RETURNS = (
-    "the_shard_is_allocated",
-    "indexing_can_resume",
-    "indexing_resumes_after_restart",
-)
+_ALLOCATED = "the_shard_is_allocated"
+_RESUMES = "indexing_can_resume"
+_RETURNS = "indexing_resumes_after_restart"
 Entries = Iterable[Search | NotSearched]
 
 
@@ -58,7 +56,8 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
 
 
 def _causes(violation: Violation) -> Iterator[tuple[bool, str, str, str, str]]:
-    copies, rule = violation.values.get("shard_copies"), "no-shard-copy"
+    copies = violation.values.get("shard_copies")
+    rule = "no-shard-copy"
     lost = "every copy of a shard can be on nodes that restart empty, so its documents are lost"
     empty = violation.property == DOCUMENTS or "disk-lost" in violation.actions
     yield empty, "ephemeral-shards", "ephemeral_copies", lost, ""

@@ -74,11 +74,13 @@ def is_deployed(nodes: Sequence[Node]) -> bool:
 
 
 def _from_seeds(node: Node) -> Voters:
-    setting, peers = known(node, names.HOSTS), hosts.seeds(node)
+    setting = known(node, names.HOSTS)
+    peers = hosts.seeds(node)
     if setting is None or not peers:
         return Voters(1, None, f"{node.document.file} lists no seed hosts")
     least, most = _unlisted_self(node)
-    doubtful, what = hosts.doubtful_entries(node), f"{setting.name} ({setting.place})"
+    doubtful = hosts.doubtful_entries(node)
+    what = f"{setting.name} ({setting.place})"
     if len(peers) < 2 and not doubtful:
         return Voters(1 + least, None, f"the one host in {what} may be a seed, or a name for many")
     why = f"the {len(peers)} hosts of {what} are taken as the whole cluster"
@@ -90,7 +92,8 @@ def _from_seeds(node: Node) -> Voters:
 
 def _unlisted_self(node: Node) -> tuple[int, int]:
     """Return the least and the most that a node adds to its seed hosts; -1 if it is listed twice."""
-    peers, own = hosts.seeds(node), hosts.own_addresses(node)
+    peers = hosts.seeds(node)
+    own = hosts.own_addresses(node)
     listed = {host for host, _ in peers}
     on_loopback = (LOOPBACK, hosts.own_port(node)) in peers
     if any(hosts.reaches(host, node) for host in listed):

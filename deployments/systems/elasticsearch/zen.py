@@ -52,7 +52,8 @@ def check(layers: Layers, given: Values) -> CheckSpec:
     exact = size.least if isinstance(found["nodes"], Value) else 0
     if len({max(value.value, 1) for value in minimums}) > 1:
         found["minimums"] = _per_node(minimums, exact, place)
-    version, rejoin = found["version"], SCHEMA.common(nodes, names.REJOIN)
+    version = found["version"]
+    rejoin = SCHEMA.common(nodes, names.REJOIN)
     if (
         not rejoin.value
         and isinstance(version, Value)
@@ -105,7 +106,8 @@ def _minimums(layers: Layers, voters: Sequence[Node], warnings: list[Diagnostic]
                 f"{MINIMUM} is {lowest.value} here but {dynamic.text} at run time ({dynamic.place})."
                 " After a restart a node uses its file until it has joined, and can elect itself"
             )
-            place, fix = lowest.place or first.place, f"Set it to {dynamic.text} in every file."
+            place = lowest.place or first.place
+            fix = f"Set it to {dynamic.text} in every file."
             warnings.append(
                 Diagnostic("elasticsearch/dynamic-minimum", "warning", place, message, fix)
             )
@@ -117,7 +119,8 @@ def _minimums(layers: Layers, voters: Sequence[Node], warnings: list[Diagnostic]
     if voters:
         return static
     role = SCHEMA.find(first, names.MASTER) or SCHEMA.find(first, names.CLIENT) or first
-    message, fix = "this is a node without a vote", "Give the file of a master-eligible node."
+    message = "this is a node without a vote"
+    fix = "Give the file of a master-eligible node."
     if not explicit:
         raise UnknownValueError(role.place, message, fix)
     message += f"; the master-eligible nodes are assumed to have the same {MINIMUM}"

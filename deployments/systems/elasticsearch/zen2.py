@@ -36,7 +36,8 @@ from splitbrain.models.systems.elasticsearch.voters import (
 )
 from splitbrain.traces.characters import printable
 
-MODEL, LISTS = "elasticsearch-zen2", "initial_master_nodes"
+MODEL = "elasticsearch-zen2"
+LISTS = "initial_master_nodes"
 ASSUMPTIONS = (
     "no timeout fires early, and no voting exclusion is in force",
     "indices have the default settings: one replica, and an fsync for each request",
@@ -79,7 +80,8 @@ def check(layers: Layers, given: Values) -> CheckSpec:
         message = several if layers.nodes[1:] else "this is a node without a vote"
         raise UnknownValueError(layers.nodes[0].place, message, fix)
     size = _count(layers, voters, given)
-    voters, exact = voters[: size.least], size.least == size.most
+    voters = voters[: size.least]
+    exact = size.least == size.most
     lines = (
         s for name in (names.INITIAL, names.HOSTS) for n in voters for s in SCHEMA.all(n, name)
     )

@@ -90,7 +90,8 @@ class Layout:
         """Return three nodes that behave like these when a fault removes `lost` of them."""
         if self.size <= 3:
             return self
-        founders, full = self.founders, self.size - len(self.voting_only)
+        founders = self.founders
+        full = self.size - len(self.voting_only)
         shortest = min(map(len, founders.values()), default=0)
         lists = "self" if self.can_split else {0: "none", 1: "1", 2: "1,2"}.get(shortest, "all")
         masters = 0 if not full else 1 if full <= lost else 2 if self.voting_only else 3
@@ -156,7 +157,8 @@ def _rows(real: Layout, values: Values, reduce: bool) -> Iterator[Search | NotSe
 
 def _bootstrapping(row: str, layout: Layout, values: Values, note: str) -> Iterator[Search]:
     """Yield the searches in which the fault hits empty nodes."""
-    faults, parameters = faults_of(row, values, layout.size, layout.ephemeral), layout.parameters()
+    faults = faults_of(row, values, layout.size, layout.ephemeral)
+    parameters = layout.parameters()
     if "lost_disks" in faults:
         yield Search(row, {**TWO_CLUSTERS, **LOSS}, faults | WRITE, parameters, note)
         yield Search(row, availability(row), faults, parameters, note)

@@ -23,25 +23,32 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     """Name the cause of a violation."""
     if of_shard := shard_scenarios.explain(spec, violation):
         return of_shard
-    values, name = violation.values, violation.property
-    nodes, quorum, version = values["nodes"], values[QUORUM], values["version"]
+    values = violation.values
+    name = violation.property
+    nodes = values["nodes"]
+    quorum = values[QUORUM]
+    version = values["version"]
     setting = f"{MINIMUM} is {'not set' if quorum == -1 else quorum}"
     setting += f" on some nodes ({values['minimums']})" if values["minimums"] else ""
     split = name in ("no_lasting_split_brain", DIVERGED) or "both lead" in violation.reason
-    place, fix = spec.location(QUORUM), ""
+    place = spec.location(QUORUM)
+    fix = ""
     if split and 2 * quorum <= nodes:
         enough = "one node alone" if quorum <= 1 else f"{quorum} nodes of {nodes}"
-        rule, fix = "minimum-too-low", "Set it to a majority of the master-eligible nodes."
+        rule = "minimum-too-low"
+        fix = "Set it to a majority of the master-eligible nodes."
         message = (
             f"{setting}, so {enough} can elect a master, and a partition leaves two. {_DIVERGE}"
         )
     elif split and version != "6.x":
-        rule, fix = "old-election", "Upgrade: version 5 repairs it."
+        rule = "old-election"
+        fix = "Upgrade: version 5 repairs it."
         message = (
             f"in version {LABELS[version]} an old master can remain beside the new one. {_DIVERGE}"
         )
     elif quorum > nodes:
-        rule, message = "never-forms", f"{setting}, but only {nodes} may become master"
+        rule = "never-forms"
+        message = f"{setting}, but only {nodes} may become master"
     elif name in UNAVAILABLE and violation.scenario == PARTIAL_PARTITION and 2 < quorum < nodes:
         rule = "no-quorum"
         message = "if all nodes reach only one, that one may keep choosing a node without a quorum"
@@ -54,15 +61,14 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         if quorum > nodes // 2 + 1:
             fix = f"Set it to {nodes // 2 + 1}."
     elif name == OLD_WRITE and values.get("ephemeral"):
-        rule, place = "ephemeral-storage", spec.location("ephemeral")
+        rule = "ephemeral-storage"
+        place = spec.location("ephemeral")
         message = (
             "master-eligible nodes restart with an empty data path, and the cluster state is lost"
         )
     elif name in (LAST_WRITE, OLD_WRITE):
-        rule, message = (
-            "lost-update",
-            "before version 7 a failover can lose the last cluster state update",
-        )
+        rule = "lost-update"
+        message = "before version 7 a failover can lose the last cluster state update"
     else:
         return None
     return Diagnostic(f"elasticsearch/{rule}", "error", place, message, fix)

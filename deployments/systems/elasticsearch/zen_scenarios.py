@@ -41,7 +41,8 @@ UNAVAILABLE = (
     "leadership_recovers",
     "all_members_rejoin",
 )
-LAST_WRITE, OLD_WRITE = "acknowledged_updates_survive", "replicated_updates_survive"
+LAST_WRITE = "acknowledged_updates_survive"
+OLD_WRITE = "replicated_updates_survive"
 DIVERGED = "masters_do_not_diverge"
 
 FAULTS: Mapping[str, Mapping[str, Any]] = {
@@ -107,7 +108,8 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
 
 
 def _row(scenario: str, values: Values, quorums: list[int]) -> Iterator[Search]:
-    size, small = len(quorums), _reduced(quorums)
+    size = len(quorums)
+    small = _reduced(quorums)
     faults = faults_of(scenario, values, len(small))
     lost = {"node-down": 1, "host-down": values["voters_per_host"], TWO_DOWN: 2}.get(scenario, 0)
     if scenario in ("host-down", TWO_DOWN):

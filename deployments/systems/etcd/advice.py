@@ -67,8 +67,10 @@ def _finding(rule: str, place: Place, fix: str = "") -> Diagnostic:
 
 def _cause(violation: Violation) -> tuple[str, str] | None:
     """Return the rule and the parameter behind a violation."""
-    row, actions = Row(violation.scenario, violation.values), violation.actions
-    layout, viable = row.layout, row.layout.viable()
+    row = Row(violation.scenario, violation.values)
+    actions = violation.actions
+    layout = row.layout
+    viable = row.layout.viable()
     if len(viable) > 1:
         return "etcd/separate-clusters", "initial_cluster"
     if viable and not row.forms:

@@ -93,9 +93,11 @@ def _settings(values: Tree) -> dict[str, Setting]:
 
 def _hook(values: Tree) -> dict[str, Setting]:
     """Before chart 11, with image 3.5.17-debian-12-r4, the preStop hook is on by default."""
-    given, tag = values.get("removeMemberOnContainerTermination"), values.get("image", "tag")
+    given = values.get("removeMemberOnContainerTermination")
+    tag = values.get("image", "tag")
     pinned = values.get(PINNED)
-    chart, image = version_of(pinned), version_of(tag)
+    chart = version_of(pinned)
+    image = version_of(tag)
     if values.get("lifecycleHooks").data or (chart and release_of(chart.text) >= (11,)):
         return {}
     if given:

@@ -25,7 +25,8 @@ from splitbrain.models.systems.etcd.roster import Seat
 from splitbrain.models.systems.etcd.settings import ENVIRONMENT_FILE, SCHEMA, joins
 
 Parameters = Iterator[tuple[str, Value]]
-_STATE, _TOKEN = "initial-cluster-state", "initial-cluster-token"
+_STATE = "initial-cluster-state"
+_TOKEN = "initial-cluster-token"
 _SINGLE = "one member: no replica and no failover"
 _ANY_SIZE = Choice(
     "nodes",
@@ -62,7 +63,8 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     stacked = not output and servers[0].node.document.format == STACKED
     grows = stacked or (discovered and not _finds_own_pods(servers[0]))
     unsized = grows and len(seats) == 1 and "nodes" not in given
-    size, place = given.get("nodes", len(seats)), (output or seats[0].server).place()
+    size = given.get("nodes", len(seats))
+    place = (output or seats[0].server).place()
     versions = releases.of(nodes)
     single = size == 1 and not unsized
     warnings = (*advice.warnings(seats, size, given), *releases.warnings(versions, single))
@@ -100,7 +102,8 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
 
 def _finds_own_pods(server: Server) -> bool:
     """Whether its DNS domain is the Service of its own StatefulSet, whose size is known."""
-    workload, domain = server.node.workload, server.text("discovery-srv")
+    workload = server.node.workload
+    domain = server.text("discovery-srv")
     named = f"{workload.hostname}.{domain}" in workload.aliases
     return bool(domain and named and workload.platform is Platform.KUBERNETES and server.node.count)
 

@@ -41,7 +41,8 @@ def _section(section: Tree) -> Node:
     settings = {}
     for key, tree in section.entries.items():
         setting = tree.setting(key.replace("_", "-"))
-        value, missing = _DYNAMIC.sub(r"${\1}", tree.text), tuple(_DYNAMIC.findall(tree.text))
+        value = _DYNAMIC.sub(r"${\1}", tree.text)
+        missing = tuple(_DYNAMIC.findall(tree.text))
         settings[setting.name] = evolve(setting, value=value, missing=missing, form=FLAG)
     workload = Workload(section.place, version=version_of(section.get("version")))
     return Node(workload, Document(section.place.file, settings, FLAG))
@@ -68,7 +69,8 @@ def _drop_ins(root: Tree) -> Node | None:
                 variables[match[2]] = Setting(match[2], match[3], source.place(number))
             elif not _INERT.fullmatch(line):
                 return None
-    tag, place = variables.pop("ETCD_IMAGE_TAG", None), units[0].place
+    tag = variables.pop("ETCD_IMAGE_TAG", None)
+    place = units[0].place
     variables.pop("ETCD_SSL_DIR", None)
     settings = from_variables(variables.values())
     workload = Workload(place, version=version_of(Tree(tag.place, tag.text)) if tag else None)

@@ -71,7 +71,8 @@ def _is_played(inventory: Node, members: Sequence[Node]) -> bool:
 def _without_helpers(nodes: Sequence[Node]) -> list[Node]:
     """Guess that a client's container, whose command is not read, starts no further member."""
     servers = [node for node in nodes if node.process and not node.unknown]
-    guesses, helpers = defaultdict(list), set()
+    guesses = defaultdict(list)
+    helpers = set()
     for helper in filter(_is_client, nodes):
         for server in (n for n in servers if n.workload.scope == helper.workload.scope):
             guesses[server].append(
@@ -86,7 +87,8 @@ def _without_idle_units(nodes: Sequence[Node]) -> list[Node]:
     units = defaultdict(list)
     for node in (n for n in nodes if n.workload.machine and not n.unknown):
         units[node.workload.scope, node.workload.place].append(node)
-    idle, guesses = set[Node](), dict[Node, Guess]()
+    idle: set[Node] = set()
+    guesses: dict[Node, Guess] = {}
     for group in units.values():
         bare = {node for node in group if not node.document.settings}
         if bare and len(bare) < len(group):
@@ -100,9 +102,11 @@ def _without_idle_units(nodes: Sequence[Node]) -> list[Node]:
 
 def _without_spare_files(nodes: Sequence[Node]) -> list[Node]:
     """Guess that a machine does not start the member that it runs again from another file."""
-    running, kept = {}, {node: node for node in nodes}
+    running = {}
+    kept = {node: node for node in nodes}
     for node in sorted(nodes, key=lambda node: not node.process):
-        name, workload = node.document.settings.get("name"), node.workload
+        name = node.document.settings.get("name")
+        workload = node.workload
         if not (name and workload.machine) or node.unknown:
             continue
         key = workload.scope, workload.machine, name.text
@@ -143,7 +147,8 @@ def _is_base_image(node: Node) -> bool:
 
 def _identity(node: Node) -> object:
     """Return a key that is equal for a kubeadm file and for a script's copy with the same member."""
-    document, workload = node.document, node.workload
+    document = node.document
+    workload = node.workload
     if document.format not in (SINGLE, STACKED) or workload.replicas:
         return node
     settings = tuple((name, setting.text) for name, setting in document.settings.items())
@@ -172,14 +177,16 @@ def _loaded(node: Node, files: Sequence[Node]) -> list[Node]:
     if beside := [file for file in candidates if _is_beside(node, file)]:
         return beside
     # A unit that passes on ETCD_INITIAL_CLUSTER needs a file that sets it.
-    listed, name = node.document.settings.get("initial-cluster"), "ETCD_INITIAL_CLUSTER"
+    listed = node.document.settings.get("initial-cluster")
+    name = "ETCD_INITIAL_CLUSTER"
     passes = listed and listed.text == f"${{{name}}}"
     listing = ([f] for f in candidates if passes and "initial-cluster" in f.document.settings)
     return [file for (file,) in nearest([node], listing)]
 
 
 def _is_beside(command: Node, file: Node) -> bool:
-    folder, path = Path(command.place.file).parent, Path(file.place.file)
+    folder = Path(command.place.file).parent
+    path = Path(file.place.file)
     return folder in path.parents[:2] or path.parent.parent == folder.parent
 
 
@@ -233,7 +240,8 @@ def _without_strays(group: list[Node]) -> list[list[Node]]:
 
 def _without_copies(groups: Sequence[list[Node]]) -> list[list[Node]]:
     """Leave out a lone member of a larger cluster that another file of its folder starts alike."""
-    seen, copies = set[object](), []
+    seen: set[object] = set()
+    copies = []
     for group in sorted(
         groups, key=lambda group: (-len(group), bool(variant_of(group[0].place.file)))
     ):
@@ -255,11 +263,13 @@ def _with_listed_files(groups: list[list[Node]]) -> list[list[Node]]:
 
 
 def _is_listed(file: Node, started: Node) -> bool:
-    ours, theirs = file.document.file, started.document.file
+    ours = file.document.file
+    theirs = started.document.file
     if file.process or file.fragment or Path(ours).parent != Path(theirs).parent:
         return False
     with suppress(ConfigurationError):
-        member, lister = membership(file), membership(started)
+        member = membership(file)
+        lister = membership(started)
         listed = frozenset() < member.names <= lister.peers - lister.names
         return listed and member.peers <= lister.peers and variant_of(ours) == variant_of(theirs)
     return False
@@ -302,8 +312,10 @@ def _by_role(groups: Sequence[list[Node]]) -> Iterator[list[Node]]:
     joined: dict[object, list[Node]] = defaultdict(list)
     keys: dict[object, object] = {}
     for group in sorted(groups, key=lambda g: (not g[0].workload.scope, _is_bare_template(g[0]))):
-        first, scope = group[0], group[0].workload.scope
-        role, listed = ROLE.match(first.place.file), first.document.settings.get("initial-cluster")
+        first = group[0]
+        scope = group[0].workload.scope
+        role = ROLE.match(first.place.file)
+        listed = first.document.settings.get("initial-cluster")
         area = (
             re.sub(r"(?<=\broles/)[^/]+/$", "", role[1])
             if role

@@ -31,7 +31,8 @@ def with_founders(groups: list[list[Node]]) -> list[list[Node]]:
 
     If that cluster is ambiguous, it is a guess that the member is still alone.
     """
-    alone, joiners = defaultdict(list), []
+    alone = defaultdict(list)
+    joiners = []
     for group in groups:
         with suppress(ConfigurationError):
             if len(group) == 1 and not (member := membership(group[0])).peers:

@@ -35,7 +35,8 @@ _FIX = "Check the static pods in /etc/kubernetes/manifests."
 
 def members(item: Resource) -> Iterable[Node]:
     """Return the members on the control plane nodes; none if etcd is external."""
-    root, spec = item.tree, item.tree.get("spec")
+    root = item.tree
+    spec = item.tree.get("spec")
     counted = item.kind == "KubeadmControlPlane"
     cluster = spec.get("kubeadmConfigSpec", "clusterConfiguration") if counted else root
     ours = counted or root.get("apiVersion").text.startswith("kubeadm.k8s.io/")

@@ -101,7 +101,8 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
     """Yield the member that a process runs, unless it is a proxy or only prints something."""
     repository = split_reference(process.image.text)[0] if process.image else ""
     image = next((image for image in IMAGES if image.matches(repository)), None)
-    words, direct = list(process.argv), False
+    words = list(process.argv)
+    direct = False
     while words and not direct and not words[0].text.startswith("-"):
         direct = bool(re.fullmatch(_EXECUTABLE, basename(words.pop(0).text)))
     # On a host, plain words after the name are prose, as in a template's comment.
@@ -134,7 +135,8 @@ def launch(process: Process, workspace: Workspace) -> Iterator[Node]:
 
 def flags(words: Sequence[Setting]) -> dict[str, Setting]:
     """Parse arguments as Go's flag package does. The last occurrence of a flag wins."""
-    found, rest = {}, list(words)
+    found = {}
+    rest = list(words)
     while rest:
         word = rest.pop(0)
         match = re.fullmatch(r"--?(\w[\w.-]*)(?:=(.*))?", str(word.value), re.DOTALL)
@@ -142,9 +144,12 @@ def flags(words: Sequence[Setting]) -> dict[str, Setting]:
             require_variables([evolve(word, name="an argument of etcd")])
             message = "this argument is not a valid flag: etcd does not start"
             raise InputError(word.place, message, "Write each flag as --name=value.")
-        name, value, missing = match[1], match[2], word.missing
+        name = match[1]
+        value = match[2]
+        missing = word.missing
         if value is None and _takes_value(name, word, rest):
-            value, missing = rest[0].value, missing + rest.pop(0).missing
+            value = rest[0].value
+            missing = missing + rest.pop(0).missing
         found[name] = Setting(name, "true" if value is None else value, word.place, missing, FLAG)
     listed = found.get("initial-cluster")
     if listed and not (listed.value or listed.missing or found.keys() & {*DISCOVERY}):
@@ -207,7 +212,8 @@ def _bitnami(process: Process, variables: dict[str, Setting], direct: bool) -> d
     if direct or not process.files.read(BITNAMI.files[0]):
         return settings
     path = Setting("config-file", BITNAMI.files[0], place)
-    ours, theirs = _file(process, path).get("initial-cluster"), settings.get("initial-cluster")
+    ours = _file(process, path).get("initial-cluster")
+    theirs = settings.get("initial-cluster")
     lists = {setting.text if setting else "" for setting in (ours, theirs)}
     if len(lists) > 1 and "," in "".join(lists):
         raise UnknownValueError(

@@ -25,7 +25,8 @@ from splitbrain.models.systems.etcd.launch import RELEASED
 from splitbrain.models.systems.etcd.settings import DISCOVERY, FLAG, SCHEMA, from_variables
 
 MAX_MEMBERS = 99
-_ADVERTISE, _LISTEN = "initial-advertise-peer-urls", "listen-peer-urls"
+_ADVERTISE = "initial-advertise-peer-urls"
+_LISTEN = "listen-peer-urls"
 _STATE = "initial-cluster-state"
 Peers = Mapping[str, frozenset[str]]
 PLACEHOLDER = r"\$\{[^{}]*\}|\$\([^()]*\)|\$\w+"
@@ -72,7 +73,8 @@ class Server:
     @property
     def is_misnamed(self) -> bool:
         """Whether its list lacks its name, which is only assumed to be its host's."""
-        workload, name = self.node.workload, self.text("name")
+        workload = self.node.workload
+        name = self.text("name")
         assumed = bool(with_id(workload.notes, "inventory-names")) and name in (
             workload.hostname,
             workload.hostname.partition(".")[0],
@@ -104,7 +106,8 @@ class Server:
 
     def wiped(self) -> Place | None:
         """Return the command that deletes its data at its start, unless it starts a whole cluster."""
-        files, node = self.node.files, self.node
+        files = self.node.files
+        node = self.node
         if not isinstance(files, FileSystem) or (
             node.workload.platform is Platform.SCRIPT and node.count
         ):
@@ -136,7 +139,8 @@ class Server:
 
     def shadowed(self) -> Setting | None:
         """Return a variable that is also given as a flag, which etcd 3.4 and later reject."""
-        process, settings = self.node.process, self.node.document.settings
+        process = self.node.process
+        settings = self.node.document.settings
         variables = from_variables(process.environment.values() if process else ())
         both = (name for name in variables if name in settings and settings[name].form == FLAG)
         return next((variables[name] for name in both if not variables[name].missing), None)
@@ -198,7 +202,8 @@ def membership(node: Node) -> Membership:
             private = server.peers and all(is_local(host_of(u)) for u in server.peers.values())
             machine = node.workload.name if private and not node.image else ""
             tokens.add(f"{token.text} in {node.place.file} {machine}")
-        own, listed = [url for url in own if not is_local(parse_address(url)[0])], []
+        own = [url for url in own if not is_local(parse_address(url)[0])]
+        listed = []
     names, peers = (frozenset(":".join(parse_address(u)) for u in urls) for urls in (own, listed))
     return Membership(server.name, names, peers, tokens=frozenset(tokens))
 
@@ -270,7 +275,8 @@ def _validate_urls(server: Server) -> None:
 
 def _may_match(first: str, second: str) -> bool:
     """etcd compares URLs after resolving their host names."""
-    (host, port), (other, other_port) = parse_address(first), parse_address(second)
+    host, port = parse_address(first)
+    other, other_port = parse_address(second)
     numeric = re.fullmatch(r"[\d.]+", host + other)
     hosts = host == other if numeric else is_local(host) == is_local(other)
     return hosts and port == other_port and first.partition(":")[0] == second.partition(":")[0]

@@ -72,7 +72,8 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 
 
 def _listener(server: Server) -> Iterator[Diagnostic]:
-    own, bound = server.peers[server.name], server.text(_LISTEN).split(",")
+    own = server.peers[server.name]
+    bound = server.text(_LISTEN).split(",")
     schemes = [{url.strip().partition(":")[0] for url in urls} for urls in (own, bound)]
     ports = [{parse_address(url)[1] for url in urls} for urls in (own, bound)]
     # At any other address, a published port or a Service may lead to the listener.

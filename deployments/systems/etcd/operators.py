@@ -58,7 +58,8 @@ def _etcd_io(spec: Tree) -> _Pods:
 def _aenix(spec: Tree) -> _Pods:
     templates = "podTemplate serviceTemplate headlessServiceTemplate podDisruptionBudgetTemplate"
     _require_only(spec, f"replicas options storage security {templates}")
-    pod, empty = spec.get("podTemplate", "spec"), spec.get("storage", "emptyDir")
+    pod = spec.get("podTemplate", "spec")
+    empty = spec.get("storage", "emptyDir")
     named = (c for c in pod.get("containers").elements if c.get("name").text == "etcd")
     container = next(named, Tree(pod.place))
     _reject(pod, ("initContainers", "volumes"))
@@ -114,7 +115,8 @@ def resource(item: Resource, scope: Sequence[Resource]) -> Iterable[Node]:
     """Return the members that an operator or kubeadm starts for a resource."""
     if item.kind in kubeadm.KINDS:
         return kubeadm.members(item)
-    api, spec = item.tree.get("apiVersion"), item.tree.get("spec")
+    api = item.tree.get("apiVersion")
+    spec = item.tree.get("spec")
     # Improbable's restore creates a cluster; CoreOS's replaces one that has its own resource.
     if item.kind == "EtcdRestore" and not (spec := spec.get("clusterTemplate", "spec")):
         return ()

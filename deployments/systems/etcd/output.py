@@ -32,7 +32,9 @@ from splitbrain.configuration.symptoms import with_symptoms
 from splitbrain.configuration.versions import release_of
 from splitbrain.traces.characters import printable
 
-MEMBER_LIST, ENDPOINT_STATUS, _HEALTH = "member list", "endpoint status", "endpoint health"
+MEMBER_LIST = "member list"
+ENDPOINT_STATUS = "endpoint status"
+_HEALTH = "endpoint health"
 KEYWORDS = (
     r'alarm:[A-Z]|"memberID"|status of endpoint|commit(?:ted)? proposal|"took" ?: ?"|TOOK +\|'
 )
@@ -85,7 +87,8 @@ class _Row:
 
 def read_output(paste: Paste) -> list[Node] | None:
     """Return the voters as a fragment whose `initial-cluster` lists them, and their state."""
-    source, start = paste.source, paste.find(_FIRST_LINE)
+    source = paste.source
+    start = paste.find(_FIRST_LINE)
     if not start or (start.lastgroup and not _OWN_FIELDS.search(source.text)):
         return None
     unread: list[Unread] = []
@@ -280,7 +283,8 @@ def _line(place: Place, line: str) -> _Row | None:
 
 def _fields(lines: Sequence[Tree]) -> Iterator[_Row]:
     fields = dict(re.findall(r'"(\w+)" : "?([^"\n]*)', "\n".join(line.text for line in lines)))
-    place, url = lines[0].place, fields.get("PeerURL") or fields.get("Endpoint", "")
+    place = lines[0].place
+    url = fields.get("PeerURL") or fields.get("Endpoint", "")
     if "Health" in fields:
         error = "" if fields["Health"] == "true" else fields.get("Error") or "?"
         yield _Row(place, _HEALTH, url, url, error=error)
@@ -306,8 +310,10 @@ def _fields(lines: Sequence[Tree]) -> Iterator[_Row]:
 def _json(root: Tree) -> Iterator[_Row]:
     for member in root.get("members").elements:
         urls = ",".join(url.text for url in member.get("peerURLs").elements)
-        learner, name = member.get("isLearner").text == "true", member.get("name").text
-        id, cluster = _id(member.get("ID")), _id(root.get("header", "cluster_id"))
+        learner = member.get("isLearner").text == "true"
+        name = member.get("name").text
+        id = _id(member.get("ID"))
+        cluster = _id(root.get("header", "cluster_id"))
         yield _Row(member.place, MEMBER_LIST, id, urls, learner, name, cluster=cluster)
     for endpoint in root.elements:
         if url := endpoint.get("endpoint").text:
@@ -316,7 +322,8 @@ def _json(root: Tree) -> Iterator[_Row]:
             yield _Row(endpoint.place, _HEALTH, url, url, error=error)
             continue
         status = endpoint.get("Status")
-        id, leader = _id(status.get("header", "member_id")), _id(status.get("leader"))
+        id = _id(status.get("header", "member_id"))
+        leader = _id(status.get("leader"))
         yield _Row(
             endpoint.place,
             ENDPOINT_STATUS,

@@ -13,7 +13,8 @@ from splitbrain.models.systems.etcd.launch import BITNAMI
 from splitbrain.models.systems.etcd.members import PLACEHOLDER, Server, host_of
 from splitbrain.models.systems.etcd.settings import FLAG, VARIABLE
 
-_PEERS, _CLIENTS = "listen-peer-urls", "listen-client-urls"
+_PEERS = "listen-peer-urls"
+_CLIENTS = "listen-client-urls"
 _ADVERTISED = "advertise-client-urls"
 _LITERAL = re.compile(r"[a-z\d.:/_-]+")
 
@@ -86,7 +87,8 @@ def _listeners(server: Server) -> Iterator[Diagnostic]:
 
 def _has_stock_start(server: Server) -> bool:
     """Whether the files show all of a member's flags and variables."""
-    node, process = server.node, server.node.process
+    node = server.node
+    process = server.node.process
     if not process or process.unknown_environment or lacks_environment_file(node):
         return False
     return bool(node.image and node.image.complete) or not process.image
@@ -116,7 +118,8 @@ def _advertised(server: Server) -> Iterator[Diagnostic]:
 
 def _certificates(server: Server) -> Iterator[Diagnostic]:
     """A settings file nests these options, and a chart or an operator may add them."""
-    node, listener = server.node, server.find(_PEERS)
+    node = server.node
+    listener = server.find(_PEERS)
     if not (listener and "https:" in listener.text and listener.form in (FLAG, VARIABLE)):
         return
     # Another scheme in the list is the likelier mistake, and is reported elsewhere.

@@ -117,7 +117,8 @@ class Row:
 
     def canonical(self) -> "Row":
         """Reset the settings that have no effect in this scenario, so that searches are shared."""
-        values, restarts = dict(self.values), "restarts" in _FAULTS[self.scenario]
+        values = dict(self.values)
+        restarts = "restarts" in _FAULTS[self.scenario]
         if not (restarts and (self.scenario == "power-loss" or values["buffered_wal"])):
             values["unsafe_no_fsync"] = "false"
         if self.scenario == ROLLING_RESTART:
@@ -158,7 +159,8 @@ class Row:
 
     def search(self, properties: Properties, note: str = "", **bounds: Any) -> Search:
         """Return one search of this cluster."""
-        values, start = self.values, "running"
+        values = self.values
+        start = "running"
         if self.scenario == "startup":
             start = "stopped" if self.layout.grown else "empty"
         alike = {values[name] for name in SWITCHES} <= {"true", "false"}
@@ -257,7 +259,8 @@ def _never_forms(row: Row, largest: int) -> Iterator[Search | NotSearched]:
     if row.scenario != "startup":
         yield NotSearched(row.scenario, "the cluster never forms")
         return
-    small, note = row, ""
+    small = row
+    note = ""
     if row.values["nodes"] > largest:
         small = row.reduced(3, initial_cluster="1,2,3//")
         note = _note(row, small, "no quorum starts")
@@ -292,7 +295,8 @@ def _rollout(row: Row, largest: int) -> Iterator[Search]:
     notes = [_TIMELY] * 2
     if row.values["nodes"] > largest:
         split = _split_instance(row)
-        (safe, first), (live, second) = split or _overlap_instance(row), _quorum_instance(row)
+        safe, first = split or _overlap_instance(row)
+        live, second = _quorum_instance(row)
         if split:
             live, second = split
         elif row.having("ephemeral"):

@@ -14,7 +14,9 @@ from splitbrain.configuration.settings import Document, Setting, boolean, intege
 from splitbrain.configuration.sources import Source
 from splitbrain.traces.characters import printable
 
-FLAG, VARIABLE, ENVIRONMENT_FILE = "flag", "variable", "lines"
+FLAG = "flag"
+VARIABLE = "variable"
+ENVIRONMENT_FILE = "lines"
 DISCOVERY = ("discovery", "discovery-srv", "discovery-token")
 
 _VARIABLES = re.compile(r"(?:^|[\r\n])[ \t]*(?:export )?(ETCD_\w+)[ \t]*=")

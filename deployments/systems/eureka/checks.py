@@ -86,7 +86,8 @@ def _validate(server: Server) -> None:
 def _check(servers: Sequence[Server], given: Values) -> CheckSpec:
     for server in servers:
         _validate(server)
-    found, place = topology(servers), servers[0].place
+    found = topology(servers)
+    place = servers[0].place
     size = len(found.addresses)
     as_listed = given.get("nodes", size) == size
     parameters = {
@@ -134,7 +135,8 @@ def _settings(nodes: Sequence[Node], given: Values, as_listed: bool) -> Paramete
 
 
 def _replication(servers: Sequence[Server], found: Topology) -> Parameters:
-    place, everyone = servers[0].place, {*range(1, len(found.addresses) + 1)}
+    place = servers[0].place
+    everyone = {*range(1, len(found.addresses) + 1)}
     mesh = [everyone - {number} for number in sorted(everyone)]
     peers = [*found.peers, *mesh[len(servers) :]]
     if list(found.skipped) == mesh[: len(servers)]:

@@ -29,7 +29,8 @@ from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
 from splitbrain.models.systems.eureka.topology import clusters
 
 #: Fragments that are checked only if the user names their file.
-CLIENT, INACTIVE = "client", "inactive profile"
+CLIENT = "client"
+INACTIVE = "inactive profile"
 #: The id of a note about a server whose port or host name a later document replaces.
 OVERRIDDEN = "spring/overridden"
 _SETTING = re.compile(r"(?m)^[ \t]*eureka\.(?:client|server|instance)\b|^eureka:")
@@ -38,7 +39,9 @@ _SERVER_HINT = re.compile(r"(?i)self.?preservation|register.?with.?eureka\W+fals
 _PROFILE_FOLDER = re.compile(
     r"src/main/resources/(?!config/)([\w-]+)/application-\1\.(?:ya?ml|properties)$"
 )
-_MAX_CLASSES, _MAX_FOLDERS, _MAX_PROFILES = 50, 200, 100
+_MAX_CLASSES = 50
+_MAX_FOLDERS = 200
+_MAX_PROFILES = 100
 
 
 def recognise(source: Source) -> bool:

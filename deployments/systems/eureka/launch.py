@@ -94,7 +94,8 @@ def _names(process: Process) -> list[str]:
 
 def _module(process: Process, workspace: Workspace) -> Module | None:
     """Return the module with the process's name, or with its start command, or the only server."""
-    place, names = process.workload.place, _names(process)
+    place = process.workload.place
+    names = _names(process)
     command = Path(ospath.abspath((process.argv[0].place if process.argv else place).file))
     for modules in _modules(Path(place.file).parent, workspace, place):
         folders = {Path(ospath.abspath(module.folder)): module for module in modules}
@@ -155,9 +156,11 @@ def _external(
 ) -> Iterator[Source]:
     """Yield the files of `spring.config.location` or of `additional-location`."""
     for location in locations:
-        path, files = re.sub(r"^(?:optional:)?(?:file:(?://)?)?", "", location), process.files
+        path = re.sub(r"^(?:optional:)?(?:file:(?://)?)?", "", location)
+        files = process.files
         if module and path.startswith("classpath:"):
-            path, files = "./" + path.removeprefix("classpath:").lstrip("/"), module.files
+            path = "./" + path.removeprefix("classpath:").lstrip("/")
+            files = module.files
         found = spring.folder_sources(files, path) if path.endswith("/") else [files.read(path)]
         if not any(found) and not location.startswith("optional:"):
             raise absent_settings(process.workload.place, "the server", path).error()
@@ -167,7 +170,8 @@ def _external(
 
 
 def _application(process: Process, module: Module | None, overrides: list[Setting]) -> Application:
-    options, place = Application([], overrides), process.workload.place
+    options = Application([], overrides)
+    place = process.workload.place
     if options.names("spring.config.name") not in ((), ("application",)):
         raise UnknownValueError(
             place, "a spring.config.name other than application is not supported"
@@ -213,7 +217,8 @@ def launch(process: Process, workspace: Workspace) -> list[Node]:
     module = _module(process, evolve(workspace, used=set()))
     if not _runs_server(process, module):
         return []
-    overrides, workload = _overrides(process), process.workload
+    overrides = _overrides(process)
+    workload = process.workload
     application = _application(process, module, overrides)
     chosen = [s for s in overrides if canonical(s.name) == canonical(spring.ACTIVE) and s.missing]
     referenced = _placeholders(application)

@@ -61,14 +61,14 @@ def _unavailable(
     """The dashboard looks for a peer's host name among the instances of its own application."""
     ours, theirs = (s.text(names.APP_NAME) or s.text(names.APPLICATION) for s in (caller, peer))
     if ours and theirs and ours != theirs:
-        cause, fix = "has another application name", "Give all servers one application name."
+        cause = "has another application name"
+        fix = "Give all servers one application name."
     elif peer.prefers_ip and not re.fullmatch(r"[\d.]+", address.host):
-        cause, fix = (
-            "registers with its IP address",
-            "List that address, or unset prefer-ip-address.",
-        )
+        cause = "registers with its IP address"
+        fix = "List that address, or unset prefer-ip-address."
     elif not peer.prefers_ip and peer.address.host not in ("", address.host):
-        cause, fix = f"registers with another {names.HOST}", "List it by that name."
+        cause = f"registers with another {names.HOST}"
+        fix = "List it by that name."
     else:
         return
     message = f"{address} {cause}, so it is shown under unavailable-replicas. It still gets copies"

@@ -57,7 +57,8 @@ def _faults(servers: int) -> dict[str, Mapping[str, Any]]:
 def _instance(values: Values, size: int) -> dict[str, Any]:
     """Return the parameters of `size` servers, with a missing peer and an evicting server if any."""
     nodes = values["nodes"]
-    peers, everyone = peer_lists(values["peers"], nodes), range(1, nodes + 1)
+    peers = peer_lists(values["peers"], nodes)
+    everyone = range(1, nodes + 1)
     preserving = server_numbers(values["preserving"], nodes, "preserving")
     gap = next(
         (pair for pair in permutations(everyone, 2) if pair[1] not in peers[pair[0] - 1]), ()
@@ -79,7 +80,8 @@ def _renumbered(servers: frozenset[int], kept: Sequence[int]) -> str:
 
 def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Search | NotSearched]:
     """Yield the searches of all scenarios. Clusters above `largest` servers are reduced."""
-    nodes, note = values["nodes"], ""
+    nodes = values["nodes"]
+    note = ""
     instances = [{**_instance(values, 2), "timestamps": values["timestamps"]}]
     lacks_peer = instances[0]["peers"] or not values["peers_found"]
     if lacks_peer and not values["enable_self_preservation"]:

@@ -178,7 +178,8 @@ class Server:
 
     def looks_like_server(self) -> bool:
         """Whether the settings alone suggest a server. A client has the same names."""
-        own, listed = self.address, []
+        own = self.address
+        listed = []
         with suppress(InputError):
             listed = self.listed()
         return (

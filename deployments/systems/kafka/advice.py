@@ -41,7 +41,8 @@ RULES = {
     "kraft/partial-partition": "The only controller that reaches a majority cannot be elected.",
     "kraft/no-pre-vote": "A controller that loses contact with the leader can depose it.",
 }
-_MINIMUM, _UNCLEAN = "min_insync_replicas", "unclean_leader_election_enable"
+_MINIMUM = "min_insync_replicas"
+_UNCLEAN = "unclean_leader_election_enable"
 #: The obvious remedy, a lower minimum, would trade the outage for lost records.
 _ADVICE = {
     "kafka/min-isr-too-high": f"Use 3 replicas and {MIN_ISR}=2; with 1, records can be lost."
@@ -105,7 +106,8 @@ def _shared_host(values: Values) -> _Cause:
 
 def _outages(spec: CheckSpec, violation: Violation) -> Iterator[_Cause]:
     values = violation.values
-    nodes, brokers = values["nodes"], values["brokers"]
+    nodes = values["nodes"]
+    brokers = values["brokers"]
     minimum = f"{MIN_ISR} is {values[_MINIMUM]} with a replication factor of {nodes}"
     if 0 < brokers < nodes:
         text = f"{nodes} replicas need {nodes} brokers, not {brokers}: the topic cannot be created"
@@ -193,7 +195,9 @@ def topic_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
 
 
 def _setting_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
-    nodes, minimum, brokers = values["nodes"], values[_MINIMUM], values["brokers"]
+    nodes = values["nodes"]
+    minimum = values[_MINIMUM]
+    brokers = values["brokers"]
     if values["acks"] != "all":
         yield _fix(spec, "set acks=all in the producers", acks="all")
     if values[_UNCLEAN]:

@@ -101,7 +101,8 @@ def _is_bitnami(values: Tree) -> bool:
 
 def _workload(values: Tree, old: bool) -> Workload:
     """Without a tag, the release is that of the last chart that has these keys."""
-    tag, notes = values.get("image", "tag"), ["these are the only values of the Helm release"]
+    tag = values.get("image", "tag")
+    notes = ["these are the only values of the Helm release"]
     keys = {
         key for part in ("", "controller", "broker") for key in values.get(*part.split()).entries
     }
@@ -146,7 +147,8 @@ def _single_set(values: Tree, workload: Workload) -> Iterator[Node]:
 
 
 def _pools(values: Tree, workload: Workload) -> Iterator[Node]:
-    kraft, controller = values.flag("kraft", "enabled", default=True), values.get("controller")
+    kraft = values.flag("kraft", "enabled", default=True)
+    controller = values.get("controller")
     only = controller.flag("controllerOnly")
     for pool, count, roles in (
         (controller, "3", "controller" if only else "broker,controller"),

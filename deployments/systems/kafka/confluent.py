@@ -42,7 +42,8 @@ def resource(own: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
         if not any(_controllers(kafka, related) is own for kafka in clusters):
             yield from _controller_nodes(own, own.workload)
         return
-    spec, count = own.tree.get("spec"), platform.replicas(own)
+    spec = own.tree.get("spec")
+    count = platform.replicas(own)
     mode = Setting(ZOOKEEPER, "zookeeper:2181", spec.place, form="image")
     if reference := spec.get("dependencies", "kRaftController"):
         mode = Setting(ROLES, "broker", reference.place, form="image")

@@ -95,7 +95,8 @@ def _voter_lists(cluster: Topology, nodes: Sequence[Node]) -> _Lists:
         ):
             require_variables([setting])
         lists[node] = parse_voters(setting)
-        id, roles = node_id(node), literal(node, ROLES)
+        id = node_id(node)
+        roles = literal(node, ROLES)
         if roles and id is not None and (id in lists[node]) != (node in cluster.controllers):
             verb = "names" if id in lists[node] else "does not name"
             message = f"{ID} is {id} and {ROLES} is {roles}, but {VOTERS} {verb} it"

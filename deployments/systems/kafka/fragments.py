@@ -37,14 +37,21 @@ from splitbrain.models.systems.kafka.state import (
 from splitbrain.traces.characters import printable
 
 #: The kinds of fragments.
-TOPIC, TOPIC_CONFIG, BROKER_CONFIG = "topic", "topic configuration", "dynamic broker configuration"
-PRODUCER, QUORUM = "producer", "quorum status"
-STANDALONE, APPLICATION = "standalone format", "Spring producer"
-CONNECT, DOWNLOAD = "Connect worker", "release archive"
+TOPIC = "topic"
+TOPIC_CONFIG = "topic configuration"
+BROKER_CONFIG = "dynamic broker configuration"
+PRODUCER = "producer"
+QUORUM = "quorum status"
+STANDALONE = "standalone format"
+APPLICATION = "Spring producer"
+CONNECT = "Connect worker"
+DOWNLOAD = "release archive"
 #: The format of a document that a running cluster printed.
 OUTPUT = "command output"
 #: Fields of fragments that are no broker settings.
-TOPIC_ID, KRAFT_VERSION, SERVERS = "TopicId", "kraft.version", "bootstrap.servers"
+TOPIC_ID = "TopicId"
+KRAFT_VERSION = "kraft.version"
+SERVERS = "bootstrap.servers"
 TOOLS = (
     r"kafka-(?:topics|configs|acls|storage|features|cluster|log-dirs|get-offsets|mirror-maker"
     r"|(?:console|consumer|producer|verifiable|broker|metadata|reassign|leader|preferred|avro|delete)"
@@ -130,7 +137,8 @@ def _quorum_status(source: Source) -> Iterator[Node]:
         ids = re.findall(r'"id":\s*(\d+)', match[1]) or re.findall(r"\d+", match[1].split("]")[0])
         dynamic = bool(re.search(r'"directoryId":\s*"(?!A{22})', match[1]))
     elif rows := replication_voters(source):
-        match, ids = rows[0], sorted({row[1] for row in rows})
+        match = rows[0]
+        ids = sorted({row[1] for row in rows})
         dynamic = all(re.match(r"\d+\s+(?!A{22})\S{22}\s", row[0]) for row in rows)
     else:
         return
@@ -146,7 +154,8 @@ def tool(process: Process) -> Iterator[Node]:
     """Read the commands that format a controller, create a topic, or alter settings."""
     if process.program.startswith("kafka-storage"):
         if any(word.text in ("--standalone", "-s") for word in process.argv):
-            place, scope = process.argv[0].place, process.workload.scope
+            place = process.argv[0].place
+            scope = process.workload.scope
             yield fragment(STANDALONE, Workload(place, "a command", scope=scope), ())
         return
     options = list(_options(process.argv))

@@ -65,7 +65,8 @@ def command_line(process: Process) -> CommandLine:
     """Parse `kafka-server-start [-daemon] FILE [--override NAME=VALUE]...`."""
     start = _first_argument(process)
     words = (Setting("", "", process.workload.place), *process.argv[start:])
-    files, settings = list[Setting](), []
+    files: list[Setting] = []
+    settings = []
     for before, word in pairwise(words):
         if before.text == "--override" or word.text.startswith("--override="):
             name, equals, value = word.text.removeprefix("--override=").partition("=")
@@ -211,7 +212,8 @@ def _debezium(process: Process, provided: Document | None) -> Iterator[Setting]:
     if _first_argument(process) is not None:
         return
     own = {setting.name: setting for setting in _variables(process)}
-    role, connect = process.variable("NODE_ROLE"), process.variable("ZOOKEEPER_CONNECT")
+    role = process.variable("NODE_ROLE")
+    connect = process.variable("ZOOKEEPER_CONNECT")
     release = process.workload.release
     standalone = release >= (4,) and not (release == EVER and connect)
     if provided is None:

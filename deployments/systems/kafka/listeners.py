@@ -20,7 +20,8 @@ from splitbrain.models.systems.kafka.settings import (
     parse_voters,
 )
 
-LISTENERS, ADVERTISED = "listeners", "advertised.listeners"
+LISTENERS = "listeners"
+ADVERTISED = "advertised.listeners"
 #: The purpose of the addresses of the quorum.
 CONTROLLER = "controller"
 _DISAGREE = "startup/listeners-disagree"
@@ -47,7 +48,8 @@ def inter_broker(node: Node) -> str:
 
 def refusals(node: Node) -> Iterator[Diagnostic]:
     """Report the addresses with which a broker does not start."""
-    connect, text = find(node, ZOOKEEPER), _text(node, ZOOKEEPER)
+    connect = find(node, ZOOKEEPER)
+    text = _text(node, ZOOKEEPER)
     docker = node.workload.private_network and node.workload.platform is not Platform.KUBERNETES
     known = node.image and node.image.complete
     if (
@@ -69,10 +71,12 @@ def refusals(node: Node) -> Iterator[Diagnostic]:
             "Write the path once, at the end.",
             "warning",
         )
-    setting, advertised = find(node, ADVERTISED), listeners(node, ADVERTISED)
+    setting = find(node, ADVERTISED)
+    advertised = listeners(node, ADVERTISED)
     if not (setting and advertised):
         return
-    name, own = inter_broker(node), listeners(node, LISTENERS)
+    name = inter_broker(node)
+    own = listeners(node, LISTENERS)
     problems = []
     if any(host == "0.0.0.0" for host, _ in advertised.values()):
         problems.append(("startup/invalid-address", "has the address 0.0.0.0"))
@@ -87,7 +91,8 @@ def refusals(node: Node) -> Iterator[Diagnostic]:
 
 def bound(node: Node) -> Iterator[Address]:
     """Yield a server's listeners."""
-    setting, names = find(node, LISTENERS), _controller_listeners(node)
+    setting = find(node, LISTENERS)
+    names = _controller_listeners(node)
     for name, (host, port) in listeners(node, LISTENERS).items():
         if setting and (name in names or name == inter_broker(node)):
             yield Address(host, port, setting.place, LISTENERS, CONTROLLER * (name in names))
@@ -119,7 +124,8 @@ def voters(
 
 def of_controller(node: Node) -> Iterator[Diagnostic]:
     """Report what keeps the other controllers from reaching this one."""
-    setting, names = find(node, ADVERTISED), _controller_listeners(node)
+    setting = find(node, ADVERTISED)
+    names = _controller_listeners(node)
     hosts = [host for name, (host, _) in listeners(node, ADVERTISED).items() if name in names]
     if setting and node.workload.private_network and any(map(is_loopback, hosts)):
         message = "the controller listener is advertised on loopback, where peers reach themselves"

@@ -37,7 +37,8 @@ def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
     """Yield the facts about each broker and controller."""
     cluster = topology(nodes)
     for node in cluster.servers:
-        broker, identity = node in cluster.brokers, node_id(node)
+        broker = node in cluster.brokers
+        identity = node_id(node)
         voters = listeners.listed_voters(node)
         peers = [
             Address(voter.host, voter.port, voter.location, VOTERS, listeners.CONTROLLER)
@@ -62,7 +63,8 @@ def _coordinator(node: Node) -> Iterator[Diagnostic]:
     """Only an image whose built-in settings are known shows that a broker has neither."""
     if not (node.process and node.image and node.image.complete) or SCHEMA.find(node, ROLES):
         return
-    connect, removed = SCHEMA.find(node, ZOOKEEPER), (4,) <= node.workload.release < EVER
+    connect = SCHEMA.find(node, ZOOKEEPER)
+    removed = (4,) <= node.workload.release < EVER
     if removed or (not connect and is_adrift(node)):
         lacks = "Kafka 4 has no ZooKeeper mode" if removed else f"{ZOOKEEPER} is not set"
         message = f"{ROLES} is not set and {lacks}, so the broker does not start"
@@ -89,10 +91,14 @@ def findings(nodes: Cluster) -> Iterator[Diagnostic]:
 def _replication_address(node: Node) -> Iterator[Address]:
     """Yield the address at which other brokers fetch from this one, if the files give it."""
     setting = find(node, listeners.ADVERTISED) or find(node, listeners.LISTENERS)
-    prefix, host, port = f"{listeners.inter_broker(node)}:", "", ""
+    prefix = f"{listeners.inter_broker(node)}:"
+    host = ""
+    port = ""
     if (name := find(node, "advertised.host.name")) and not find(node, listeners.ADVERTISED):
         # Without a port, an image may advertise the one that Docker publishes.
-        setting, host, port = name, name.text.lower(), plain(find(node, "advertised.port"))
+        setting = name
+        host = name.text.lower()
+        port = plain(find(node, "advertised.port"))
     elif setting:
         entries = (
             entry for entry in setting.text.split(",") if entry.strip().upper().startswith(prefix)

@@ -149,7 +149,8 @@ def _zookeeper(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
 
 def _default_advertisement(node: Node) -> Iterator[Diagnostic]:
     """Without advertised addresses, a broker advertises its listeners."""
-    setting, bound = find(node, LISTENERS), listeners(node, LISTENERS)
+    setting = find(node, LISTENERS)
+    bound = listeners(node, LISTENERS)
     if not (setting and bound) or node.volume or find(node, "advertised.host.name"):
         return
     if not find(node, ADVERTISED) and bound.get(inter_broker(node), ("",))[0] == "0.0.0.0":
@@ -171,7 +172,8 @@ def _default_advertisement(node: Node) -> Iterator[Diagnostic]:
 
 def _limits(node: Node, kraft: bool) -> Iterator[Diagnostic]:
     for (low, low_default), (high, high_default), effect, denies in _ORDERS:
-        lower, upper = find(node, low), find(node, high)
+        lower = find(node, low)
+        upper = find(node, high)
         least = amount(plain(lower)) if lower else low_default
         most = amount(plain(upper)) if upper else high_default
         if (setting := lower or upper) and 0 < most < least:
@@ -179,10 +181,8 @@ def _limits(node: Node, kraft: bool) -> Iterator[Diagnostic]:
             yield Diagnostic(
                 HARMFUL, "warning", setting.place, message, f"Raise {high}.", denies=denies
             )
-    limit, generates = (
-        find(node, "reserved.broker.max.id"),
-        find(node, "broker.id.generation.enable"),
-    )
+    limit = find(node, "reserved.broker.max.id")
+    generates = find(node, "broker.id.generation.enable")
     highest = amount(plain(limit)) if limit else 1000
     if not kraft and 0 < highest < (node_id(node) or 0) and plain(generates) != "false":
         message = "broker.id exceeds reserved.broker.max.id, so the broker does not start"
@@ -190,10 +190,8 @@ def _limits(node: Node, kraft: bool) -> Iterator[Diagnostic]:
 
 
 def _authorizer(node: Node) -> Iterator[Diagnostic]:
-    setting, allows = (
-        find(node, "authorizer.class.name"),
-        find(node, "allow.everyone.if.no.acl.found"),
-    )
+    setting = find(node, "authorizer.class.name")
+    allows = find(node, "allow.everyone.if.no.acl.found")
     builtin = plain(setting).endswith(("aclauthorizer", ".standardauthorizer"))
     closed = not allows or plain(allows) == "false"
     variables = node.process.environment if node.process else ()
@@ -211,7 +209,8 @@ def _client_addresses(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
     """The inter-broker listener is compared elsewhere."""
     owners: dict[tuple[str, str], Node] = {}
     for node in brokers:
-        setting, bound = find(node, ADVERTISED), listeners(node, LISTENERS)
+        setting = find(node, ADVERTISED)
+        bound = listeners(node, LISTENERS)
         for name, (host, port) in listeners(node, ADVERTISED).items():
             if not (setting and host and port.isdecimal()) or name == inter_broker(node):
                 continue
@@ -230,7 +229,8 @@ def _client_addresses(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
 
 
 def _route(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
-    name, setting = inter_broker(node), find(node, ADVERTISED) or find(node, LISTENERS)
+    name = inter_broker(node)
+    setting = find(node, ADVERTISED) or find(node, LISTENERS)
     advertised = (
         listeners(node, ADVERTISED) if find(node, ADVERTISED) else listeners(node, LISTENERS)
     )

@@ -32,7 +32,8 @@ def references(source: Source) -> Iterator[Node]:
     """Yield a fragment for each such line."""
     is_connect = contains("storage.replication.factor", source.text)
     for match in _CONNECT.finditer(source.text) if is_connect else ():
-        place, name = source.place_at(match.start(1)), match[1].lower().replace("_", ".")
+        place = source.place_at(match.start(1))
+        name = match[1].lower().replace("_", ".")
         yield fragment(CONNECT, Workload(place), [Setting(name, match[2], place)])
     if source.basename.startswith("application") and (acks := _ACKS.search(source.text)):
         place = source.place_at(acks.start(1))

@@ -94,7 +94,8 @@ def _is_latest(node: Node) -> bool:
 
 
 def _named_release(node: Node) -> Setting | None:
-    version, protocol = node.workload.version, SCHEMA.find(node, PROTOCOL)
+    version = node.workload.version
+    protocol = SCHEMA.find(node, PROTOCOL)
     if protocol and release_of(protocol.text) < ((2, 1) if version else EVER):
         return protocol
     if version and release_of(version.text) != EVER:

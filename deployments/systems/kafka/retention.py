@@ -11,7 +11,9 @@ from splitbrain.models.systems.kafka.fragments import TOPIC, TOPIC_CONFIG
 from splitbrain.models.systems.kafka.settings import find, number
 from splitbrain.models.systems.kafka.topology import Topology
 
-_MINUTE, _HOUR, _DAY = 60_000, 3_600_000, 86_400_000
+_MINUTE = 60_000
+_HOUR = 3_600_000
+_DAY = 86_400_000
 #: The names for the retention time, each with its unit. The first that is set applies.
 _TIMES = {
     "retention.ms": 1,
@@ -77,7 +79,8 @@ def _offsets(node: Node, default: int) -> Iterator[Diagnostic]:
             f"committed offsets expire after {_span(minutes * _MINUTE)} ({_OFFSETS}), before the"
             " records do, so an idle consumer group then skips or repeats records"
         )
-        place, fix = (setting or source or node).place, "Keep offsets as long as records."
+        place = (setting or source or node).place
+        fix = "Keep offsets as long as records."
         yield Diagnostic("kafka/retention", "warning", place, message, fix)
 
 

@@ -104,7 +104,8 @@ def topic_scenarios(values: Values, largest: int = SEARCHED) -> Iterator[Search 
 
 def _whole_topic(values: Values) -> Iterator[Search]:
     """Yield the searches with all replicas. They have one epoch less, which the hunts add again."""
-    replicas, rows = values["nodes"], _rows(values)
+    replicas = values["nodes"]
+    rows = _rows(values)
     searched = at_real_size(topic_scenarios(values, replicas), (), replicas)
     yield from (s for s in searched if s.scenario in ("startup", *_STAY_DOWN) and not s.hunt_only)
     longer = {**values, "epochs": values["epochs"] + 1}
@@ -128,7 +129,8 @@ def _unwritable(values: Values) -> Iterator[Search | NotSearched]:
 
 def _reduced(values: Values, scenario: str, largest: int, safety: bool) -> tuple[int, int, int]:
     """Return replicas, min ISR and replicas per host with the same threshold comparisons."""
-    nodes, down = values["nodes"], min(values["per_host"], values["nodes"])
+    nodes = values["nodes"]
+    down = min(values["per_host"], values["nodes"])
     minimum = min(values["min_insync_replicas"], nodes) if values["acks"] == "all" else 1
     if nodes <= largest:
         return nodes, minimum, down
@@ -225,11 +227,14 @@ def _quorum_in_partial_partition(values: Values) -> Search:
 
 
 def _quorum_search(values: Values, scenario: str, largest: int, safety: bool) -> Search:
-    voters, quorum = values["nodes"], values["nodes"] // 2 + 1
-    nodes, note = voters, ""
+    voters = values["nodes"]
+    quorum = values["nodes"] // 2 + 1
+    nodes = voters
+    note = ""
     down = 2 if scenario == TWO_DOWN else min(values["per_host"], voters)
     if voters > largest:
-        nodes, down = SEARCHED, 1 if voters - down >= quorum else 2
+        nodes = SEARCHED
+        down = 1 if voters - down >= quorum else 2
         note = reduction_note(voters, quorum, nodes, "controllers")
     # A voter with kraft.version 0 is reformatted and votes again, so it stays available.
     forgets = values["ephemeral"] and (safety or values["kraft_version"])

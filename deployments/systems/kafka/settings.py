@@ -25,9 +25,14 @@ VOTERS = "controller.quorum.voters"
 BOOTSTRAP = "controller.quorum.bootstrap.servers"
 ZOOKEEPER = "zookeeper.connect"
 MIGRATION = "zookeeper.metadata.migration.enable"
-ID, RACK, ACKS = "node.id", "broker.rack", "acks"
-LAG, WAIT = "replica.lag.time.max.ms", "replica.fetch.wait.max.ms"
-LOG_DIRS, LOG_DIR, METADATA_DIR = "log.dirs", "log.dir", "metadata.log.dir"
+ID = "node.id"
+RACK = "broker.rack"
+ACKS = "acks"
+LAG = "replica.lag.time.max.ms"
+WAIT = "replica.fetch.wait.max.ms"
+LOG_DIRS = "log.dirs"
+LOG_DIR = "log.dir"
+METADATA_DIR = "metadata.log.dir"
 INTERNAL_FACTORS = ("offsets.topic.replication.factor", "transaction.state.log.replication.factor")
 #: The settings that a topic can override, by model parameter.
 TOPIC_SETTINGS = {
@@ -226,7 +231,8 @@ def validate(node: Node) -> None:
     if id and node.image and node.image.complete and re.fullmatch(r"[a-z][\w-]*-\d+", id.text):
         message = f"{id.name} is {id.text!r}, which is no integer: Kafka does not start"
         raise InputError(id.place, message, "Use the label apps.kubernetes.io/pod-index.")
-    lag, wait = SCHEMA.find(node, LAG), SCHEMA.find(node, WAIT)
+    lag = SCHEMA.find(node, LAG)
+    wait = SCHEMA.find(node, WAIT)
     if lag and lag.text.isdecimal() and (wait is None or wait.text.isdecimal()):
         least = integer(wait) if wait else 500
         if _positive(lag) < least:

@@ -29,7 +29,8 @@ from splitbrain.traces.characters import printable
 
 #: A voter that has not caught up for this long counts as down. It is the default fetch timeout.
 MAX_LAG_MILLISECONDS = 2_000
-_LAGS, _UNNAMED = f"has not caught up for {MAX_LAG_MILLISECONDS // 1000} s or more", "a controller"
+_LAGS = f"has not caught up for {MAX_LAG_MILLISECONDS // 1000} s or more"
+_UNNAMED = "a controller"
 _PARTITION = re.compile(
     r"\s*Topic: ?(\S+)\s+Partition: ?(\d+)\s+Leader: ?(\S+)\s+Replicas: ?([\d,]*)\s+Isr: ?([\d,]*)"
 )
@@ -48,7 +49,9 @@ def partition_facts(source: Source) -> Iterator[Observation]:
             if re.match(r"\s*Topic: ?\S+\s+Partition:", line):
                 yield Unread(place, "this partition lacks its leader, replicas or ISR")
             continue
-        topic, partition, leader = printable(match[1]), match[2], match[3]
+        topic = printable(match[1])
+        partition = match[2]
+        leader = match[3]
         replicas, isr = ([*filter(None, ids.split(","))] for ids in match.group(4, 5))
         adding = re.search(r"Adding Replicas: ?([\d,]*)", line)
         absent = {*replicas} - {*isr} - {*(adding[1].split(",") if adding else ())}
@@ -92,7 +95,8 @@ def quorum_members(source: Source) -> Iterator[Member | View]:
         ids = re.findall(r'"id":\s*(\d+)', listed) or re.findall(r"\d+", listed)
         yield View(place, printable(status[1]), frozenset(f"controller {id}" for id in ids))
         if leader := re.search(r"(?m)^LeaderId:\s+(\d+)\nLeaderEpoch:\s+(\d{1,9})$", status[0]):
-            name, terms = f"controller {leader[1]}", Terms("controller")
+            name = f"controller {leader[1]}"
+            terms = Terms("controller")
             yield Member(place, name, name, Role.LEADER, terms, term=int(leader[2]))
 
 

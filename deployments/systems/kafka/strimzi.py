@@ -52,7 +52,8 @@ def resource(kafka: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
 
 def _members(kafka: Resource, scope: Sequence[Resource], kind: str) -> list[Resource]:
     """Return the resources with the cluster's label, except in the file of another such cluster."""
-    name, file = kafka.workload.name, kafka.workload.place.file
+    name = kafka.workload.name
+    file = kafka.workload.place.file
     rivals = {r.workload.place.file for r in scope if (r.kind, r.workload.name) == ("Kafka", name)}
     return [
         member
@@ -72,7 +73,8 @@ def _config(spec: Tree) -> list[Setting]:
 
 
 def _servers(kafka: Resource, pool: Tree) -> Iterator[Node]:
-    spec, count = kafka.tree.get("spec", "kafka"), pool.get("replicas").setting("replicas")
+    spec = kafka.tree.get("spec", "kafka")
+    count = pool.get("replicas").setting("replicas")
     mode = kafka.tree.get("metadata", "annotations", "strimzi.io/kraft").text
     roles = ",".join(role.text for role in pool.get("roles").elements)
     if roles and (
@@ -82,7 +84,8 @@ def _servers(kafka: Resource, pool: Tree) -> Iterator[Node]:
     else:
         managed = Setting(ZOOKEEPER, "zookeeper:2181", spec.place, form="image")
     version = spec.get("version").setting("version") if spec.get("version") else None
-    workload, volume = evolve(kafka.workload, version=version), _storage(pool.get("storage"))
+    workload = evolve(kafka.workload, version=version)
+    volume = _storage(pool.get("storage"))
     return replicas(workload, count, (*_config(spec), managed), volume, STRIMZI, kafka.workload)
 
 

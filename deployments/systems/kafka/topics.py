@@ -147,7 +147,8 @@ def _of_applications(
     automatic = (literal(node, AUTO_CREATE).lower() != "false" for node in cluster.brokers)
     if not cluster.brokers or any(automatic) or defaults["nodes"].value > 1 or "nodes" in given:
         return {}
-    factor, minimum = min(cluster.size, 3) if cluster.complete else 3, "min_insync_replicas"
+    factor = min(cluster.size, 3) if cluster.complete else 3
+    minimum = "min_insync_replicas"
     unset = factor == 3 and defaults[minimum].origin.kind == "default"
     chosen = {"nodes": factor, **({minimum: 2} if unset else {})}
     text = (
@@ -210,9 +211,11 @@ def _check(
     given: Values,
 ) -> CheckSpec:
     health = topic_health(facts, {name: value.value for name, value in parameters.items()})
-    place, factor = cluster.cluster.place, parameters["nodes"].value
+    place = cluster.cluster.place
+    factor = parameters["nodes"].value
     count = len(cluster.brokers) if cluster.complete else 0
-    least, rules = max(cluster.size, factor), cluster.releases.rules(VERSIONS)
+    least = max(cluster.size, factor)
+    rules = cluster.releases.rules(VERSIONS)
     parameters |= {
         "version": cluster.releases.value(rules[0]),
         ELR: assumed(1, "eligible leader replicas are on, as in clusters created with 4.1 or later")
@@ -250,7 +253,8 @@ def _check(
 
 def _version_choice(rules: Sequence[str], parameters: dict[str, Value]) -> Iterator[Choice]:
     """Leave the release open if the files allow several and it can decide the verdict."""
-    minimum, factor = parameters["min_insync_replicas"].value, parameters["nodes"].value
+    minimum = parameters["min_insync_replicas"].value
+    factor = parameters["nodes"].value
     if 1 in (minimum, factor) or parameters[_UNCLEAN].value or parameters[ACKS].value != "all":
         return
     values = {rules[0]: "2.1 or later"}

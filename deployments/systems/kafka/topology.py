@@ -127,7 +127,8 @@ def membership(node: Node) -> Membership:
     output = frozenset({node.place.file} if node.document.format == OUTPUT else ())
     if node.fragment:
         return Membership(peers=frozenset(_addresses(node, SERVERS)), tokens=output)
-    id, adrift = node_id(node), {f"adrift {node.place.file}"} if is_adrift(node) else set()
+    id = node_id(node)
+    adrift = {f"adrift {node.place.file}"} if is_adrift(node) else set()
     return Membership(
         name="" if id is None else f"{id} {_host_folder(node)}".strip(),
         peers=frozenset((*_addresses(node, VOTERS, BOOTSTRAP), *_remote_zookeepers(node))),
@@ -210,7 +211,8 @@ def replicas_per_host(brokers: Sequence[Node], factor: int) -> int:
     """Return the most replicas of a partition on one host or rack; 0 if none are placed apart."""
     racks = Counter(literal(node, RACK) for node in brokers)
     hosts = Counter(node.workload.host for node in brokers)
-    per_rack, counts = factor, [0]
+    per_rack = factor
+    counts = [0]
     if len(racks) > 1 and "" not in racks:
         # Kafka gives each rack a replica before any gets a second.
         balanced = len(set(racks.values())) == 1

@@ -56,7 +56,8 @@ def claim_roots(cluster: Topology) -> Iterator[Diagnostic]:
 
 def _is_generated(node: Node) -> bool:
     """The wurstmeister image names the log directory after the host, by default the container id."""
-    image, directory = node.process and node.process.image, SCHEMA.find(node, LOG_DIRS)
+    image = node.process and node.process.image
+    directory = SCHEMA.find(node, LOG_DIRS)
     return bool(image and "wurstmeister" in image.text and directory and directory.form == "image")
 
 
@@ -70,7 +71,8 @@ def generated_names(cluster: Topology) -> Iterator[Diagnostic]:
                 message = (
                     "the log directory is named after the container, so a new one starts empty"
                 )
-                fix, kept = "Set KAFKA_LOG_DIRS.", False
+                fix = "Set KAFKA_LOG_DIRS."
+                kept = False
                 yield Diagnostic(
                     "kafka/ephemeral-storage", "warning", volume.place, message, fix, denies=FORGETS
                 )

@@ -67,7 +67,8 @@ def of_single_broker(cluster: Topology) -> Iterator[Diagnostic]:
 
 
 def _too_few(cluster: Topology) -> Iterator[Diagnostic]:
-    (broker,), effects = cluster.brokers, {FACTOR: "such topics cannot be created"}
+    (broker,) = cluster.brokers
+    effects = {FACTOR: "such topics cannot be created"}
     if cluster.releases.newest < (3, 7):
         effects[MIN_ISR] = "writes with acks=all are rejected"
     for name, effect in effects.items():
@@ -105,7 +106,8 @@ def _limits(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
         if (setting := find(node, name)) and 0 < (number(setting) or 0) < least:
             message = f"{name} is {setting.text}, so a short pause removes a broker from the ISR"
             yield Diagnostic(rule, "warning", setting.place, message, "Use the default.")
-    largest, fetch = find(node, "message.max.bytes"), find(node, "replica.fetch.max.bytes")
+    largest = find(node, "message.max.bytes")
+    fetch = find(node, "replica.fetch.max.bytes")
     limit = number(fetch) if fetch else 1 << 20
     if largest and limit and limit < (number(largest) or 0) and cluster.releases.oldest < (0, 10):
         message = (

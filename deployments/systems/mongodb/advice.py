@@ -89,7 +89,8 @@ def _no_sync_source(violation: Violation) -> Cause | None:
 
 
 def _loss(violation: Violation) -> Cause:
-    values, layout = violation.values, layout_of(violation.values)
+    values = violation.values
+    layout = layout_of(violation.values)
     if violation.scenario == "power-loss" and not values["j"]:
         return (
             "unjournaled-writes",

@@ -19,7 +19,8 @@ MODULES = ("mongodb_replicaset", "mongodb_shell", "mongodb_replication")
 
 def task(call: Resource) -> Iterator[Node]:
     """Yield the script of one task on one host."""
-    arguments, workload = call.tree, call.workload
+    arguments = call.tree
+    workload = call.workload
     if call.kind == "mongodb_replication":
         message = "the module mongodb_replication changes the replica set, and is not applied"
         raise UnknownValueError(arguments.place, message, "Check the output of rs.conf() instead.")

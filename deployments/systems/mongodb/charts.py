@@ -17,7 +17,8 @@ from splitbrain.models.systems.mongodb.shell import COMMANDS
 
 def chart(values: Tree) -> Iterator[Node]:
     """Yield the replica sets of a known chart; nothing for other values."""
-    architecture, image = values.get("architecture"), values.get("image")
+    architecture = values.get("architecture")
+    image = values.get("image")
     notes = ("these are the only values of the Helm release",)
     workload = Workload(architecture.place, "Helm values", "Helm values", notes=notes)
     if architecture.text == "standalone" and "mongodb" in image.get("repository").text:
@@ -36,7 +37,8 @@ def chart(values: Tree) -> Iterator[Node]:
 def _stable(values: Tree, workload: Workload) -> Iterator[Node]:
     """stable/mongodb became Bitnami's chart. It ended with MongoDB 4.2."""
     refuse(values, "configmap initConfigMap")
-    name, counts = values.get("replicaSet", "name").text, values.get("replicaSet", "replicas")
+    name = values.get("replicaSet", "name").text
+    counts = values.get("replicaSet", "replicas")
     pods = Pods(workload, name or "rs0", values.get("image", "tag").text or "4.2")
     _add(pods, "", values, 1 + pod_count(counts.get("secondary"), 1), _ephemeral(values))
     _add_arbiters(pods, values, pod_count(counts.get("arbiter"), 1))
@@ -46,7 +48,8 @@ def _stable(values: Tree, workload: Workload) -> Iterator[Node]:
 def _stable_replica_set(values: Tree, workload: Workload) -> Iterator[Node]:
     """stable/mongodb-replicaset adds every pod as an ordinary member."""
     refuse(values, "skipInitialization")
-    version, claim = values.get("image", "tag").text, values.get("persistentVolume", "enabled")
+    version = values.get("image", "tag").text
+    claim = values.get("persistentVolume", "enabled")
     pods = Pods(workload, values.get("replicaSetName").text, version or "3.6")
     pods.add(
         "",
@@ -76,7 +79,8 @@ def _sharded(values: Tree, workload: Workload) -> Iterator[Node]:
     """All shards are alike, so one is checked."""
     refuse(values, "common.initScriptsCM common.initScriptsSecret")
     _require_defaults(values.get("common"))
-    config, shard = values.get("configsvr"), values.get("shardsvr")
+    config = values.get("configsvr")
+    shard = values.get("shardsvr")
     parts = [] if config.get("external", "host").text else [("configsvr", config, config)]
     if values.get("shards").text != "0":
         parts.append(("shard", shard, shard.get("dataNode")))

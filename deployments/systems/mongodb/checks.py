@@ -63,10 +63,12 @@ def _subject(spec: CheckSpec, others: Iterable[CheckSpec], name: str) -> str:
 
 
 def _check(found: ReplicaSet, given: Values) -> CheckSpec:
-    config, release = found.config, concerns.release(found)
+    config = found.config
+    release = concerns.release(found)
     members = read_members(config, release)
     _require_journal(found)
-    place, listed = config.get("members").place, given.get("members")
+    place = config.get("members").place
+    listed = given.get("members")
     size = given.get("nodes", listed.count(",") + 1 if listed else len(members))
     own = members if size == len(members) else []
     # rs.conf() omits protocolVersion if it is 0.
@@ -140,7 +142,8 @@ def _with_concerns(spec: CheckSpec, found: ReplicaSet, given: Values) -> Iterato
 
 def _require_journal(found: ReplicaSet) -> None:
     for node in found.servers:
-        journal, engine = SCHEMA.value(node, JOURNAL), SCHEMA.value(node, ENGINE).value
+        journal = SCHEMA.value(node, JOURNAL)
+        engine = SCHEMA.value(node, ENGINE).value
         if (
             journal.place
             and not journal.value
@@ -153,18 +156,21 @@ def _require_journal(found: ReplicaSet) -> None:
 
 
 def _elections(found: ReplicaSet, members: Sequence[Member]) -> Parameters:
-    settings, name = found.config.get("settings"), "catchUpTimeoutMillis"
+    settings = found.config.get("settings")
+    name = "catchUpTimeoutMillis"
     timeout = number(settings, name, -1 if concerns.release(found) >= (3, 6) else 0, low=-1)
     yield "catch_up", derived(timeout == -1, f"{name} or its default", settings.get(name).place)
     if found.separate:
         yield "initiated_separately", derived(True, "every server initiates", found.config.place)
-    arbiter, release = next((m for m in members if m.arbiter), None), concerns.release(found)
+    arbiter = next((m for m in members if m.arbiter), None)
+    release = concerns.release(found)
     if arbiter and (release < (3, 2, 12) or (3, 3) <= release < (3, 4, 2)):
         yield "arbiter_veto", derived(False, "a release before 3.2.12 or 3.4.2", arbiter.place)
 
 
 def _chaining(found: ReplicaSet) -> Parameters:
-    settings, name = found.config.get("settings"), "chainingAllowed"
+    settings = found.config.get("settings")
+    name = "chainingAllowed"
     if not flag(settings, name, True):
         yield "chaining", derived(False, name, settings.get(name).place)
 

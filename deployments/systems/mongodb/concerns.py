@@ -48,7 +48,8 @@ def release(found: ReplicaSet) -> Release:
     versions = [node.workload.release for node in found.servers if node.workload.version]
     if versions or _official(found):
         return min(versions, default=EVER)
-    config, origin = found.config, found.origin
+    config = found.config
+    origin = found.origin
     installed = {release_of(package.text) for package in found.packages}
     if installed and min(installed) < (5,) and not isinstance(origin, Description):
         return min(installed)
@@ -67,7 +68,8 @@ def release(found: ReplicaSet) -> Release:
 
 def open_default(found: ReplicaSet, layout: Topology) -> str:
     """Return why the default write concern may be either 1 or majority, if it may."""
-    version, process = release(found), found.origin.process
+    version = release(found)
+    process = found.origin.process
     if layout.implicit_w != MAJORITY:
         shard = any(SCHEMA.value(node, ROLE).value == "shardsvr" for node in found.servers)
         return (
@@ -116,7 +118,8 @@ def concerns(found: ReplicaSet) -> Iterator[js.Value]:
 
 def write_concern(found: ReplicaSet, concern: js.Value, layout: Topology) -> Value:
     """Return `w`. An unacknowledged write (w: 0) is checked as w: 1."""
-    w, version = known(concern.get("w"), "w"), release(found)
+    w = known(concern.get("w"), "w")
+    version = release(found)
     if isinstance(w.data, str) and w.data != MAJORITY:
         raise UnknownValueError(
             w.place,

@@ -20,7 +20,9 @@ from splitbrain.models.mongodb.topology import (
 )
 from splitbrain.traces.characters import printable
 
-PORT, MAX_MEMBERS, MAX_VOTERS = "27017", 50, 7
+PORT = "27017"
+MAX_MEMBERS = 50
+MAX_VOTERS = 7
 JOURNAL_DEFAULT = "writeConcernMajorityJournalDefault"
 _FIELDS = f"_id version term members settings protocolVersion configsvr repaired {JOURNAL_DEFAULT}"
 _MEMBER_FIELDS = (
@@ -120,7 +122,8 @@ def _member(entry: Value, release: Release) -> Member:
         raise rejected(host.place, "host must be a string")
     if release < (3,) and number(entry, "votes", 1) > 1:
         raise UnknownValueError(entry.place, "members with several votes are not modelled")
-    arbiter, votes = flag(entry, "arbiterOnly"), int(number(entry, "votes", 1, high=1))
+    arbiter = flag(entry, "arbiterOnly")
+    votes = int(number(entry, "votes", 1, high=1))
     priority = number(entry, "priority", 1, high=1000) * (not arbiter)
     delayed = number(entry, delay, 0, high=366 * 86400) > 0
     tags = entry.get("tags").entries.values()

@@ -25,8 +25,12 @@ from splitbrain.models.systems.mongodb.shell import COMMANDS, Script
 from splitbrain.models.systems.mongodb.state import errors, hello_facts, status_facts
 
 TOOLS = r"mongo(?:sh|s|dump|restore|import|export|stat|top|files)?(?:\.exe)?"
-CONF, STATUS, DEFAULTS, URI = "rs.conf()", "rs.status()", "getDefaultRWConcern", "connection string"
-RESOURCE, PACKAGE = "resource", "package"
+CONF = "rs.conf()"
+STATUS = "rs.status()"
+DEFAULTS = "getDefaultRWConcern"
+URI = "connection string"
+RESOURCE = "resource"
+PACKAGE = "package"
 _URI = re.compile(r"mongodb://(?:[^\s/'\"]*@)?([^\s/?'\"@]+)/?[^\s?'\"@]*(?:\?([^\s'\"`<]*))?")
 _LOAD = re.compile(r"\bload\(\s*['\"]([^'\"]+)['\"]\s*\)")
 _OUTPUT_FILE = re.compile(r"(?:^[^.]*|\.(?:txt|json|out|log|conf|js))$")
@@ -45,7 +49,8 @@ class Description(Node):
 
 
 def description(kind: str, content: Value, name: str, hosts: Sequence[str]) -> Description:
-    workload, document = Workload(content.place), Document(content.place.file, {})
+    workload = Workload(content.place)
+    document = Document(content.place.file, {})
     return Description(workload, document, kind, content=content, name=name, hosts=frozenset(hosts))
 
 
@@ -72,7 +77,8 @@ def scripts(
     if not COMMANDS.search(source.text):
         return
     _require_unconditional(source)
-    source, name = shell.javascript(source), ""
+    source = shell.javascript(source)
+    name = ""
     found: dict[str, list[tuple[str, Value, Call]]] = defaultdict(list)
 
     def record(call: Call) -> Value | None:
@@ -137,10 +143,13 @@ def read_output(paste: Paste) -> Sequence[Node] | None:
 
 def _documents(text: str) -> Iterator[tuple[int, str]]:
     """Yield each document that begins a line, after the number of lines before it."""
-    lines, start, depth = text.split("\n"), 0, 0
+    lines = text.split("\n")
+    start = 0
+    depth = 0
     for number, line in enumerate(lines):
         if depth > 0 or line.startswith("{"):
-            start, depth = start if depth > 0 else number, max(depth, 0) + nesting(line)
+            start = start if depth > 0 else number
+            depth = max(depth, 0) + nesting(line)
             if depth <= 0 or number == len(lines) - 1:
                 yield start, "\n".join(lines[start : number + 1])
 
@@ -187,7 +196,8 @@ def connection_strings(source: Source) -> Iterator[Node]:
         is_client = not re.match(r"\s*(?:#|//|\*|echo\b)|.*\bmongo(?:sh)? ", line)
         for match in _URI.finditer(line) if is_client else ():
             query = {key.lower(): text for key, text in parse_qsl(match[2] or "")}
-            hosts, name = match[1].split(","), query.get("replicaset", "")
+            hosts = match[1].split(",")
+            name = query.get("replicaset", "")
             concern = {key[0]: scalar(query[key]) for key in ("w", "journal") if key in query}
             content = Value.of(source.place(number), concern)
             yield description(URI, content, name if re.fullmatch(r"[\w.-]+", name) else "", hosts)
@@ -205,8 +215,10 @@ def tool(process: Process) -> Iterator[Node]:
     """Yield the scripts that a mongo or mongosh command runs."""
     if process.program.removesuffix(".exe") not in ("mongo", "mongosh"):
         return
-    host, port = "", ""
-    sources, paths = [], []
+    host = ""
+    port = ""
+    sources = []
+    paths = []
     for option in options(process.argv[1:], _SWITCHES.split()):
         text = str(option.value)
         if option.name == "eval":

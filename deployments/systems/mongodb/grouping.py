@@ -68,16 +68,15 @@ def _is_initiated(group: Group) -> bool:
 
 def _members(group: Group, scripts: Sequence[Script]) -> set[str]:
     """Return the hosts in the scripts that name servers of a group."""
-    hosts, servers = (
-        {address(host)[0] for s in scripts for host in (*s.hosts, s.target)},
-        _servers(group),
-    )
+    hosts = {address(host)[0] for s in scripts for host in (*s.hosts, s.target)}
+    servers = _servers(group)
     return {host for host in hosts if named_servers(servers, host)}
 
 
 def _fits(group: Group, donor: Group) -> bool:
     """Whether the scripts of `donor` may be meant for the servers of a group."""
-    names, named = (_name(group), _name(donor)), _members(group, _scripts(donor))
+    names = (_name(group), _name(donor))
+    named = _members(group, _scripts(donor))
     size = _size(donor)
     if not _servers(donor):
         return names[0] == names[1] if all(names) else bool(named) or size > 1

@@ -58,7 +58,8 @@ def _release(node: Node) -> Release:
 
 
 def _listeners(node: Node) -> Iterator[Address]:
-    bind, process = last(node, "net.bindIp bind_ip net.bindIpAll bind_ip_all"), node.process
+    bind = last(node, "net.bindIp bind_ip net.bindIpAll bind_ip_all")
+    process = node.process
     direct = process and process.overrides_entrypoint and process.program == "mongod"
     if bind:
         for host in re.split(r"\s*,\s*", bind.text):
@@ -81,7 +82,8 @@ def _directories(node: Node) -> Iterator[Directory]:
 
 def own_names(found: ReplicaSet) -> Iterator[Diagnostic]:
     """Warn about the first member that lists itself under a name that does not last or resolve."""
-    origin, servers = found.origin, found.servers
+    origin = found.origin
+    servers = found.servers
     final = isinstance(origin, Script) and RECONFIG not in origin.commands
     if final and servers and found.config.get("_id").data == GAP:
         # rs.initiate() without a configuration takes a bound address, or else the host name.
@@ -103,7 +105,8 @@ def _advertised(node: Node) -> Iterator[Diagnostic]:
     """Bitnami's image lists a member under this variable, or else under its host name or address."""
     if not (node.process and (role := mode(node))):
         return
-    variable, workload = "MONGODB_ADVERTISED_HOSTNAME", node.workload
+    variable = "MONGODB_ADVERTISED_HOSTNAME"
+    workload = node.workload
     if not (setting := node.process.variable(variable)):
         if _is_renamed(node) and not any(map(is_remote_ip, workload.aliases)):
             yield finding(

@@ -31,7 +31,8 @@ def _votes(tree: Tree) -> dict[str, Value]:
 
 def resource(resource: Resource) -> Iterator[Node]:
     """Yield the servers and the configuration of each replica set of a custom resource."""
-    spec, workload = resource.tree.get("spec"), resource.workload
+    spec = resource.tree.get("spec")
+    workload = resource.workload
     if resource.kind == KINDS[0]:
         yield from _community(spec, workload)
         return
@@ -52,10 +53,8 @@ def _community(spec: Tree, workload: Workload) -> Iterator[Node]:
     refuse(spec, "statefulSet.spec.replicas")
     for process in spec.get("automationConfig", "processes").elements:
         refuse(process, "disabled")
-    pods, arbiters = (
-        Pods(workload, workload.name, spec.get("version").text),
-        pod_count(spec.get("arbiters"), 0),
-    )
+    pods = Pods(workload, workload.name, spec.get("version").text)
+    arbiters = pod_count(spec.get("arbiters"), 0)
     volumes = spec.get("statefulSet", "spec", "template", "spec", "volumes").elements
     empty = next((v.get("emptyDir") for v in volumes if v.get("name").text == "data-volume"), None)
     pods.add("", pod_count(spec.get("members"), 0), empty, spec.get("additionalMongodConfig"))

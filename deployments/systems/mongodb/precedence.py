@@ -137,7 +137,8 @@ def _from_status(status: Value) -> Value:
         )
         for m in entries
     ]
-    size, data = len(members), sum(not member.get("arbiterOnly").data for member in members)
+    size = len(members)
+    data = sum(not member.get("arbiterOnly").data for member in members)
     counts = {
         "votingMembersCount": size,
         "majorityVoteCount": size // 2 + 1,

@@ -41,7 +41,8 @@ def commands(source: Source) -> Iterator[Script]:
     kind = RUNBOOK if is_runbook(source) else QUOTED
     if not (statements := [*_statements(source)]):
         return
-    workload, text = Workload(statements[0].place()), joined(statements)
+    workload = Workload(statements[0].place())
+    text = joined(statements)
     try:
         yield from [evolve(script, fragment=kind) for script in scripts(text, workload)]
     except InputError:
@@ -67,7 +68,8 @@ def _statements(source: Source) -> Iterator[Source]:
         if not (match[0].endswith("(") or _CHANGE.match(text, match.end())) and is_runbook(source):
             end = match.end()
             continue
-        statement, line = text[match.start() : end], text.count("\n", 0, match.start()) + 1
+        statement = text[match.start() : end]
+        line = text.count("\n", 0, match.start()) + 1
         if count > MAX_COMMANDS:
             yield Source(source.file, GAP, places=(source.place(line),))
             return

@@ -52,7 +52,8 @@ class Instance:
 
     def primaries(self) -> list[int]:
         """Return a marked and an unmarked member of the highest priority, if they exist."""
-        priority, members = self.layout.priority, sorted(self.layout.electable, reverse=True)
+        priority = self.layout.priority
+        members = sorted(self.layout.electable, reverse=True)
         highest = max(map(priority, members))
         return sorted({n in self.marked: n for n in members if priority(n) == highest}.values())
 
@@ -80,8 +81,10 @@ class Instance:
 
 def signature(instance: Instance, row: str, catch_up: bool, terms: bool) -> set[str]:
     """Return the comparisons that come out unfavourably for some fault of a row."""
-    layout, (unreachable, restarts) = instance.layout, _EXTENT[row]
-    everyone, electable = layout.everyone, layout.electable
+    layout = instance.layout
+    unreachable, restarts = _EXTENT[row]
+    everyone = layout.everyone
+    electable = layout.electable
     takeover = row == "startup" and len({*map(layout.priority, electable)}) > 1
     # A single fault causes a failover only if it hits the primary, which has the highest priority.
     primaries = {n for n in electable if layout.priority(n) == max(map(layout.priority, electable))}
@@ -120,7 +123,8 @@ def _stranded(
     instance: Instance, present: Members, wiped: Members, catch_up: bool, terms: bool
 ) -> bool:
     """Whether members that no candidate may sync from can be ahead, and so prevent a new primary."""
-    layout, intact = instance.layout, instance.layout.data & present - wiped
+    layout = instance.layout
+    intact = instance.layout.data & present - wiped
     ahead = intact & layout.unindexed if layout.chaining else intact - layout.electable
     if not (ahead and instance.elects(present)):
         return False
@@ -188,7 +192,8 @@ def _instances(size: int, real: Instance) -> Iterator[Instance]:
 
 
 def _distance(small: Instance, real: Instance) -> tuple[int, ...]:
-    ours, theirs = Counter(small.layout.roles), Counter(real.layout.roles)
+    ours = Counter(small.layout.roles)
+    theirs = Counter(real.layout.roles)
     return (
         small.layout.w != real.layout.w,
         (ours - theirs).total(),

@@ -33,7 +33,8 @@ from splitbrain.models.systems.mongodb.reduction import Instance, at_most_five, 
 FACTS = {"ephemeral": "none", "shared_hosts": "", "protocol_version": 1, "gate": "rejoined"}
 #: Readiness probes that test the state of the member, as `db.hello().secondary` does.
 REJOIN_PROBES = r"\.secondary\b|\bSECONDARY\b|\bmyState\b"
-SPLIT, LOSS = "no_lasting_split_brain", "acknowledged_writes_survive"
+SPLIT = "no_lasting_split_brain"
+LOSS = "acknowledged_writes_survive"
 
 _FAULTS: Mapping[str, Mapping[str, Any]] = {
     **COMMON_FAULTS,
@@ -58,7 +59,8 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     rows = [(row, _marked(row, layout, values)) for row in (*_FAULTS, *_ALL_RESTART)]
     hosts = filter(None, values["shared_hosts"].split("/"))
     rows += [("host-down", _members(host, layout)) for host in hosts]
-    separate, feasible = values.get("initiated_separately"), layout.satisfies(layout.everyone)
+    separate = values.get("initiated_separately")
+    feasible = layout.satisfies(layout.everyone)
     for row, marked in rows:
         real = Instance(layout, marked)
         if separate and row != "startup":
@@ -119,7 +121,8 @@ def _short_rollout(whole: Search, instance: Instance, values: Values) -> Iterato
 
 
 def _partial_partition(layout: Topology, values: Values) -> Iterator[Search | NotSearched]:
-    row, small = PARTIAL_PARTITION, at_most_five(layout, values.get("catch_up", True))
+    row = PARTIAL_PARTITION
+    small = at_most_five(layout, values.get("catch_up", True))
     if not values["protocol_version"]:
         reason = "the model of protocol version 0 omits a voter's veto for a primary that it sees"
         yield NotSearched(row, reason, verdict="undetermined")
@@ -139,7 +142,8 @@ def _partial_partition(layout: Topology, values: Values) -> Iterator[Search | No
 
 def _stable_primary(layout: Topology, values: Values) -> Search:
     """Any set may fail over once if a link breaks. One whose arbiters suffice to elect should not."""
-    arbiters, terms = layout.voters - layout.data, values["protocol_version"] == 1
+    arbiters = layout.voters - layout.data
+    terms = values["protocol_version"] == 1
     decisive = terms and len(layout.electable) > 1 and len(arbiters) + 1 >= layout.majority
     if len(layout.roles) > 3:
         layout = topology(3, f"1,1,{ARBITER}" if decisive else "")
@@ -150,7 +154,8 @@ def _stable_primary(layout: Topology, values: Values) -> Search:
 
 def searches(row: str, instance: Instance, values: Values, note: str = "") -> Iterator[Search]:
     """Yield the searches of one row on a real or reduced instance."""
-    layout, terms = instance.layout, values["protocol_version"] == 1
+    layout = instance.layout
+    terms = values["protocol_version"] == 1
     faults = _faults(row, instance, values)
     restarts = "restarts" in faults or row == ROLLING_RESTART
     resumes = "writes_resume_after_restart" if restarts else "writes_can_resume"

@@ -12,8 +12,12 @@ from splitbrain.configuration.schema import Schema, SettingSpec, ignored
 from splitbrain.configuration.settings import Document, Setting, boolean
 from splitbrain.configuration.sources import Source
 
-SET, PORT, PATH = "replication.replSetName", "net.port", "storage.dbPath"
-ENGINE, JOURNAL, ROLE = "storage.engine", "storage.journal.enabled", "sharding.clusterRole"
+SET = "replication.replSetName"
+PORT = "net.port"
+PATH = "storage.dbPath"
+ENGINE = "storage.engine"
+JOURNAL = "storage.journal.enabled"
+ROLE = "sharding.clusterRole"
 
 SCHEMA = Schema(
     [

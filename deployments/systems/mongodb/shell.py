@@ -15,9 +15,12 @@ from splitbrain.configuration.settings import with_id
 from splitbrain.configuration.sources import Source
 from splitbrain.models.systems.mongodb.config import address, known, number, rejected
 
-INITIATE, RECONFIG, CONCERN = "initiate", "reconfig", "setDefaultRWConcern"
+INITIATE = "initiate"
+RECONFIG = "reconfig"
+CONCERN = "setDefaultRWConcern"
 #: Kinds of fragment: commands that were cut out of a program, and out of documentation.
-QUOTED, RUNBOOK = "quoted commands", "runbook"
+QUOTED = "quoted commands"
+RUNBOOK = "runbook"
 COMMANDS = re.compile(
     r"(?<![\w.])rs\s*\.\s*(?:initiate|add|addArb|remove|reconfig\w*)\s*\("
     r"|\b(?:replSetInitiate|replSetReconfig|setDefaultRWConcern)[\"']?\s*[:,]"
@@ -81,9 +84,11 @@ def builtin(call: Call) -> Value | None:
 def command(call: Call) -> tuple[str, Value]:
     """Return the replica set command that a call is, or "", and a copy of its argument."""
     arguments = [*call.arguments, Value(call.place), Value(call.place)]
-    name, argument = "", arguments[0]
+    name = ""
+    argument = arguments[0]
     if match := re.fullmatch(r"rs\.(initiate|add|addArb|remove|reconfig)(ForPSASet)?", call.name):
-        name, argument = match[1], arguments[bool(match[2])]
+        name = match[1]
+        argument = arguments[bool(match[2])]
         if name == "add" and known(arguments[1], "this argument").truthy:
             name = "addArb"
     elif re.search(r"\.(?:adminCommand|runCommand|command)$", call.name):
@@ -251,10 +256,8 @@ def _edit(current: Initiation, name: str, argument: Value, conditional: bool) ->
     if name == RECONFIG:
         current.config = argument
         return
-    members, hosts = (
-        known(current.config.get("members"), "members").elements,
-        hosts_of(current.config),
-    )
+    members = known(current.config.get("members"), "members").elements
+    hosts = hosts_of(current.config)
     entry = Value.of(argument.place, argument.entries or {"host": argument})
     host = address(entry.get("host").text)
     if GAP in "".join(host) and (conditional or host in hosts):

@@ -28,7 +28,8 @@ from splitbrain.models.mongodb.topology import MAJORITY, Topology
 from splitbrain.models.systems.mongodb.config import Member, address
 from splitbrain.traces.characters import printable
 
-_ROLE, _TERMS = "members", Terms(leader="primary")
+_ROLE = "members"
+_TERMS = Terms(leader="primary")
 #: An idle primary writes every 10 seconds, so a healthy member can appear to lag by that much.
 _MAX_LAG_SECONDS = 60
 _ERROR = re.compile(
@@ -42,7 +43,8 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
 
     delayed: the members that are configured to lag.
     """
-    name, members = status.get("set").text, status.get("members").elements
+    name = status.get("set").text
+    members = status.get("members").elements
     hosts = [printable(member.get("name").text) for member in members]
     yield View(status.place, members=frozenset(hosts), subject=name)
     states = [member.get("stateStr").text for member in members]
@@ -50,7 +52,8 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
     newest = times[states.index("PRIMARY")] if "PRIMARY" in states else 0
     optimes = status.get("optimes")
     if "PRIMARY" in states:
-        committed, applied = optimes.get("lastCommittedOpTime"), optimes.get("appliedOpTime")
+        committed = optimes.get("lastCommittedOpTime")
+        applied = optimes.get("appliedOpTime")
         yield from _commit_point(committed.get("ts"), applied.get("ts"), name)
     for member, host, state, time in zip(members, hosts, states, times, strict=True):
         unreachable = member.get("health").data == 0 or "reachable" in state
@@ -69,7 +72,8 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
 def hello_facts(hello: Value) -> Iterator[Observation]:
     """Yield the state of the member that answered, and its view of the others."""
     name, primary, me = (str(hello.get(key).data or "") for key in ("setName", "primary", "me"))
-    place, me = hello.place, printable(me) or f"the server at {hello.place}"
+    place = hello.place
+    me = printable(me) or f"the server at {hello.place}"
     leads = hello.get("isWritablePrimary").truthy or hello.get("ismaster").truthy
     role = Role.LEADER if leads else Role.FOLLOWER if primary else Role.LEADERLESS
     yield Observed(place, me, me, role if name else Role.UNINITIATED, _TERMS, name)
@@ -95,7 +99,8 @@ def errors(source: Source) -> Iterator[Observation]:
 
 
 def _commit_point(committed: Value, applied: Value, name: str) -> Iterator[Notice]:
-    point, newest = _seconds(committed), _seconds(applied)
+    point = _seconds(committed)
+    newest = _seconds(applied)
     if 0 <= point < newest - _MAX_LAG_SECONDS:
         state = f"is {newest - point:,.0f} s behind" if point else "is not set"
         problem = f"the commit point {state}, so majority writes block"
@@ -134,7 +139,8 @@ def health_of(facts: Sequence[Fact], members: Sequence[Member], layout: Topology
     spare = _spare(layout, working)
     if layout.voters <= working and spare == _spare(layout, layout.everyone):
         return health
-    size, w = like(spare), "1" if layout.w == "1" else MAJORITY
+    size = like(spare)
+    w = "1" if layout.w == "1" else MAJORITY
     return health | Health(changes={"nodes": size, "members": ",".join("1" * size), "w": w})
 
 

@@ -67,7 +67,8 @@ def required_replicas(values: Values) -> int:
 
 def explain_safety(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     """Explain lost data or a second master."""
-    values, name = violation.values, violation.property
+    values = violation.values
+    name = violation.property
     if name == "the_data_set_survives":
         cause = "no persistent volume" if values["ephemeral"] else "neither appendonly nor save"
         message = (
@@ -94,7 +95,8 @@ def explain_safety(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
 def explain_replicas(spec: CheckSpec, violation: Violation) -> Diagnostic:
     """Explain an outage that the voters do not cause."""
     values = violation.values
-    replicas, required = values["replicas"], required_replicas(values)
+    replicas = values["replicas"]
+    required = required_replicas(values)
     linked = sum(node["can_replicate"] == "yes" for node in profiles(values)[1:])
     if not replicas:
         message = "a master has no replica, so writes stop while it is down"
@@ -136,7 +138,8 @@ def data_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
         text = "give masterauth and requirepass the same value on every data node"
         text = "correct the ACL user" if acl_cause(spec, "can_replicate") else text
         yield Fix({"can_replicate": "yes"}, text, spec.location("can_replicate"))
-    replicas, required = values["replicas"], required_replicas(values)
+    replicas = values["replicas"]
+    required = required_replicas(values)
     if required >= max(1, replicas):
         lower = max(0, replicas - 1)
         text = f"set min-replicas-to-write {lower} on every data node"

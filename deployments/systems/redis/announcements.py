@@ -123,7 +123,9 @@ def _is_docker_host(host: str, names: set[str]) -> bool:
 def _announced(
     listener: _Listener, names: set[str], servers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
-    host, port, node = listener.host, listener.announced, listener.node
+    host = listener.host
+    port = listener.announced
+    node = listener.node
     assert listener.host_line
     if host in node.workload.names:
         # A Kubernetes Service may map ports.
@@ -165,7 +167,8 @@ def _translated(
         return
     if is_sentinel(node):
         scopes = {other.workload.scope for other in servers if is_sentinel(other)}
-        broken, option = len(scopes) > 1, "sentinel announce-ip and announce-port"
+        broken = len(scopes) > 1
+        option = "sentinel announce-ip and announce-port"
     else:
         broken = through_host and listener.announced not in listener.outer
         option = "replica-announce-ip and replica-announce-port"

@@ -50,8 +50,10 @@ def _disabled(commands: Tree) -> list[Setting]:
 
 
 def _bitnami(values: Tree) -> Iterator[Node]:
-    replica, sentinel = values.get("replica"), values.get("sentinel")
-    pods, size = _pods(values, replica.get("persistence", "enabled")), replica.get("replicaCount")
+    replica = values.get("replica")
+    sentinel = values.get("sentinel")
+    pods = _pods(values, replica.get("persistence", "enabled"))
+    size = replica.get("replicaCount")
     if not sentinel.flag("enabled") or values.get("architecture").text == "standalone":
         yield from pods.nodes(size, 1, ())
         return
@@ -73,10 +75,12 @@ def _bitnami(values: Tree) -> Iterator[Node]:
 
 
 def _bitnami_cluster(values: Tree) -> Iterator[Node]:
-    server, size = values.get("redis") or values.get("valkey"), values.get("cluster", "nodes")
+    server = values.get("redis") or values.get("valkey")
+    size = values.get("cluster", "nodes")
     refuse(server, f"{_OVERRIDES} defaultConfigOverride")
     pods = _pods(values, values.get("persistence", "enabled"))
-    nodes, replicas = pod_count(size, 6), pod_count(values.get("cluster", "replicas"), 1)
+    nodes = pod_count(size, 6)
+    replicas = pod_count(values.get("cluster", "replicas"), 1)
     log = server.get("useAOFPersistence")
     settings = pods.shape(size, nodes // (replicas + 1), replicas) + lines(server.get("configmap"))
     settings.append(log.setting("appendonly") if log else pods.default("appendonly", "yes"))
@@ -85,7 +89,9 @@ def _bitnami_cluster(values: Tree) -> Iterator[Node]:
 
 def _redis_ha(values: Tree) -> Iterator[Node]:
     refuse(values, "ro_replicas hostPath.path extraInitContainers sentinel.config.rename-command")
-    redis, sentinel, size = values.get("redis"), values.get("sentinel"), values.get("replicas")
+    redis = values.get("redis")
+    sentinel = values.get("sentinel")
+    size = values.get("replicas")
     for role in (redis, sentinel):
         refuse(role, "customConfig customCommand customArgs extraVolumeMounts")
     pods = _pods(values, values.get("persistentVolume", "enabled"))

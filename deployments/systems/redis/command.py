@@ -106,7 +106,8 @@ def tool(process: Process) -> Iterator[Node]:
         yield make_node(process.workload, [Setting(ADDED_REPLICA, match[1], place)], "command")
     if match := _REPLICATE.fullmatch(command):
         options = dict(pairwise(command.lower().split()))
-        host, own = options.get("-h", "localhost"), process.workload
+        host = options.get("-h", "localhost")
+        own = process.workload
         # `docker exec` gives its container's name as HOSTNAME.
         inside = (own.hostname or own.name) if process.image else process.variables.get("HOSTNAME")
         address = inside.lower() if inside and is_local(host) else host

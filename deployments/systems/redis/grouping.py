@@ -286,7 +286,8 @@ def _host_key(group: Group) -> Hashable:
 
 def _instances(sentinels: Group, unwatched: Sequence[Group], role: str) -> Group:
     """Return the nearest instances that the monitored address leads to."""
-    addresses, file = _monitored(sentinels), ospath.abspath(sentinels[0].place.file)
+    addresses = _monitored(sentinels)
+    file = ospath.abspath(sentinels[0].place.file)
     ranked: dict[int, list[Group]] = defaultdict(list)
     for group in unwatched:
         other = ospath.abspath(group[0].place.file)

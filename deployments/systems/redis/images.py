@@ -66,7 +66,8 @@ class _Script:
 
     def runs_setup(self) -> bool:
         """Whether Bitnami's setup applies the variables. A mounted redis.conf disables it."""
-        process, product = self.process, self.product
+        process = self.process
+        product = self.product
         bypassed = process.overrides_entrypoint and process.program == "run.sh"
         mounted = f"/opt/bitnami/{product}/mounted-etc/{product}.conf"
         return not bypassed and process.files.read(mounted) is None
@@ -92,7 +93,8 @@ def _bitnami_setup(script: _Script) -> Iterator[Setting]:
             yield script.line("rename-command", evolve(disabled, value=command), "")
     mode = script.text("REPLICATION_MODE")
     if mode in ("slave", "replica"):
-        host, port = script.get("MASTER_HOST"), script.get("MASTER_PORT_NUMBER")
+        host = script.get("MASTER_HOST")
+        port = script.get("MASTER_PORT_NUMBER")
         yield script.line("replicaof", host or "${master}", port or "6379")
         yield from script.optional("masterauth", "MASTER_PASSWORD")
     elif mode:
@@ -127,7 +129,8 @@ def _bitnami_cluster(process: Process, provided: Document | None) -> Iterator[Se
         yield from _bitnami_setup(script)
     yield from script.optional("requirepass", "PASSWORD")
     yield from script.optional("masterauth", "PASSWORD")
-    creator, nodes = script.get("CLUSTER_CREATOR"), script.get("NODES")
+    creator = script.get("CLUSTER_CREATOR")
+    nodes = script.get("NODES")
     if nodes and creator and (creator.missing or creator.text.lower() in TRUE):
         yield evolve(nodes, name=HOSTS, value=tuple(re.findall(r"[^\s,;]+", nodes.text)))
         yield script.line(REPLICAS, script.get("CLUSTER_REPLICAS") or "1")
@@ -144,7 +147,8 @@ def _bitnami_sentinel(process: Process, provided: Document | None) -> Iterator[S
             raise UnknownValueError(quorum.place, message, "Remove one of them.")
         return
     name = script.get("MASTER_SET") or ("mymaster" if script.product == "redis" else "myprimary")
-    host, port = script.get("MASTER_HOST"), script.get("MASTER_PORT_NUMBER")
+    host = script.get("MASTER_HOST")
+    port = script.get("MASTER_PORT_NUMBER")
     yield script.line(MONITOR, name, host or script.product, port or "6379", quorum or "2")
     yield script.line(
         "sentinel resolve-hostnames", script.get("SENTINEL_RESOLVE_HOSTNAMES") or "yes"
@@ -172,7 +176,8 @@ def _valkey(process: Process, provided: Document | None) -> Iterator[Setting]:
 def _grokzen(process: Process, provided: Document | None) -> Iterator[Setting]:
     """The image runs a whole cluster in one container."""
     if not server_program(process):
-        script, variables = _Script(process), process.environment
+        script = _Script(process)
+        variables = process.environment
         yield script.line("cluster-enabled", "yes")
         yield script.line("appendonly", "yes")
         yield script.line("dir", "/redis-data")

@@ -26,7 +26,8 @@ from splitbrain.traces.characters import printable
 
 _TERMS = Terms("instance", "master")
 #: Sentinel skips a replica whose link has been down for this many times `down-after-milliseconds`.
-_VALIDITY_FACTOR, _DEFAULT_DOWN_AFTER_SECONDS = 10, 30
+_VALIDITY_FACTOR = 10
+_DEFAULT_DOWN_AFTER_SECONDS = 30
 _SERVER = re.compile(r"(?m)^(\S+:\d+)> |(?:redis|valkey)-cli (.*)")
 
 
@@ -57,11 +58,15 @@ def of_info(paste: Paste, lines: Sequence[Setting]) -> Iterator[Member | Down]:
         id = text_of(fields, "run_id") or by_address or str(place)
         name = names.setdefault(id, address or f"the one at {place}")
         history = frozenset[str]()
-        role, lag = Role.FOLLOWER if linked or not replies[1:] else Role.LEADERLESS, ""
+        role = Role.FOLLOWER if linked or not replies[1:] else Role.LEADERLESS
+        lag = ""
         if fields["role"].text == state.MASTER:
             # A promoted replica keeps the id of its former master as its second one.
-            own, former = text_of(fields, "master_replid"), text_of(fields, "master_replid2")
-            role, id, history = Role.LEADER, own or id, frozenset({own, former} - {"", "0" * 40})
+            own = text_of(fields, "master_replid")
+            former = text_of(fields, "master_replid2")
+            role = Role.LEADER
+            id = own or id
+            history = frozenset({own, former} - {"", "0" * 40})
         elif text_of(fields, "master_link_status") == "down":
             yield Down(place, name, "has no link to its master", REPLICAS, state.UNNAMED, INSPECT)
             seconds = _number(fields, "master_link_down_since_seconds")
@@ -94,7 +99,9 @@ def of_sentinels(records: Sequence[Record]) -> Iterator[Observation]:
     by_address = {_address(master): master for master in masters}
     only = masters[0] if len({master["name"].text for master in masters}) == 1 else {}
     for record in records:
-        place, address, flags = record["name"].place, _address(record), text_of(record, "flags")
+        place = record["name"].place
+        address = _address(record)
+        flags = text_of(record, "flags")
         failed = bool(re.search(r"[so]_down|disconnected", flags))
         reported = text_of(record, "role-reported")
         if state.role_of(record) == state.MASTER:
@@ -114,7 +121,8 @@ def of_sentinels(records: Sequence[Record]) -> Iterator[Observation]:
             if only and re.fullmatch(r"[\d.:]+", followed + _address(only)) and not failed:
                 for own in (_address(only), followed) if text_of(record, "master-host") else ():
                     yield Claim(place, "the master", own, only["name"].text)
-            role, subject = Role.FAILED if failed else role, text_of(master, "name") or address
+            role = Role.FAILED if failed else role
+            subject = text_of(master, "name") or address
             lag = f"its link has been down for {down // 1000:,} s" if is_stale else ""
             able = "0" not in (text_of(record, f"{k}-priority") for k in ("slave", "replica"))
             yield Member(place, address, address, role, _TERMS, subject, lag=lag, electable=able)
@@ -130,7 +138,8 @@ def of_cluster(lines: Sequence[Setting]) -> Iterator[Observation]:
         if any(slots.values()):
             yield View(view[0].place, members=frozenset(id[:8] for id in slots))
         for place, (id, address, flags, master, _, _) in nodes:
-            name, marks = printable(address.partition("@")[0]), {*flags.split(",")}
+            name = printable(address.partition("@")[0])
+            marks = {*flags.split(",")}
             failed = not marks.isdisjoint(("fail", "fail?", "noaddr"))
             yield Claim(place, f"the slots of {id}", slots[id] or "none")
             if not any(slots.values()):
@@ -139,7 +148,8 @@ def of_cluster(lines: Sequence[Setting]) -> Iterator[Observation]:
                 role = Role.FAILED_LEADER if failed else Role.LEADER
                 yield Member(place, id, name, role, _TERMS, slots[id], replicas=replicas[id])
             elif slots.get(master):
-                role, able = Role.FAILED if failed else Role.FOLLOWER, "nofailover" not in marks
+                role = Role.FAILED if failed else Role.FOLLOWER
+                able = "nofailover" not in marks
                 yield Member(place, id, name, role, _TERMS, slots[master], electable=able)
 
 

@@ -69,7 +69,8 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             text_of(node, "port", "26379" if is_sentinel(node) else "6379"),
             text_of(node, "tls-port"),
         } - {"", "0"}
-        bind, announced = _last(node, "bind"), tuple(announcements.announced(node))
+        bind = _last(node, "bind")
+        announced = tuple(announcements.announced(node))
         hosts = [host.lstrip("-") for host in " ".join(words(bind)).split()] or [""]
         yield Facts(
             node,
@@ -226,7 +227,8 @@ def _last(node: Node, *names: str) -> Setting | None:
 
 
 def _listener(node: Node) -> Iterator[Diagnostic]:
-    bind, protected = _last(node, "bind"), _last(node, "protected-mode")
+    bind = _last(node, "bind")
+    protected = _last(node, "protected-mode")
     local = [is_loopback(host.lstrip("-")) for host in " ".join(words(bind)).split()]
     # Redis 7 changed the source address of outgoing connections, and protected mode.
     version = node.workload.version

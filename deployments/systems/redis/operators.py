@@ -28,7 +28,8 @@ def resource(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
     """Yield the pods of a resource. Replication is only yielded with the sentinels that watch it."""
     workload = resource.workload.assuming(_OPERATOR)
     resource = evolve(resource, workload=workload)
-    spec, version = resource.tree.get("spec"), resource.tree.get("apiVersion")
+    spec = resource.tree.get("spec")
+    version = resource.tree.get("apiVersion")
     if resource.kind == "RedisFailover":
         yield from _failover(resource)
     elif "opstreelabs" not in version.text:
@@ -51,7 +52,9 @@ def resource(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
 
 def _failover(resource: Resource) -> Iterator[Node]:
     spec = resource.tree.get("spec")
-    redis, sentinel, bootstrap = spec.get("redis"), spec.get("sentinel"), spec.get("bootstrapNode")
+    redis = spec.get("redis")
+    sentinel = spec.get("sentinel")
+    bootstrap = spec.get("bootstrapNode")
     if bootstrap:
         if bootstrap.flag("allowSentinels"):
             message = (
@@ -61,10 +64,12 @@ def _failover(resource: Resource) -> Iterator[Node]:
                 bootstrap.place, message, "Give the output of SENTINEL masters."
             )
         return
-    storage, tag = redis.get("storage"), split_reference(redis.get("image").text)[1]
+    storage = redis.get("storage")
+    tag = split_reference(redis.get("image").text)[1]
     pods = Pods.of(resource.workload, tag, storage, bool(storage.get("persistentVolumeClaim")))
     sentinels = pod_count(sentinel.get("replicas"), 0) or 3
-    quorum, settings = Tree(sentinel.place), _custom_command(sentinel)
+    quorum = Tree(sentinel.place)
+    settings = _custom_command(sentinel)
     for line in lines(sentinel.get("customConfig")):
         if line.name == "quorum":
             quorum = Tree(line.place, line.text)
@@ -102,10 +107,8 @@ def _pods(resource: Resource, spec: Tree, persistence: bool = True) -> Pods:
     for variable in spec.get("env").elements:
         if _OPSTREE_VARIABLES.fullmatch(variable.get("name").text):
             refuse(spec, "env")
-    storage, tag = (
-        spec.get("storage"),
-        split_reference(spec.get("kubernetesConfig", "image").text)[1],
-    )
+    storage = spec.get("storage")
+    tag = split_reference(spec.get("kubernetesConfig", "image").text)[1]
     persistent = persistence and bool(storage.get("volumeClaimTemplate"))
     return Pods.of(resource.workload, tag, storage, persistent)
 
@@ -151,11 +154,9 @@ def _secret(tree: Tree, name: str, *before: str) -> list[Setting]:
 
 def _sentinel(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
     spec = resource.tree.get("spec")
-    pods, config, size = (
-        _pods(resource, spec),
-        spec.get("redisSentinelConfig"),
-        spec.get("clusterSize"),
-    )
+    pods = _pods(resource, spec)
+    config = spec.get("redisSentinelConfig")
+    size = spec.get("clusterSize")
     name = config.get("masterGroupName").text or "myMaster"
     settings = [pods.monitor(name, config.get("quorum"), 2)]
     settings += _secret(config.get("redisReplicationPassword"), "sentinel auth-pass", name)
@@ -184,7 +185,8 @@ def _cluster(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
         notes = (*resource.workload.notes, guess)
         resource = evolve(resource, workload=evolve(resource.workload, notes=notes))
     pods = _pods(resource, spec, spec.flag("persistenceEnabled", default=bool(early)))
-    size, roles = spec.get("clusterSize"), (spec.get("redisLeader"), spec.get("redisFollower"))
+    size = spec.get("clusterSize")
+    roles = (spec.get("redisLeader"), spec.get("redisFollower"))
     leaders, followers = (pod_count(role.get("replicas"), pod_count(size, 3)) for role in roles)
     shape = pods.shape(size, leaders, followers // max(1, leaders))
     shape.append(pods.default("cluster-require-full-coverage", "no"))

@@ -40,7 +40,8 @@ from splitbrain.models.systems.redis.roles import (
 )
 from splitbrain.models.systems.redis.settings import HOSTS, last, named, release, words
 
-_FACTOR, _TIMEOUT = "cluster-replica-validity-factor", "cluster-node-timeout"
+_FACTOR = "cluster-replica-validity-factor"
+_TIMEOUT = "cluster-node-timeout"
 _PITFALLS = (
     long_timeout(_TIMEOUT),
     Pitfall(
@@ -127,7 +128,8 @@ def _host_names(sentinels: Sequence[Node], servers: Sequence[Node]) -> Iterator[
 
 def _validity(node: Node) -> Iterator[Diagnostic]:
     """The default is the vendor's choice, and so no warning."""
-    factor, timeout = last(node, _FACTOR), last(node, _TIMEOUT)
+    factor = last(node, _FACTOR)
+    timeout = last(node, _TIMEOUT)
     times = amount(plain(factor)) if factor else 10
     if times > 2 and (milliseconds := amount(plain(timeout)) if timeout else 15_000):
         message = (

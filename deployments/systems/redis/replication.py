@@ -53,7 +53,8 @@ def _warning(line: Setting, message: str, fix: str, denies: Denial | None = None
 
 
 def _link(node: Node) -> Iterator[Diagnostic]:
-    timeout, period = last(node, "repl-timeout"), last(node, "repl-ping-replica-period")
+    timeout = last(node, "repl-timeout")
+    period = last(node, "repl-ping-replica-period")
     if (line := timeout or period) and 0 < _amount(timeout, -1, 60) <= _amount(period, -1, 10):
         message = "repl-timeout does not exceed repl-ping-replica-period, so idle links time out"
         yield _warning(line, message, "Set repl-timeout 60 and repl-ping-replica-period 10.")
@@ -82,7 +83,8 @@ def _link(node: Node) -> Iterator[Diagnostic]:
 
 
 def _relation(node: Node, instances: Sequence[Node]) -> Iterator[Diagnostic]:
-    address, line = master_of(node), last(node, "replicaof")
+    address = master_of(node)
+    line = last(node, "replicaof")
     masters = at_address(instances, address) if address else []
     if not line or len(masters) != 1 or masters[0] is node:
         return

@@ -179,7 +179,8 @@ def _scalars(source: Source) -> Iterator[Setting]:
     """Flatten replies to the lines of their raw form."""
     is_map = _is_raw_map(source.text.split("\n")) and not source.basename.endswith(".conf")
     for part in split_replies(source):
-        place, line = part.place, part.text
+        place = part.place
+        line = part.text
         values = [line.strip()]
         if not isinstance(part.data, str):
             yield from _flattened(part)
@@ -216,10 +217,12 @@ def _is_raw_map(lines: Sequence[str]) -> bool:
 
 def _parse(scalars: deque[Setting]) -> _Replies:
     """Sort the lines by reply. Nothing marks the end of one, but each has names of its own."""
-    found, record = _Replies(), Record()
+    found = _Replies()
+    record = Record()
     while scalars:
         line = scalars.popleft()
-        text, spec = line.text, SCHEMA.spec(line.text[:99])
+        text = line.text
+        spec = SCHEMA.spec(line.text[:99])
         if match := _NODE.fullmatch(text):
             found.members.append(Setting(MEMBER, match.groups(), line.place))
         elif match := _USABLE.fullmatch(text):
@@ -239,7 +242,8 @@ def _parse(scalars: deque[Setting]) -> _Replies:
             elif not record or text in record or (spec and text not in _SHARED_FIELDS):
                 if not found.servers or text in found.servers[-1]:
                     found.servers.append(Record())
-                found.servers[-1][text], record = evolve(scalars.popleft(), name=text), Record()
+                found.servers[-1][text] = evolve(scalars.popleft(), name=text)
+                record = Record()
                 continue
             record[text] = evolve(scalars.popleft(), name=text)
     return found

@@ -112,5 +112,6 @@ def replica_parameters(nodes: Collection[Profile], uses_disk: bool) -> dict[str,
 
 def replica_note(values: Values, parameters: Values) -> str:
     """Describe a reduced replica set; empty if it is the real one."""
-    searched, real = parameters["replicas"], values["replicas"]
+    searched = parameters["replicas"]
+    real = values["replicas"]
     return f"searched with {searched} of {real} replicas" if searched != real else ""

@@ -15,8 +15,12 @@ from splitbrain.models.systems.redis.unmodelled import TIMING, UNMODELLED
 
 MONITOR = "sentinel monitor"
 #: Facts from images, operators and command output. No line of a file can have such a name.
-MASTERS, REPLICAS, HOSTS = "number of masters", "replicas per master", "initial members"
-MEMBER, OBSERVED, RESTARTS_AS_REPLICA = "cluster member", "observed counts", "restarts as replica"
+MASTERS = "number of masters"
+REPLICAS = "replicas per master"
+HOSTS = "initial members"
+MEMBER = "cluster member"
+OBSERVED = "observed counts"
+RESTARTS_AS_REPLICA = "restarts as replica"
 ADDED_REPLICA = "added replica"
 
 #: Options of the form `sentinel OPTION MASTER ...`, with their numbers of arguments.
@@ -122,7 +126,8 @@ def _rename(setting: Setting) -> None:
 
 def _modelled(name: str, parse: Callable[[Setting], object], default: object) -> SettingSpec:
     """Declare a setting under its current name and its name before Redis 5."""
-    alias, parameter = name.replace("replica", "slave"), name.replace("-", "_")
+    alias = name.replace("replica", "slave")
+    parameter = name.replace("-", "_")
     return SettingSpec(name, parse, default, aliases=(alias,), parameter=parameter)
 
 

@@ -30,7 +30,9 @@ from splitbrain.traces.characters import printable
 
 #: The fields of one master, replica or sentinel, or the settings of one server.
 Record = dict[str, Setting]
-MASTER, SENTINELS, USABLE = "master", "sentinels", "usable sentinels"
+MASTER = "master"
+SENTINELS = "sentinels"
+USABLE = "usable sentinels"
 #: The replicas whose priority is not 0.
 CANDIDATES = "replicas that can be promoted"
 #: The subject of a master's own INFO, which does not give its name.
@@ -84,7 +86,8 @@ def facts(
         yield Count(line.place, max(0, integer(line) - len(syncing)), REPLICAS, UNNAMED)
     role = ""
     for line in info:
-        place, field = line.place, f"{line.name}:{line.text}"
+        place = line.place
+        field = f"{line.name}:{line.text}"
         role = line.text if line.name == "role" else role
         for cause, fix in (_OUTAGES[key] for key in _OUTAGES if re.fullmatch(key, field)):
             yield Outage(place, cause, printable(field.replace(":", " is ", 1)), fix)
@@ -152,7 +155,9 @@ def _records(records: Sequence[Record]) -> Iterator[Fact]:
     named = [master if re.fullmatch(r"[^?]+:[1-9]\d*", master) else "" for master in masters]
     groups: dict[tuple[str, str], Record] = defaultdict(dict)
     for at, record in enumerate(records):
-        role, place, problem = role_of(record), record["name"].place, _problem(record)
+        role = role_of(record)
+        place = record["name"].place
+        problem = _problem(record)
         if role == MASTER:
             name = record["name"].text
             if text_of(record, "role-reported") == "slave":

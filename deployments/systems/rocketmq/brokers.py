@@ -29,7 +29,8 @@ _MASTER = (
 def master_slave(group: Group) -> CheckSpec:
     """Return the check of a group with fixed roles. Only the master's settings decide."""
     masters, slaves = _roles(group)
-    group, master = evolve(group, servers=[*masters, *slaves]), evolve(group, servers=masters[:1])
+    master = evolve(group, servers=masters[:1])
+    group = evolve(group, servers=[*masters, *slaves])
     waits = group.given.get("broker_role", masters[0][ROLE]) == "SYNC_MASTER"
     size = max(len(group.servers), 0 if group.deployed else masters[0]["totalReplicas"])
     needs_slave = waits and (
@@ -77,7 +78,8 @@ def _single(group: Group) -> CheckSpec:
             message = (
                 "the only copy of the commit log is ephemeral, so a restart loses all messages"
             )
-            place, fix = storage.place or group.place, "Mount a persistent volume."
+            place = storage.place or group.place
+            fix = "Mount a persistent volume."
             warnings.append(Diagnostic("rocketmq/ephemeral-store", "warning", place, message, fix))
     sentence = "a single broker: the files give it no slave, so its messages have one copy"
     return CheckSpec("rocketmq", group.place, size=1, single=sentence, diagnostics=(*warnings,))

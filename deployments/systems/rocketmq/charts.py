@@ -47,11 +47,13 @@ def _settings(tree: Tree, defaults: Mapping[str, str]) -> Document:
 
 def _apache(values: Tree) -> Iterator[Node]:
     """The brokers' claim is mounted at /root/store, but the image's user writes below its own home."""
-    broker, controller = values.get("broker"), values.get("controller")
+    broker = values.get("broker")
+    controller = values.get("controller")
     workload = _workload(broker, "the chart in apache/rocketmq-docker")
     for number in range(pod_count(broker.get("replicaCount"), 1)):
         document = _settings(broker, {NAME: f"broker-{number}", "flushDiskType": "SYNC_FLUSH"})
-        root, persistence = document.settings.get("storePathRootDir"), broker.get("persistence")
+        root = document.settings.get("storePathRootDir")
+        persistence = broker.get("persistence")
         kept = persistence.flag("enabled") and root and root.text == "/root/store"
         yield pod(workload, document, broker.get("image", "tag"), persistence.place, bool(kept))
     hosts = [f"controller-{n}" for n in range(pod_count(controller.get("replicas"), 3))]
@@ -62,7 +64,8 @@ def _apache(values: Tree) -> Iterator[Node]:
             "jRaftServerId": f"{host}:9888",
             JRAFT_PEERS: ",".join(f"{peer}:9888" for peer in hosts),
         }
-        claim, tag = controller.get("persistence", "enabled"), controller.get("image", "tag")
+        claim = controller.get("persistence", "enabled")
+        tag = controller.get("image", "tag")
         yield pod(workload, _settings(controller, defaults), tag, claim.place, claim.flag())
 
 
@@ -76,8 +79,10 @@ def _itboon(values: Tree) -> Iterator[Node]:
     if ((role := broker.get("master", ROLE)).text or _ASYNC) != common.settings[ROLE].text:
         message = f"master.{ROLE} and config.{ROLE} differ, and the image decides which applies"
         raise UnknownValueError(role.place, message, "Set both alike.")
-    size, claim = broker.get("size"), broker.get("persistence", "enabled")
-    groups, slaves = pod_count(size.get("master"), 1), pod_count(size.get("replica"), 0)
+    size = broker.get("size")
+    claim = broker.get("persistence", "enabled")
+    groups = pod_count(size.get("master"), 1)
+    slaves = pod_count(size.get("replica"), 0)
     within_limit(groups * (slaves + 1), "the number of brokers", size.place)
     workload = _workload(broker, "itboon/rocketmq-helm, with the defaults of its version 1.1")
     tag = broker.get("image", "tag") or values.get("image", "tag")

@@ -42,7 +42,8 @@ _Addresses = tuple[tuple[Address, ...], tuple[Address, ...], tuple[Address, ...]
 
 def _replication(server: Server) -> _Addresses:
     """Slaves replicate from the master's brokerIP2, at its listenPort + 1."""
-    slave, line = server.written(ROLE) == "SLAVE", by_name(server.node, "listenPort")
+    slave = server.written(ROLE) == "SLAVE"
+    line = by_name(server.node, "listenPort")
     setting = by_name(server.node, "haMasterAddress" if slave else "brokerIP2")
     if not (setting and plain(setting)):
         return (), (), ()
@@ -58,7 +59,8 @@ def _quorum(server: Server) -> _Addresses:
     """Entries are ID-HOST:PORT, or HOST:PORT with jRaft."""
     names = (PEERS,) if kind(server) == "broker" else (CONTROLLER_PEERS, JRAFT_PEERS)
     own = {*map(server.written, ("dLegerSelfId", "controllerDLegerSelfId"))} - {""}
-    listeners, peers = list[Address](), list[Address]()
+    listeners: list[Address] = []
+    peers: list[Address] = []
     for setting in filter(None, (by_name(server.node, name) for name in names)):
         prefix = "()" if setting.name == JRAFT_PEERS else r"(\w+)-"
         entries = re.findall(rf"{prefix}([^;,:]+):(\d+)", setting.text) if plain(setting) else []

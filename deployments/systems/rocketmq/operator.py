@@ -37,14 +37,16 @@ _PORT = 9878
 def resource(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
     """Yield the servers of a Broker or Controller resource."""
     if resource.tree.get("apiVersion").text.startswith("rocketmq.apache.org/"):
-        spec, name = resource.tree.get("spec"), resource.tree.get("metadata", "name").text
+        spec = resource.tree.get("spec")
+        name = resource.tree.get("metadata", "name").text
         require_variables(spec.get(key).setting(key) for key in ("clusterMode", "storageMode"))
         for variable in spec.get("env").elements:
             if (key := variable.get("name").text).startswith(_VARIABLES):
                 raise UnknownValueError(
                     variable.place, f"{key} overrides a variable of the operator"
                 )
-        image, mode = spec.get(f"{resource.kind.lower()}Image"), spec.get("storageMode")
+        image = spec.get(f"{resource.kind.lower()}Image")
+        mode = spec.get("storageMode")
         tag = evolve(image, data=split_reference(image.text)[1])
         is_broker = resource.kind == "Broker"
         for document in _brokers(spec, name, scope) if is_broker else _controllers(spec, name):
@@ -67,7 +69,8 @@ def pod(workload: Workload, document: Document, tag: Tree, volume: Place, kept: 
 def _brokers(spec: Tree, name: str, scope: Sequence[Resource]) -> Iterator[Document]:
     """Yield a master and `replicaPerGroup` slaves for each of `size` groups."""
     size, slaves = (size_of(spec.get(key).setting(key)) for key in ("size", "replicaPerGroup"))
-    place, common = spec.get("replicaPerGroup").place, _common(spec, scope)
+    place = spec.get("replicaPerGroup").place
+    common = _common(spec, scope)
     within_limit(size * (slaves + 1), "the number of brokers", place)
     for group, number in product(range(size), range(slaves + 1)):
         values = {CLUSTER: name, NAME: f"{name}-{group}", ID: str(number)}
@@ -78,7 +81,8 @@ def _brokers(spec: Tree, name: str, scope: Sequence[Resource]) -> Iterator[Docum
 
 
 def _controllers(spec: Tree, name: str) -> Iterator[Document]:
-    numbers, place = range(size_of(spec.get("size").setting("size"))), spec.get("size").place
+    numbers = range(size_of(spec.get("size").setting("size")))
+    place = spec.get("size").place
     if "-" in name:
         message = (
             "the operator derives DLedger ids from the name, and an id cannot contain a hyphen"

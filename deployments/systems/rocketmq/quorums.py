@@ -47,7 +47,8 @@ def controllers(group: Group) -> CheckSpec:
 
 def _peers(server: Server, name: str) -> Peers:
     """Parse `id-host:port;...`, or jRaft's `host:port,...`."""
-    place, peers = server.value(name).place or server.node.place, {}
+    place = server.value(name).place or server.node.place
+    peers = {}
     for entry in server[name].rstrip(";").split("," if name == JRAFT_PEERS else ";"):
         id, _, address = (entry, "", entry) if name == JRAFT_PEERS else entry.partition("-")
         host, port = parse_address(address)
@@ -62,7 +63,8 @@ def _lists(group: Group, name: str) -> dict[str, Peers]:
     """Return each server's peers by its own id."""
     lists: dict[str, Peers] = {}
     for server in group.servers:
-        own, peers = server.value(_OWN_ID[name]), _peers(server, name)
+        own = server.value(_OWN_ID[name])
+        peers = _peers(server, name)
         if own.value not in peers or own.value in lists:
             problem = "is used twice" if own.value in lists else f"is not in {name}"
             message = f"{_OWN_ID[name]} {own.value!r} {problem}, so this server cannot join"

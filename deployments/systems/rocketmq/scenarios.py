@@ -123,7 +123,9 @@ def _unwritable(values: Values, parameters: Values, note: str, masters: int = 1)
 def master_slave(values: Values, largest: int = SEARCHED) -> _Entries:
     """Yield the searches for fixed roles, reduced if there are more than `largest` brokers."""
     yield _NO_VOTERS
-    real, masters, needed = values["nodes"], values["masters"], copies(values)
+    real = values["nodes"]
+    masters = values["masters"]
+    needed = copies(values)
     nodes = real if real <= largest else SEARCHED
     base, note = _reduced(values, nodes)
     base["version"] = _version(values, releases.QUORUM_ACK, "4.9.8")
@@ -154,7 +156,8 @@ def controlled(values: Values, largest: int = SEARCHED) -> _Entries:
         values = {**values, "in_sync_replicas": 1}
         if not values["unclean_election"]:  # Learners are neither awaited nor elected.
             values = {**values, "nodes": values["nodes"] - values["learners"], "learners": 0}
-    real, learners = values["nodes"], values["learners"]
+    real = values["nodes"]
+    learners = values["learners"]
     nodes = real if real <= largest or learners else SEARCHED
     base, note = _reduced(values, nodes)
     base |= {"learners": learners, "version": _version(values, releases.PROPOSED_SET, "5.1.0")}
@@ -189,10 +192,14 @@ def _has_room_for_two_masters(values: Values) -> bool:
 
 def dledger(values: Values, largest: int = SEARCHED) -> _Entries:
     """Yield the searches for a DLedger group, reduced if it has more than `largest` members."""
-    real, quorum = values["nodes"], values["nodes"] // 2 + 1
-    nodes, down, note = real, values["per_host"], ""
+    real = values["nodes"]
+    quorum = values["nodes"] // 2 + 1
+    nodes = real
+    down = values["per_host"]
+    note = ""
     if real > largest and not values["peer_lists"]:
-        nodes, down = SEARCHED, 1 if real - down >= quorum else 2
+        nodes = SEARCHED
+        down = 1 if real - down >= quorum else 2
         note = reduction_note(real, quorum, nodes, "members")
     base = {"nodes": nodes, "version": _version(values, releases.DLEDGER_0_2, "4.7.1")}
     safety: _Properties = {"split-brain": ("election_safety",), "data-loss": (_SURVIVE,)}
@@ -225,7 +232,8 @@ def dledger(values: Values, largest: int = SEARCHED) -> _Entries:
 def _dledger_availability(
     scenario: str, faults: Values, timed: Values, values: Values, note: str
 ) -> _Entries:
-    real, perfect = values["nodes"], {"detector": "perfect"}
+    real = values["nodes"]
+    perfect = {"detector": "perfect"}
     asked = _availability(faults, elects=not values["peer_lists"])
     if scenario == PARTIAL_PARTITION:
         timed = {**timed, "steps_down": True}

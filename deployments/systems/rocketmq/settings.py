@@ -17,15 +17,23 @@ from splitbrain.configuration.sources import Source
 from splitbrain.models.rocketmq.releases import TRIMMED, before
 from splitbrain.traces.characters import printable
 
-ROLE, FLUSH = "brokerRole", "flushDiskType"
-NAME, CLUSTER, ID = "brokerName", "brokerClusterName", "brokerId"
-DLEDGER_MODE, CONTROLLER_MODE = "enableDLegerCommitLog", "enableControllerMode"
-PEERS, CONTROLLER_PEERS, JRAFT_PEERS = "dLegerPeers", "controllerDLegerPeers", "jRaftInitConf"
-UNCLEAN, EMBEDDED = "enableElectUncleanMaster", "enableControllerInNamesrv"
+ROLE = "brokerRole"
+FLUSH = "flushDiskType"
+NAME = "brokerName"
+CLUSTER = "brokerClusterName"
+ID = "brokerId"
+DLEDGER_MODE = "enableDLegerCommitLog"
+CONTROLLER_MODE = "enableControllerMode"
+PEERS = "dLegerPeers"
+CONTROLLER_PEERS = "controllerDLegerPeers"
+JRAFT_PEERS = "jRaftInitConf"
+UNCLEAN = "enableElectUncleanMaster"
+EMBEDDED = "enableControllerInNamesrv"
 
 _REFERENCE = re.compile(r"\$\{([^${}]+)\}")
 _ENUMS = {ROLE: ("ASYNC_MASTER", "SYNC_MASTER", "SLAVE"), FLUSH: ("ASYNC_FLUSH", "SYNC_FLUSH")}
-_BOOLEAN, _INTEGER = "(?i:true|false)", "[+-]?[0-9]{1,9}"
+_BOOLEAN = "(?i:true|false)"
+_INTEGER = "[+-]?[0-9]{1,9}"
 
 
 def parse(source: Source, environ: Mapping[str, str], files: Files | None = None) -> Document:
@@ -160,7 +168,8 @@ class Server:
                 yield Diagnostic("rocketmq/ignored-value", "warning", setting.place, message, fix)
 
     def _discards(self, setting: Setting) -> bool:
-        spec, text = _SPECS[setting.name], str(setting.value or "")
+        spec = _SPECS[setting.name]
+        text = str(setting.value or "")
         pattern = _pattern(spec)
         if not pattern or setting.missing or re.fullmatch(pattern, text):
             return False

@@ -48,7 +48,8 @@ def voters(ensemble: Ensemble) -> list[Member]:
     """Return the voters with the machines or zones that they run on."""
     members = []
     for id in ensemble.positions:
-        entry, server = ensemble.entries[id], ensemble.identified.get(id)
+        entry = ensemble.entries[id]
+        server = ensemble.identified.get(id)
         host = "localhost" if is_local(entry.host) or entry.host.startswith("127.") else entry.host
         pinned = server.node.workload.host if server else ""
         members.append(Member(pinned or host, str(entry.port), entry.place))
@@ -112,13 +113,15 @@ def _different_lists(ensemble: Ensemble) -> Iterator[Diagnostic]:
     if len(servers) > 1:
         first, second, *_ = sorted(servers.values(), key=lambda server: len(server.listed.voters))
         fix = "Give every server the same server.N, group.N and weight.N lines."
-        rule, message = "zookeeper/different-lists", difference(first, second)
+        rule = "zookeeper/different-lists"
+        message = difference(first, second)
         yield Diagnostic(rule, "warning", first.place, message, fix, (second.place,))
 
 
 def _wrong_ids(ensemble: Ensemble) -> Iterator[Diagnostic]:
     for id, position in ensemble.positions.items():
-        entry, server = ensemble.entries[id], ensemble.identified.get(id)
+        entry = ensemble.entries[id]
+        server = ensemble.identified.get(id)
         name = f"server.{id} ({entry.host})"
         if ensemble.myid(id) == position:
             continue
@@ -130,7 +133,8 @@ def _wrong_ids(ensemble: Ensemble) -> Iterator[Diagnostic]:
                 "zookeeper/myid", "warning", server.myid.place, message, fix, denies=SEARCHED
             )
         else:
-            message, fix = f"{name} is listed but not deployed", "Run every listed server."
+            message = f"{name} is listed but not deployed"
+            fix = "Run every listed server."
             yield Diagnostic("zookeeper/missing-server", "warning", entry.place, message, fix)
 
 
@@ -149,7 +153,8 @@ def _weights(ensemble: Ensemble) -> Iterator[Diagnostic]:
     for id, position in ensemble.positions.items():
         if not ensemble.candidates(id)[0].listed.groups:
             continue
-        rule, entry = ensemble.rule(id), ensemble.entries[id]
+        rule = ensemble.rule(id)
+        entry = ensemble.entries[id]
         if not rule.accepts(rule.voters - {position}):
             role = "is a quorum alone" if rule.accepts({position}) else "is in every quorum"
             message = f"server.{id} ({entry.host}) {role}, so writes stop when it fails"

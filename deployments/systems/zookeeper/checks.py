@@ -29,7 +29,8 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
         raise InputError(cluster.place, "these are a client's settings", "Give zoo.cfg too.")
     doubts = [doubt for server in servers for doubt in validate(server)]
     ensemble = assemble(servers)
-    place, size = servers[0].place, len(ensemble.positions)
+    place = servers[0].place
+    size = len(ensemble.positions)
     resized = int(given.get("nodes", size)) != size
     parameters = {
         "nodes": derived(size, "the voters among the server.N lines", place),
@@ -102,7 +103,8 @@ def _storage(ensemble: Ensemble, resized: bool) -> Parameters:
 
 
 def _topology(ensemble: Ensemble) -> Parameters:
-    positions, first = ensemble.positions, ensemble.servers[0]
+    positions = ensemble.positions
+    first = ensemble.servers[0]
     rules = [ensemble.rule(id) for id in positions]
     if len({*rules}) > 1:
         yield (

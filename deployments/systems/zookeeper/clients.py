@@ -17,7 +17,8 @@ from splitbrain.configuration.sources import Source, variant_of
 from splitbrain.configuration.system import Grouping
 from splitbrain.models.systems.zookeeper.servers import membership
 
-CLIENT, _CONNECT = "connection string", "zookeeper.connect"
+CLIENT = "connection string"
+_CONNECT = "zookeeper.connect"
 _BROKER = re.compile(
     r"(?m)^[ \t-]*(?:name: *|e +|env +)?[\"']?KAFKA_(?:CFG_)?ZOOKEEPER_CONNECT[\"']?(?:\s+value)?"
     r" *[:=] *[\"']?([\w.:-]+(?:, ?[\w.:-]+)*)(?=[/\s\"']|$)"
@@ -68,7 +69,8 @@ def _join_local(groups: list[list[Node]]) -> list[list[Node]]:
     for group in groups:
         if any(node.count or membership(node).peers for node in group):
             continue
-        file, lines = group[0].place.file, values(group, "server.")
+        file = group[0].place.file
+        lines = values(group, "server.")
         earlier = folders.setdefault((os.path.dirname(file), variant_of(file)), [])
         for other in earlier if len(lines) > 1 else ():
             ports = values(other, "clientPort") & values(group, "clientPort")

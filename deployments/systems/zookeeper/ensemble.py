@@ -36,7 +36,8 @@ class Ensemble:
 
     def rule(self, id: int) -> Rule:
         """Return a voter's definition of a quorum, by position."""
-        server, positions = self.candidates(id)[0], self.positions
+        server = self.candidates(id)[0]
+        positions = self.positions
         groups = ((id,),) if server.standalone else server.listed.groups or (server.listed.voters,)
         weights = () if server.standalone else server.listed.weights
         return Rule(

@@ -143,7 +143,8 @@ def _confluent(process: Process, file: Document | None) -> Iterator[Setting]:
 
 
 def _debezium(process: Process, file: Document | None) -> Iterator[Setting]:
-    place, count = process.workload.place, process.variable("SERVER_COUNT")
+    place = process.workload.place
+    count = process.variable("SERVER_COUNT")
     if file is None:
         yield from _built_in(
             place, dataDir="/zookeeper/data", dataLogDir="/zookeeper/txns", **_LIMITS
@@ -157,7 +158,8 @@ def _debezium(process: Process, file: Document | None) -> Iterator[Setting]:
 
 def _wonderland(process: Process, file: Document | None) -> Iterator[Setting]:
     """The start script always writes zoo.cfg, with 0.0.0.0 in the server's own line."""
-    place, own = process.workload.place, process.variable("ZOOKEEPER_ID")
+    place = process.workload.place
+    own = process.variable("ZOOKEEPER_ID")
     yield from _built_in(place, dataDir="/var/lib/zookeeper", **_LIMITS)
     yield evolve(own, name=MYID) if own else Setting(MYID, "1", place)
     yield from _renamed(process, "ZOOKEEPER_", _COMMON)

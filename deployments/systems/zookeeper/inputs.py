@@ -21,7 +21,8 @@ from splitbrain.models.systems.zookeeper.output import read_state
 from splitbrain.models.systems.zookeeper.settings import MYID, PROPERTY, SCHEMA
 from splitbrain.traces.characters import printable
 
-CONF_OUTPUT, SERVER_LIST = "conf output", "server list"
+CONF_OUTPUT = "conf output"
+SERVER_LIST = "server list"
 PROGRAMS = (
     r"zkServer(?:\.sh)?(?: --config \S+)? (?:start|start-foreground|restart)\b"
     r"|zookeeper-server-start(?:\.sh)?\b"
@@ -67,14 +68,16 @@ def literal_settings(source: Source) -> dict[str, Setting]:
     """Parse a file that ZooKeeper itself writes or reads, without substituting variables."""
     settings = {}
     for entry in entries(source.file, source.text):
-        name, line = printable(entry.name), entry.place.line
+        name = printable(entry.name)
+        line = entry.place.line
         settings[name] = Setting(name, entry.text, source.place(line), source.missing.get(line, ()))
     return settings
 
 
 def read_output(paste: Paste) -> list[Node]:
     """Read the replies to four-letter words."""
-    source, workload = paste.source, Workload(paste.source.place())
+    source = paste.source
+    workload = Workload(paste.source.place())
     if re.search(r"(?m)^serverId=\d", source.text) and re.search(
         r"(?m)^dataDir=.*version-2", source.text
     ):
@@ -123,10 +126,12 @@ def _configuration_file(process: Process) -> Setting | None:
     arguments = [word for word in split_command(process)[1] if word.text != "-daemon"]
     if process.program.startswith(("java", "zookeeper-server-start")):
         return next(iter(arguments), None)
-    directory, file = process.environment.get("ZOOCFGDIR"), process.environment.get("ZOOCFG")
+    directory = process.environment.get("ZOOCFGDIR")
+    file = process.environment.get("ZOOCFG")
     if process.program.startswith("zkServer"):
         if len(arguments) > 1 and arguments[0].text == "--config":
-            directory, arguments = arguments[1], arguments[2:]
+            directory = arguments[1]
+            arguments = arguments[2:]
         file = arguments[1] if len(arguments) > 1 else file
         directory = directory or _beside_script(process, file.text if file else "zoo.cfg")
     if directory is None or (file and "/" in file.text):

@@ -67,7 +67,8 @@ def read_list(settings: Mapping[str, Setting]) -> ServerList:
 
     entries = {id: _entry(setting) for id, setting in numbered("server.").items()}
     voters = {id for id, entry in entries.items() if entry.votes}
-    groups, weights = numbered("group"), numbered("weight")
+    groups = numbered("group")
+    weights = numbered("weight")
     require_variables([*groups.values(), *weights.values()])
     if weights and not groups:
         raise InputError(
@@ -88,7 +89,8 @@ def _weight(setting: Setting) -> int:
 
 
 def _groups(lines: Mapping[int, Setting], voters: set[int]) -> tuple[tuple[int, ...], ...]:
-    groups, remaining = [], set(voters)
+    groups = []
+    remaining = set(voters)
     for line in lines.values():
         group = [
             number(line, id, "a list such as 1:2:3") for id in line.text.rstrip(":").split(":")
@@ -114,7 +116,8 @@ def _entry(setting: Setting) -> Entry:
         if not match or any(name not in match[1] for name in setting.missing):
             require_variables([setting])
             raise refused(setting.place, f"{setting.name} is not HOST:PORT:ELECTIONPORT[:observer]")
-        port, role = _port(setting, match[2]), (match[4] or "participant").strip().lower()
+        port = _port(setting, match[2])
+        role = (match[4] or "participant").strip().lower()
         if port == _port(setting, match[3]):
             raise refused(setting.place, f"{setting.name} has the same quorum and election port")
         if role not in ("participant", "observer"):

@@ -40,7 +40,8 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
         entries = {} if server.standalone else server.listed.entries
         local = [id for id, entry in entries.items() if is_loopback(entry.host)]
         id = local[0] if len(local) == 1 else server.id
-        own, listeners = entries.get(id or -1), list[Address]()
+        own = entries.get(id or -1)
+        listeners: list[Address] = []
         if own:
             bound = id in local and server.text("quorumListenOnAllIPs").lower() != "true"
             ports = str(own.port), pitfalls.election_port(server, id)
@@ -86,7 +87,8 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
 
 def _collisions(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Report ports and directories that are used twice on one host."""
-    rule, fix = "zookeeper/may-not-start", "Give each its own."
+    rule = "zookeeper/may-not-start"
+    fix = "Give each its own."
     first: dict[tuple[str, str], Server] = {}
     sockets = {(s.text("clientPortAddress"), s.text("clientPort")) for s in servers}
     for server in servers:
@@ -139,7 +141,8 @@ def _ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
 
 def _foreign_address(server: Server) -> Iterator[Diagnostic]:
     """A server binds to the address in its own line, which a bridged container does not have."""
-    own, workload = server.listed.entries.get(server.id or -1), server.node.workload
+    own = server.listed.entries.get(server.id or -1)
+    workload = server.node.workload
     bridged = workload.private_network and any(workload.published or ())
     bound = server.text("quorumListenOnAllIPs").lower() == "true"
     if own and bridged and is_remote_ip(own.host) and not (bound or server.answers_to(own.host)):

@@ -47,7 +47,8 @@ def chart_nodes(values: Tree) -> Iterator[Node]:
 
 def _bitnami(values: Tree) -> Iterator[Node]:
     """Yield the servers of Bitnami's chart, which may be the subchart `zookeeper` of another."""
-    inner, repository = values.get("zookeeper"), values.get("image", "repository").text
+    inner = values.get("zookeeper")
+    repository = values.get("image", "repository").text
     # Other charts, such as Pulsar's, have the key without the subchart's switch.
     bundled = inner.get("enabled") or values.get("replicaCount")
     if (inner.get("replicaCount") and bundled and not inner.get("image").text) or (
@@ -57,7 +58,8 @@ def _bitnami(values: Tree) -> Iterator[Node]:
         unused = values.get("kraft", "enabled").text == "true" and not inner.get("enabled")
         if unused or values.get("enabled").text == "false":
             return
-        values, repository = inner, inner.get("image", "repository").text
+        values = inner
+        repository = inner.get("image", "repository").text
     elif not _is_bitnami(values):
         return
     if values.get("enabled").text == "false" or not re.fullmatch(
@@ -75,7 +77,8 @@ def _bitnami(values: Tree) -> Iterator[Node]:
         raise UnknownValueError(unread[0].place, message, RENDER)
     replicas = (values.get("replicaCount") or Tree(values.place, "1")).setting("replicaCount")
     settings = [values.get(key).setting(key) for key in _LIMITS if values.get(key)]
-    volume, version = persistence(values), version_of(values.get("image", "tag"))
+    volume = persistence(values)
+    version = version_of(values.get("image", "tag"))
     notes = ("these are the only values of the Helm release, and the chart is Bitnami's",)
     workload = Workload(
         values.place, "Helm values", "zookeeper", version, scope=str(values.place), notes=notes
@@ -96,14 +99,16 @@ def operator_nodes(resource: Resource, scope: Sequence[Resource]) -> Iterator[No
 
 
 def _confluent(resource: Resource) -> Iterator[Node]:
-    spec, workload = resource.tree.get("spec"), resource.workload
+    spec = resource.tree.get("spec")
+    workload = resource.workload
     for value in (
         *spec.get("configOverrides", "jvm").scalars(),
         *spec.get("podTemplate").scalars(),
     ):
         if "forceSync" in value.text:
             raise UnknownValueError(value.place, "this may change forceSync")
-    replicas, added = platform.replicas(resource), platform.overrides(resource)
+    replicas = platform.replicas(resource)
+    added = platform.overrides(resource)
     for setting in (setting for setting in added if setting.name.startswith(_MANAGED)):
         message = f"{setting.name} replaces the value that the operator generates"
         raise UnknownValueError(setting.place, message, "Check the properties of its pods.")
@@ -113,7 +118,8 @@ def _confluent(resource: Resource) -> Iterator[Node]:
 
 def _pravega(resource: Resource) -> Iterator[Node]:
     """Yield the servers of a ZookeeperCluster (generators.go of pravega/zookeeper-operator)."""
-    spec, workload = resource.tree.get("spec"), resource.workload
+    spec = resource.tree.get("spec")
+    workload = resource.workload
     if not resource.tree.get("apiVersion").text.startswith("zookeeper.pravega.io/"):
         message = f"the settings that the operator of this {resource.kind} generates are not known"
         raise UnknownValueError(workload.place, message, "Check the zoo.cfg of its pods.")
@@ -166,7 +172,8 @@ def _pods(
     workload: Workload, replicas: Setting, directory: str, added: Sequence[Setting], volume: Storage
 ) -> Iterator[Node]:
     hosts = [f"{workload.name}-{ordinal}" for ordinal in range(size_of(replicas, least=1))]
-    place, one = replicas.place, Setting("replicas", "1", replicas.place)
+    place = replicas.place
+    one = Setting("replicas", "1", replicas.place)
     for number, host in enumerate(hosts, 1):
         own = [*generated(place, hosts, directory), *added, Setting(MYID, str(number), place)]
         yield Node(

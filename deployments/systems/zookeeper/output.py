@@ -45,7 +45,8 @@ _VERSION = re.compile(r"(?:Zookeeper version:|zk_version)\s+(\d\.\d{1,3}\.\d{1,3
 def read_state(paste: Paste) -> list[Node]:
     """Return the reply of one or several servers. Only the leader counts the followers."""
     source = paste.source
-    modes, idle = [*_MODE.finditer(source.text)], [*_IDLE.finditer(source.text)]
+    modes = [*_MODE.finditer(source.text)]
+    idle = [*_IDLE.finditer(source.text)]
     if not (idle or (modes and re.search(r"zk_server_state|Zookeeper version: ", source.text))):
         return []
     idle += (mode for mode in modes if mode[1] == "read-only")
@@ -105,7 +106,8 @@ def _members(
     source: Source, replies: Sequence[tuple[re.Match[str], str]], idle: Sequence[re.Match[str]]
 ) -> Iterator[Member]:
     for match, host in (*(r for r in replies if r[0] not in idle), *((line, "") for line in idle)):
-        place, state = source.place_at(match.start()), "" if match in idle else match[1]
+        place = source.place_at(match.start())
+        state = "" if match in idle else match[1]
         role = Role.LEADER if state in _WRITERS else Role.FOLLOWER if state else Role.LEADERLESS
         name = (host or f"the one at {place}") + " (standalone)" * (state == "standalone")
         yield Member(place, name, name, role, Terms("server"), is_anonymous=not host, mode=state)

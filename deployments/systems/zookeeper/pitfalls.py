@@ -80,15 +80,19 @@ def _election_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     for server in (server for server in servers if not server.standalone):
         owners: dict[tuple[str, str], int] = {}
         for id, entry in server.listed.entries.items():
-            port, problem = election_port(server, id), ""
+            port = election_port(server, id)
+            problem = ""
             if entry.host == "0.0.0.0" or "$" in entry.host:
                 continue
             if owners.setdefault((entry.host, port), id) != id:
-                rule, problem = "startup/port-conflict", "belongs to another server on that host"
+                rule = "startup/port-conflict"
+                problem = "belongs to another server on that host"
             elif port == server.text("clientPort") and server.id in (None, id):
-                rule, problem = "startup/port-conflict", "is also the client port"
+                rule = "startup/port-conflict"
+                problem = "is also the client port"
             elif not is_loopback(entry.host) and listed.setdefault((id, entry.host), port) != port:
-                rule, problem = "network/lists-differ", "differs between the lists"
+                rule = "network/lists-differ"
+                problem = "differs between the lists"
             if problem:
                 message = f"the election port of server.{id} {problem}, so its votes do not arrive"
                 yield finding(rule, entry.place, message, "Give it one port of its own.", "warning")
@@ -109,7 +113,8 @@ def _wildcards(servers: Sequence[Server]) -> Iterator[Diagnostic]:
 
 
 def _own_service(server: Server) -> Iterator[Diagnostic]:
-    own, workload = server.listed.entries.get(server.id or -1), server.node.workload
+    own = server.listed.entries.get(server.id or -1)
+    workload = server.node.workload
     bound = server.text("quorumListenOnAllIPs").lower() == "true"
     if own and own.host in workload.balanced and own.host != workload.hostname and not bound:
         message = "a server's own line names a Service's cluster IP, which it cannot bind"
@@ -120,7 +125,8 @@ def _own_service(server: Server) -> Iterator[Diagnostic]:
 
 def _probe(server: Server) -> Iterator[Diagnostic]:
     """Since 3.5.3, only srvr is answered by default."""
-    gate, allowed = server.node.workload.gate, _find(server.node, "4lw.commands.whitelist")
+    gate = server.node.workload.gate
+    allowed = _find(server.node, "4lw.commands.whitelist")
     word = gate and re.search(r"\becho \W?(ruok|mntr|stat)\b", gate.text)
     known = plain(allowed) if allowed else server.node.image and (3, 5, 3) <= server.release < EVER
     if gate and word and known and not re.search(rf"\*|{word[1]}", plain(allowed)):

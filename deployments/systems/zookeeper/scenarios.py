@@ -100,7 +100,8 @@ class Row:
     @property
     def ephemeral(self) -> Servers:
         """The servers that restart empty."""
-        text, running = str(self.values["ephemeral"]), self.layout.running
+        text = str(self.values["ephemeral"])
+        running = self.layout.running
         return running if text == "all" else running & {*numbers(text, "ephemeral")}
 
     @property
@@ -204,7 +205,8 @@ def scenarios(values: Values, largest: int = LARGEST_SEARCHED) -> Iterator[Searc
 
 
 def _cells(row: Row, largest: int) -> Iterator[Search | NotSearched]:
-    layout, nodes = row.layout, row.values["nodes"]
+    layout = row.layout
+    nodes = row.values["nodes"]
     if row.scenario == TWO_DOWN and nodes < FIVE_VOTERS:
         yield too_few_for_two_down(nodes)
     elif nodes > LARGEST_ENUMERATED and not layout.is_plain:

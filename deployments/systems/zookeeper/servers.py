@@ -118,7 +118,8 @@ def _dynamic(node: Node, setting: Setting, fragments: Sequence[Node]) -> Mapping
 
 
 def _myid(node: Node) -> Setting | None:
-    myid, directory = node.document.settings.get(MYID), node.document.settings.get("dataDir")
+    myid = node.document.settings.get(MYID)
+    directory = node.document.settings.get("dataDir")
     if directory and node.files and not directory.missing:
         path = posixpath.join(directory.text.strip(), MYID)
         default = myid is not None and myid.form == "image"

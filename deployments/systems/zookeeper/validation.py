@@ -58,10 +58,8 @@ def _short_timeouts(server: Server, integers: dict[str, int]) -> Iterator[Diagno
     for name, least in () if server.standalone else (("initLimit", 10000), ("syncLimit", 4000)):
         if 0 < (time := integers.get(name, 0) * integers.get("tickTime", 0)) < least:
             message = f"{name} ticks last {time} ms, so a slow disk or a pause breaks the quorum"
-            place, fix = (
-                server.settings[name].place,
-                "Use tickTime=2000, initLimit=10, syncLimit=5.",
-            )
+            place = server.settings[name].place
+            fix = "Use tickTime=2000, initLimit=10, syncLimit=5."
             yield Diagnostic("zookeeper/short-timeout", "warning", place, message, fix)
 
 
@@ -94,7 +92,8 @@ def _check_timeouts(server: Server, integers: dict[str, int]) -> None:
 
 def _ignored_variable(server: Server) -> Iterator[Diagnostic]:
     """Raises UnknownValueError if the start script of an unknown image may apply the list."""
-    process, image = server.node.process, server.node.image
+    process = server.node.process
+    image = server.node.image
     if not (process and (variable := ignored_list(server))):
         return
     stock = (directory := server.settings.get("dataDir")) and directory.form == "image"
@@ -120,7 +119,8 @@ def _check_sasl(server: Server) -> None:
 
 
 def _check_list(server: Server) -> None:
-    entries, voters = server.listed.entries, server.listed.voters
+    entries = server.listed.entries
+    voters = server.listed.voters
     # Older releases ignore the setting.
     distributed = server.text("standaloneEnabled").lower() == "false" and server.release >= (3, 5)
     observers = [entry for entry in entries.values() if not entry.votes]

@@ -75,7 +75,8 @@ def created(task: Task, before: State, after: State) -> list[File]:
 
 def starts_unless_running(task: Tree, condition: Place, before: State, after: State) -> bool:
     """Whether a failed probe guards the only task that starts a program on its host."""
-    when, started = task.get("when"), after.launches[len(before.launches) :]
+    when = task.get("when")
+    started = after.launches[len(before.launches) :]
     probe = re.fullmatch(r"\w+(?:\.rc *(?:!= *0|> *0|== *1)|\W+(?:is )?failed)", when.text)
     others = {launch.identity for launch in before.launches}
     return bool(probe and started and when.place.line == condition.line) and others.isdisjoint(

@@ -28,7 +28,8 @@ _UNREADABLE = (InputError, LimitError, RecursionError, *FAILURES)
 
 def generated_inventories(workspace: Workspace) -> list[Inventory]:
     """Return those whose hosts are all known, for each file of Terraform variables."""
-    workspace, found = evolve(workspace, environ={}, used=set()), list[Inventory]()
+    workspace = evolve(workspace, environ={}, used=set())
+    found: list[Inventory] = []
     paths = (path for path in workspace.walked if path.suffix == ".tf")
     modules = [Source(str(path), workspace.text(path)) for path in paths]
     for root in roots(modules) if any("local_" in source.text for source in modules) else ():
@@ -41,7 +42,8 @@ def generated_inventories(workspace: Workspace) -> list[Inventory]:
 
 def _written(file: Instance) -> Iterator[Inventory]:
     with suppress(*_UNREADABLE):
-        name, configuration = known(to_text(file.argument("filename"))), file.module.configuration
+        name = known(to_text(file.argument("filename")))
+        configuration = file.module.configuration
         if not (file.counted and _NAME.search(name)):
             return
         path = Path(ospath.normpath(configuration.folder / name))
@@ -55,7 +57,8 @@ def _written(file: Instance) -> Iterator[Inventory]:
 
 def _filled(unknown: re.Match[str], file: Instance) -> str:
     """Name a machine's address. Any other unknown text may only be the value of a variable."""
-    owner, (name,) = file.module.configuration.owners.get(unknown[0]), names(unknown[0])
+    owner = file.module.configuration.owners.get(unknown[0])
+    (name,) = names(unknown[0])
     if owner and owner.counted and owner.kind != "module" and _ADDRESS.search(name):
         return re.sub(r"_+", "-", name)
     line = unknown.string[: unknown.start()].rpartition("\n")[2]

@@ -258,7 +258,8 @@ def _yaml_group(inventory: Inventory, name: str, tree: Tree) -> None:
 
 
 def _ini(inventory: Inventory, source: Source) -> None:
-    name, kind = "all", None
+    name = "all"
+    kind = None
     for number, line in enumerate(map(str.strip, source.text.split("\n")), 1):
         if not line or line[0] in "#;":
             continue
@@ -273,7 +274,8 @@ def _ini(inventory: Inventory, source: Source) -> None:
             else:
                 host, *words = shlex.split(_BRACKETED.sub(r"'\g<0>'", line), comments=True)
                 variables = dict(map(_assignment, words))
-                bracketed, host = host[:1] == "<", _filled(host, inventory.groups[name].hosts)
+                bracketed = host[:1] == "<"
+                host = _filled(host, inventory.groups[name].hosts)
                 inventory.placeholders += [host] * bracketed
                 inventory.add(host, name, variables, source.place(number))
         except ValueError:

@@ -174,7 +174,8 @@ class Template:
             return self._block(node.body if taken else otherwise)
         first, second = map(self._undecided(node)._block, (node.body, otherwise))
         texts = ["".join(line.text for line in branch) for branch in (first, second)]
-        word, place = self._unknown(node.test), self._place(node.lineno)
+        word = self._unknown(node.test)
+        place = self._place(node.lineno)
         if "".join(texts).isalnum():  # It only chooses a word.
             return (Line(word, place, self.conditions),)
         one, other = map(_ONE_VALUE.fullmatch, texts)
@@ -298,7 +299,8 @@ class Template:
         raise UndecidableError
 
     def _logical(self, node: nodes.And | nodes.Or) -> Any:
-        left, decisive = self._value(node.left), isinstance(node, nodes.Or)
+        left = self._value(node.left)
+        decisive = isinstance(node, nodes.Or)
         if truth(left) is decisive:
             return left
         if not is_opaque(left):

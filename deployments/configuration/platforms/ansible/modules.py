@@ -154,7 +154,9 @@ def _content(call: Call, path: Path) -> File:
 
 
 def _copy(call: Call) -> State | None:
-    name, target, content = call.text("src"), call.path, call.arguments.get("content")
+    name = call.text("src")
+    target = call.path
+    content = call.arguments.get("content")
     existing = call.state.files.get(target)
     if existing and existing.lines and not call.switch("force", True):
         return None
@@ -183,7 +185,8 @@ def _copy(call: Call) -> State | None:
 
 
 def _file(call: Call) -> None:
-    state, files = known(call.text("state")), call.state.files
+    state = known(call.text("state"))
+    files = call.state.files
     if state == "absent":
         call.state.files = files.remove(call.path)
     elif state in ("link", "hard"):
@@ -202,7 +205,8 @@ def _download(call: Call) -> None:
     if re.search(r"^/etc/|/conf", call.path):
         _spoil(call)
     # An unknown URL in a server's role hides the variable that pins its release.
-    role, scope = call.scope.magic.get("role_name", ""), call.scope
+    role = call.scope.magic.get("role_name", "")
+    scope = call.scope
     if is_opaque(call.arguments.get("url")) and call.programs.is_service(role):
         layers = scope.variables, scope.host.included, scope.host.variables, scope.defaults
         for name in (f"{role}_version", f"{role}_ver"):
@@ -231,7 +235,8 @@ def _matching(pattern: str, lines: list[Line]) -> list[int]:
 
 
 def _insert(call: Call, lines: list[Line], new: Text) -> None:
-    before, after = call.text("insertbefore"), call.text("insertafter")
+    before = call.text("insertbefore")
+    after = call.text("insertafter")
     found = _matching(before or after.removesuffix("EOF"), lines)
     at = found[0 if call.switch("firstmatch") else -1] + (not before) if found else len(lines)
     at = 0 if before == "BOF" else at
@@ -241,10 +246,8 @@ def _insert(call: Call, lines: list[Line], new: Text) -> None:
 def _line_in_file(call: Call, lines: list[Line]) -> None:
     text = call.text("line", "value")
     pattern = call.text("regexp", "regex") or re.escape(call.text("search_string"))
-    found, same = (
-        _matching(pattern, lines),
-        [n for n, x in enumerate(lines) if x.text == f"{text}\n"],
-    )
+    found = _matching(pattern, lines)
+    same = [n for n, x in enumerate(lines) if x.text == f"{text}\n"]
     if known(call.text("state")) == "absent":
         lines[:] = [line for at, line in enumerate(lines) if at not in (found if pattern else same)]
     elif found:
@@ -260,7 +263,8 @@ def _block_in_file(call: Call, lines: list[Line]) -> None:
     marks = call.text("marker_begin") or "BEGIN", call.text("marker_end") or "END"
     first, last = (Line(marker.replace("{mark}", mark) + "\n", call.place) for mark in marks)
     block = "" if known(call.text("state")) == "absent" else call.text("block", "content")
-    new, texts = (first, *call.lines(block, "\n"), last) if block else (), [x.text for x in lines]
+    new = (first, *call.lines(block, "\n"), last) if block else ()
+    texts = [x.text for x in lines]
     if first.text in texts:
         lines[texts.index(first.text) : texts.index(last.text) + 1] = new
     else:
@@ -270,7 +274,8 @@ def _block_in_file(call: Call, lines: list[Line]) -> None:
 def _replace(call: Call, lines: list[Line]) -> None:
     if call.text("before", "after"):
         raise UndecidableError
-    pattern, replacement = "(?m)" + call.text("regexp"), call.text("replace")
+    pattern = "(?m)" + call.text("regexp")
+    replacement = call.text("replace")
     literal = re.match(r"\^?([\w \"'=:/#-]{4,})(?![*?{])[^|]*$", call.text("regexp"))
     scanned = None
     # A run-time value is taken not to contain the text with which the pattern starts.
@@ -282,7 +287,8 @@ def _replace(call: Call, lines: list[Line]) -> None:
 
 
 def _command(call: Call) -> State:
-    state, text = evolve(call.state), call.text("cmd", FREE)
+    state = evolve(call.state)
+    text = call.text("cmd", FREE)
     if call.text("creates") and state.files.get(call.text("creates")):
         return state
     state.files = evolve(state.files, directory=state.files.resolve(call.text("chdir") or "."))

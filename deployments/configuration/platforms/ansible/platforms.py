@@ -29,7 +29,8 @@ def platforms(project: Project, is_relevant: Callable[[str], bool]) -> Iterator[
     """Yield each platform, and whether the playbook names it; none if it asks for no such fact."""
     text = " ".join(f"{path} {project.read(path).text}" for path in project.parsed)
     for facts in _PLATFORMS if _FACT.search(text) and is_relevant(text) else ():
-        common, family = facts in _COMMON, facts["os_family"]
+        common = facts in _COMMON
+        family = facts["os_family"]
         name = facts["distribution"] + f"|{family}" * (common or family != "RedHat")
         named = bool(re.search(rf"""(?i)["'](?:{name})["']|(?:{name})\.ya?ml""", text))
         if common or named:

@@ -173,7 +173,8 @@ class Run:
         scopes = [evolve(self._scope(n).having(magic=magic), folders=(folder,)) for n in names]
         scopes = [self._play_scope(scope, (play, *importers)) for scope in scopes]
         self._handlers = [(handler, scopes) for handler in play.get("handlers").elements]
-        self._ended, self._finished_roles = {}, set()
+        self._ended = {}
+        self._finished_roles = set()
         self._tasks(play.get("pre_tasks"), scopes)
         for role in play.get("roles").elements:
             self._listed_role(role, scopes)
@@ -182,7 +183,8 @@ class Run:
             self._flush()
 
     def _play_scope(self, scope: Scope, trees: Sequence[Tree]) -> Scope:
-        play, files = trees[0], trees[0].get("vars_files")
+        play = trees[0]
+        files = trees[0].get("vars_files")
         for tree in trees:
             scope = entered(scope, tree)
         prompts = (prompt.get("name").text for prompt in play.get("vars_prompt").elements)
@@ -288,7 +290,8 @@ class Run:
         return bool(self._sought) and not self._sought.isdisjoint(re.findall(r"\w+", str(code)))
 
     def _include(self, task: Task, scopes: Scopes) -> None:
-        tree, batches = task.tree, defaultdict(list)
+        tree = task.tree
+        batches = defaultdict(list)
         given = mapping(tree.get("vars")) | (task.arguments if task.module == "include" else {})
         for scope in scopes:
             for index, each in enumerate(task.iterations(scope)):
@@ -343,7 +346,8 @@ class Run:
 
     def _misses_server(self, task: Task, arguments: dict[str, Any], scope: Scope) -> bool:
         """Whether a command looks for a server that no earlier task on its host has named."""
-        name, earlier = assumptions.sought_program(arguments), self._arguments[scope.host]
+        name = assumptions.sought_program(arguments)
+        earlier = self._arguments[scope.host]
         absent = self.programs.is_service(name) and not any(name in text for text in earlier)
         earlier.append(str(arguments))
         if absent:
@@ -353,7 +357,8 @@ class Run:
 
     def _apply(self, task: Task, arguments: dict[str, Any], scope: Scope) -> Text:
         """Change a host, and return the output of the task's command."""
-        tree, host = task.tree, scope.host
+        tree = task.tree
+        host = scope.host
         if delegate := to_text(scope.expand(native(tree.get("delegate_to")))):
             if known(delegate) not in self.inventory.hosts:
                 return ()
@@ -365,7 +370,8 @@ class Run:
         after = modules.apply(
             modules.Call(task.module, arguments, tree.place, scope, state, self.programs)
         )
-        output, after.stdout = after.stdout or (), None
+        output = after.stdout or ()
+        after.stdout = None
         strays = after.files.strays != before.files.strays
         unclear = strays or (after.unknown and runs_own_tool(task.module, arguments, scope))
         unrelated = (unclear or after.unknown) and assumptions.is_unrelated(

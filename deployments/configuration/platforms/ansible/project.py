@@ -80,7 +80,8 @@ class Project:
 
         A folder above the named one must show that it is the same project, not one of its neighbours.
         """
-        playbook, folders = Path(self.place.file), []
+        playbook = Path(self.place.file)
+        folders = []
         named = self.workspace.walked.get(playbook, playbook.parent).resolve()
         for folder in filter(
             None, (self.find(playbook.parent / up) for up in (".", "..", "../.."))
@@ -121,7 +122,8 @@ class Project:
 
     def read(self, path: Path) -> Source:
         """Return a file without marking it as used. Raises InputError."""
-        used, self.workspace.used = self.workspace.used, set()
+        used = self.workspace.used
+        self.workspace.used = set()
         try:
             return self.workspace.read(path)
         finally:

@@ -10,7 +10,8 @@ from splitbrain.host.ospath import Path
 
 
 def find(name: str, scope: Scope) -> list[Path]:
-    project, playbook = scope.project, scope.folders[-1]
+    project = scope.project
+    playbook = scope.folders[-1]
     folders = [playbook / "roles", *project.option("roles_path"), playbook]
     folders += [folder / part for part in ("roles", "") for folder in project.folders()]
     found = [path for path in project.search(name, folders) if path.is_dir()]
@@ -19,7 +20,8 @@ def find(name: str, scope: Scope) -> list[Path]:
 
 def _enclosing(name: str, scope: Scope) -> list[Path]:
     """A role's examples call it by the name under which it is installed, not by its folder's."""
-    project, short = scope.project, re.split(r"[-./_]", name)[-1].lower()
+    project = scope.project
+    short = re.split(r"[-./_]", name)[-1].lower()
     for folder in (f for f in project.folders() if f.resolve().name.lower().endswith(short)):
         if all(project.named(folder / part / "main") for part in ("tasks", "meta")):
             project.notes[

@@ -151,7 +151,8 @@ class Scope:
 
     def _fact(self, name: str) -> Any:
         """Facts are unknown, except for the names and private addresses in the inventory."""
-        host, address = self.host.name, str(self._address())
+        host = self.host.name
+        address = str(self._address())
         unknown = placeholder(re.sub(r"\W", "_", f"{name}_of_{host}"))
         if name in ("hostname", "nodename", "fqdn") and not _IP.fullmatch(host):
             note = Note("each host has the name that the inventory gives it", "inventory-names")
@@ -199,7 +200,8 @@ class Scope:
             (here, *self.folders) if kind == "tasks" else (*self.folders[:-1], here, *self.folders)
         )
         if name.startswith("/") and not here.is_absolute():
-            name, bases = ospath.relpath(name), (Path(),)
+            name = ospath.relpath(name)
+            bases = (Path(),)
         return self.project.search(name, (f for base in bases for f in (base / kind, base)))
 
     def load(self, name: str, place: Place) -> dict[str, Any]:

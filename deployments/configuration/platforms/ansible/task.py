@@ -69,7 +69,8 @@ class Task:
         try:
             items: list[Any] = [*enumerate(self._items(key, scope))]
         except FAILURES:
-            items, scope = [(placeholder("item"),) * 2], evolve(scope, undecided=self.tree.place)
+            items = [(placeholder("item"),) * 2]
+            scope = evolve(scope, undecided=self.tree.place)
         for index, item in items:
             yield scope.having(magic={control["loop_var"]: item, control["index_var"]: index})
 
@@ -117,7 +118,8 @@ def parse(tree: Tree) -> Task:
     arguments = mapping(tree.get("args")) | (mapping(given) if given.entries else {})
     if given.text:
         names = _COMMAND_OPTIONS if module in ("shell", "command", "raw", "script") else r"\w+"
-        pair, places = re.compile(rf"(?<!\S)({names})={_VALUE}"), given.source("").places
+        pair = re.compile(rf"(?<!\S)({names})={_VALUE}")
+        places = given.source("").places
         for name, value in pair.findall(given.text):
             text = value[1:-1].replace('\\"', '"') if value.startswith(("'", '"')) else value
             arguments[name] = Argument(text.replace("\\n", "\n"), places)
@@ -144,7 +146,8 @@ def prints(arguments: dict[str, Any]) -> bool:
 
 def runs_own_tool(module: str, arguments: dict[str, Any], scope: Scope) -> bool:
     """Whether a task runs an installed program, named like its role, on no file that was written."""
-    command, role = arguments.get("cmd") or arguments.get(FREE), scope.magic.get("role_name")
+    command = arguments.get("cmd") or arguments.get(FREE)
+    role = scope.magic.get("role_name")
     tool = rf"/usr/(?:local/)?s?bin/{re.escape(role or '/')}(?:[-_]\w[\w-]*)?(?: |$)"
     own = module == "command" and isinstance(command, str) and re.match(tool, command)
     named = map(scope.host.state.files.get, re.findall(r"/[\w./-]+", own.string if own else ""))

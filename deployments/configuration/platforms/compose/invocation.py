@@ -27,7 +27,8 @@ def with_later_counts(commands: Iterable[Command]) -> list[Command]:
     """Add the counts of `docker-compose scale` to the command of its script that precedes it."""
     result: list[Command] = []
     for command in commands:
-        source, last = command.source, result[-1].source if result else None
+        source = command.source
+        last = result[-1].source if result else None
         before, _, counts = source.text.partition(" scale ")
         same = last and (last.file, last.place().file) == (source.file, source.place().file)
         if counts and last and same and last.text.startswith((f"{before} up", f"{before} scale ")):
@@ -74,7 +75,8 @@ def invoked(
     command: Command, projects: list[Project], workspace: Workspace
 ) -> tuple[Project, Project] | None:
     """Return a project as it is written and as a command starts it, if the two differ."""
-    folder, place = path_of(command.source).parent, command.source.place()
+    folder = path_of(command.source).parent
+    place = command.source.place()
     files = _option(command, "-f|--file|-c|--compose-file")
     paths = [folder / name for name in files[:1]] or [
         f / name for f in (folder, *folder.parents) for name in DEFAULTS
@@ -93,7 +95,8 @@ def invoked(
     counts = dict(value.partition("=")[::2] for value in scaled if "=" in value)
     if not (variables or counts or _option(command, "--env-file")):
         return None
-    problems, sources = list[Diagnostic](), plain.sources
+    problems: list[Diagnostic] = []
+    sources = plain.sources
     with collecting(problems):
         sources = [
             read_reference(Tree(place, name), folder, workspace) for name in files
@@ -123,7 +126,8 @@ def _context(
     outer = inherited | variables | {"PWD": Tree(place, ".")}
     if not (files := _option(command, "--env-file")):
         return context_of(folder, workspace, outer.get)
-    problems, values = list[Diagnostic](), dict[str, Tree]()
+    problems: list[Diagnostic] = []
+    values: dict[str, Tree] = {}
     with collecting(problems):
         for name in files:
             source = read_reference(Tree(place, name), path_of(command.source).parent, workspace)

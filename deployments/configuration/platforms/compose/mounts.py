@@ -73,7 +73,8 @@ def _bind(mount: Mount, source: Tree) -> Mount:
 
 
 def _volume(mount: Mount, entry: Tree, service: Service, project: Project) -> Mount:
-    kind, name = entry.get("type").text, entry.get("source").text
+    kind = entry.get("type").text
+    name = entry.get("source").text
     definition = project.definitions.get("volumes", name)
     options = definition.get("driver_opts")
     if kind == "bind":

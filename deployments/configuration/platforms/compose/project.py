@@ -140,7 +140,8 @@ class Loader:
 
     def _apply(self, project: Project, document: Tree, file: Path) -> None:
         project.unknown += keys.FILE.check(document)
-        services, context = document.get("services"), project.context
+        services = document.get("services")
+        context = project.context
         if len(services.entries) > MAX_SERVICES:
             raise InputError(
                 services.place,
@@ -188,11 +189,13 @@ class Loader:
         self, extends: Tree, document: Tree, context: Context, chain: tuple[tuple[Path, str], ...]
     ) -> Service:
         keys.EXTENDS.require(extends)
-        file, name = chain[-1][0], resolved(extends.get("service"))
+        file = chain[-1][0]
+        name = resolved(extends.get("service"))
         documents = [document]
         if reference := extends.get("file"):
             source = read_reference(reference, context.folder, self.workspace)
-            file, documents = path_of(source), self._parse(source)
+            file = path_of(source)
+            documents = self._parse(source)
             context = context.moved(file.parent)
         if (file, name) in chain:
             raise InputError(extends.place, f"{printable(name)} extends itself")

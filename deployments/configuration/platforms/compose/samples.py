@@ -28,7 +28,8 @@ def provide(source: Source, workspace: Workspace) -> Iterator[str]:
 
     A value that a sample leaves blank is unknown.
     """
-    folder, code = path_of(source).parent, re.sub(r"(?m)^\s*#.*", "", source.text)
+    folder = path_of(source).parent
+    code = re.sub(r"(?m)^\s*#.*", "", source.text)
     listed = re.findall(r"[\w./-]*env[\w./-]*", " ".join(_ENV_FILES.findall(code)))
     required = {"".join(names) for names in _REQUIRED.findall(code)} - {*workspace.environ}
     for name in dict.fromkeys((*listed, ".env")):

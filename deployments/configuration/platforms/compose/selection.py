@@ -64,7 +64,8 @@ class _Selection:
         return self.contexts[folder]
 
     def load(self, sources: Sequence[Source], context: Context | None = None) -> Project:
-        loader, file = Loader(self.workspace), path_of(sources[0])
+        loader = Loader(self.workspace)
+        file = path_of(sources[0])
         with reading(sources[0].place()):
             project = loader.load(sources, context or self.context(file.parent))
         for path in loader.included:

@@ -114,8 +114,11 @@ def _fill(
 
 
 def _replicas(container: Container, service: Service) -> Iterator[Container]:
-    tree, workload, unknown = service.tree, container.workload, list(container.unknown)
-    replicas, scale = tree.get("deploy", "replicas"), tree.get("scale")
+    tree = service.tree
+    workload = container.workload
+    unknown = list(container.unknown)
+    replicas = tree.get("deploy", "replicas")
+    scale = tree.get("scale")
     counts: list[Setting | None] = [None]
     with collecting(unknown):
         for profile in tree.get("profiles").elements:
@@ -312,7 +315,9 @@ def _words(tree: Tree, name: str) -> tuple[Setting, ...] | None:
 
 def _split(command: Tree) -> Iterator[Tree]:
     """Split a command as Compose does. No shell is involved: an unquoted operator ends it."""
-    text, position, line = command.text, 0, command.place.line + command.literal
+    text = command.text
+    position = 0
+    line = command.place.line + command.literal
     while match := _WORD.match(text, position):
         word = _PIECE.sub(_unquote, match[1])
         if word[:1].isdigit() and text.startswith(">", match.end()):

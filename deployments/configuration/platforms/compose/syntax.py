@@ -14,7 +14,8 @@ from splitbrain.configuration.sources import MOST_BYTES
 from splitbrain.host import ospath
 from splitbrain.host.ospath import Path
 
-RESET, OVERRIDE = "!reset", "!override"
+RESET = "!reset"
+OVERRIDE = "!override"
 _REPLACED_LISTS = ("command", "entrypoint", "test")
 
 

@@ -53,7 +53,8 @@ def load(
     sources: Sequence[Source], workspace: Workspace, scripts: Sequence[Source] = ()
 ) -> Deployment:
     """Resolve all manifests and kustomizations of a tree. `scripts` may create further ConfigMaps."""
-    deployment, parts = Deployment(), workspace.vocabulary.parts
+    deployment = Deployment()
+    parts = workspace.vocabulary.parts
     for source in roots(sources):
         builder = Builder(workspace)
         with reading(source.place()):
@@ -108,7 +109,8 @@ def _as_applied(item: Object) -> Iterable[Object]:
 def _add(deployment: Deployment, sets: Iterable[ManifestSet], index: Index) -> None:
     config_maps: dict[Object, Workload] = {}
     for group in sets:
-        implied, operated = _implied_namespaces(group), _resource_namespaces(group)
+        implied = _implied_namespaces(group)
+        operated = _resource_namespaces(group)
         for item in _within_limit(deployment, group, index):
             # A member works only in its owner's namespace, which `kubectl apply -n` may supply.
             near = (o for o in owners(item, index) if not (o.namespace and item.namespace))

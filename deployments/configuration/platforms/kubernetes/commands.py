@@ -25,7 +25,8 @@ _SOURCE = re.compile(r"""--from-([\w-]+)[= ]((?:"[^"]*"|'[^']*'|\S)+)""")
 def created_objects(source: Source, workspace: Workspace) -> Iterator[Object]:
     """Yield the ConfigMaps that the commands in a script, a Makefile or a README create."""
     for match in _CREATE.finditer(source.text) if " create c" in source.text else ():
-        place, problems = source.place_at(match.start()), list[Diagnostic]()
+        place = source.place_at(match.start())
+        problems: list[Diagnostic] = []
         tree = Tree(place, {"kind": Tree(place, "ConfigMap")}).put(
             Tree(place, match[3]), "metadata", "name"
         )

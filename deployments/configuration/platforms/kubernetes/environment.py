@@ -35,7 +35,9 @@ class Environment:
                 self._import(entry)
         for entry in container.get("env").elements:
             keys.VARIABLE.require(entry)
-            name, value, source = entry.get("name").text, entry.get("value"), entry.get("valueFrom")
+            name = entry.get("name").text
+            value = entry.get("value")
+            source = entry.get("valueFrom")
             if not name or re.search(r"\{\{|\$", name):
                 raise InputError(entry.place, "this variable's name is missing or a placeholder")
             if source and value.text:
@@ -90,7 +92,9 @@ class Environment:
         return evolve(scalar, data=_REFERENCE.sub(replace, scalar.text), missing=tuple(missing))
 
     def _import(self, entry: Tree) -> None:
-        index, owner, prefix = self.pod.index, self.pod.owner, entry.get("prefix").text
+        index = self.pod.index
+        owner = self.pod.owner
+        prefix = entry.get("prefix").text
         key = "secret" if entry.get("secretRef") else "configMap"
         name = entry.get(f"{key}Ref", "name")
         try:
@@ -108,7 +112,8 @@ class Environment:
     def _value_from(self, name: str, source: Tree) -> Tree | None:
         for prefix, kind in _KINDS.items():
             if reference := source.get(f"{prefix}KeyRef"):
-                key, target = reference.get("key").text, reference.get("name")
+                key = reference.get("key").text
+                target = reference.get("name")
                 try:
                     data = self.pod.index.data(kind, target, self.pod.owner)
                 except InputError:
@@ -118,5 +123,6 @@ class Environment:
                     return data.get(key)
                 return unresolved(name, target.place)
         path = source.get("fieldRef", "fieldPath").text
-        name, value = path if path == "metadata.name" else name, self.pod.field(path)
+        name = path if path == "metadata.name" else name
+        value = self.pod.field(path)
         return unresolved(name, source.place) if value is None else Tree(source.place, value)

@@ -15,7 +15,8 @@ from splitbrain.traces.characters import printable
 #: The pseudo-kind under which workloads are indexed by each `key=value` of their pods.
 _LABEL = "pod label"
 #: Labels that the StatefulSet controller adds to each pod.
-POD_NAME, POD_INDEX = "statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"
+POD_NAME = "statefulset.kubernetes.io/pod-name"
+POD_INDEX = "apps.kubernetes.io/pod-index"
 #: Limit on the equally near objects that one reference is compared with.
 MAX_TARGETS = 200
 
@@ -59,7 +60,8 @@ class Index:
 
     def data(self, kind: str, name: Tree, origin: Object) -> dict[str, Tree]:
         """Return the entries of a ConfigMap or Secret. Raises InputError if they are unknown."""
-        found, title = self.nearest(kind, name.text, origin), f"the {kind} {printable(name.text)}"
+        found = self.nearest(kind, name.text, origin)
+        title = f"the {kind} {printable(name.text)}"
         if not found:
             raise UnknownValueError(
                 name.place, f"{title} is not in the files", "Add its manifest to the check."

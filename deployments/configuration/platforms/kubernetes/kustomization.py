@@ -89,7 +89,8 @@ def chart_fields(root: Tree, workspace: Workspace) -> set[Place]:
 
 def _chart_generators(root: Tree, workspace: Workspace) -> list[Tree]:
     """Return the generators, if all are files beside the kustomization that inflate a chart."""
-    entries, folder = root.get("generators").elements, Path(root.place.file).parent
+    entries = root.get("generators").elements
+    folder = Path(root.place.file).parent
     with suppress(InputError):
         files = [locate(entry, folder, workspace) for entry in entries]
         trees = [tree for file in files if file.is_file() for tree in load(read_file(file))]
@@ -138,7 +139,8 @@ def roots(sources: Sequence[Source]) -> list[Source]:
     found = {path_of(source).parent: source for source in sources if is_kustomization(source)}
     uses = {folder: referenced_paths(source) - {folder} for folder, source in found.items()}
     used = {path for paths in uses.values() for path in paths}
-    result, reached = [], set()
+    result = []
+    reached = set()
     for folder in sorted(found, key=lambda path: path in used):
         if folder in reached or _is_patch_component(found[folder]):
             continue

@@ -58,7 +58,8 @@ class Builder:
         errors += keys.KUSTOMIZATION.check(evolve(tree, data=given or tree.data))
         if given.keys() & {"configurations", "crds", "openapi", "vars"}:
             self.global_errors += errors
-        objects, chain = list(inherited), (*chain, path_of(source).parent)
+        objects = list(inherited)
+        chain = (*chain, path_of(source).parent)
         for entry in (*tree.get("resources").elements, *tree.get("bases").elements):
             with collecting(errors):
                 if len(objects) > MAX_OBJECTS:

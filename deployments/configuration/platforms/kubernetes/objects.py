@@ -191,7 +191,8 @@ def _parse(document: Source, offset: int) -> list[Tree]:
 
 def _header(document: Source, offset: int) -> list[Tree]:
     """Recover the names in a broken ConfigMap or autoscaler, so that its workload becomes unknown."""
-    kind, place = _KIND.search(document.text), document.place(offset + 1)
+    kind = _KIND.search(document.text)
+    place = document.place(offset + 1)
     if not kind or kind[1] not in (*DATA_KINDS, *AUTOSCALERS):
         return []
     tree = Tree(place, {"kind": Tree(place, kind[1])})

@@ -154,7 +154,8 @@ def _merge_list(base: Tree, patch: Tree, key: str) -> Tree:
 
 def _operate(tree: Tree, operation: Tree) -> Tree:
     """Apply an operation of RFC 6902."""
-    name, value = operation.get("op").text, operation.get("value")
+    name = operation.get("op").text
+    value = operation.get("value")
     try:
         path = _pointer(operation.get("path"))
         if name in ("copy", "move"):
@@ -198,7 +199,8 @@ def _at(tree: Tree, path: Sequence[str]) -> Tree:
 def _edit(tree: Tree, path: Sequence[str], operation: str, value: Tree) -> Tree:
     step, *rest = path
     if rest:
-        operation, value = "replace", _edit(_at(tree, [step]), rest, operation, value)
+        value = _edit(_at(tree, [step]), rest, operation, value)
+        operation = "replace"
     if isinstance(tree.data, dict):
         if operation != "remove":
             return tree.put(value, step)

@@ -15,7 +15,8 @@ _READINESS = "readinessProbe"
 def max_unavailable(spec: Tree) -> Setting | None:
     """Return the limit of an update strategy, in a workload's spec or in Helm values."""
     strategy = spec.get("updateStrategy") or spec.get("strategy")
-    kind, limit = strategy.get("type"), strategy.get("rollingUpdate", "maxUnavailable")
+    kind = strategy.get("type")
+    limit = strategy.get("rollingUpdate", "maxUnavailable")
     if kind.text == "Recreate":
         return Setting("the strategy Recreate", "100%", kind.place)
     return limit.setting("maxUnavailable") if limit and kind.text != "OnDelete" else None
@@ -25,7 +26,8 @@ def with_probes(
     workload: Workload, container: Tree, item: Object, services: Collection[Object], pods: int
 ) -> Workload:
     """Return a pod's workload with the probes of one of its containers."""
-    spec, ready = item.tree.get("spec"), _probe(container, _READINESS)
+    spec = item.tree.get("spec")
+    ready = _probe(container, _READINESS)
     workload = evolve(workload, liveness=_probe(container, "livenessProbe"))
     if item.kind != "StatefulSet":
         return workload

@@ -176,7 +176,8 @@ def _compatible(seed: str, contested: dict[str, set[tuple[str, str, str]]]) -> t
             words ^ set(re.split(r"[\W_]", file))
         )
 
-    chosen, taken = [seed], set(contested[seed])
+    chosen = [seed]
+    taken = set(contested[seed])
     for file in sorted(contested, key=distance):
         if taken.isdisjoint(contested[file]):
             chosen.append(file)

@@ -29,7 +29,9 @@ _PROJECTED = ("configMap", "downwardAPI", "projected", "secret")
 def mount_of(entry: Tree, environment: Environment) -> Mount:
     """Resolve an entry of `volumeMounts`. Raises InputError."""
     keys.MOUNT.require(entry)
-    pod, name, target = environment.pod, entry.get("name").text, entry.get("mountPath").text
+    pod = environment.pod
+    name = entry.get("name").text
+    target = entry.get("mountPath").text
     if not target or re.search(r"\{\{|\$", target):
         raise UnknownValueError(entry.place, "mountPath is missing or has a placeholder")
     part = (environment.expand(entry.get("subPathExpr")) or entry.get("subPath")).text
@@ -144,7 +146,8 @@ def _field(item: Tree, pod: Pod) -> Tree:
 
 def _relative(mount: Mount, path: str) -> str | None:
     """Return where a file of the volume is below the mount point; None if subPath hides it."""
-    path, prefix = posixpath.normpath(path) + "/", mount.sub_path and mount.sub_path + "/"
+    path = posixpath.normpath(path) + "/"
+    prefix = mount.sub_path and mount.sub_path + "/"
     return path[len(prefix) : -1] if path.startswith(prefix) else None
 
 

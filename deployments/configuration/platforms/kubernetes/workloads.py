@@ -54,7 +54,8 @@ def containers_of(
     counts: list[Setting | None] = [None]
     start = 0
     with collecting(unknown):
-        start, counts = _first_ordinal(item), _counts(item, index)
+        start = _first_ordinal(item)
+        counts = _counts(item, index)
     with collecting(unknown):
         _reject_legacy_init(item)
     services = [other for other in index.attached.get(item, ()) if other.kind == "Service"]
@@ -167,7 +168,8 @@ def _container(tree: Tree, pod: Pod, workload: Workload, unknown: list[Diagnosti
     unknown += keys.CONTAINER.check(tree)
     environment = Environment(pod)
     entrypoint = command = None
-    mounts, hooks = [], []
+    mounts = []
+    hooks = []
     with collecting(unknown):
         environment.read(tree)
     with collecting(unknown):

@@ -32,7 +32,8 @@ def docker_hosts(
     containers = [instance for instance in resources if instance.kind == "docker_container"]
     if not containers:
         return
-    configuration, place = containers[0].module.configuration, containers[0].block.place
+    configuration = containers[0].module.configuration
+    place = containers[0].block.place
     workload = Workload(
         place, Platform.TERRAFORM, "docker", replicas=Setting("count", "1", place), scope=scope
     )
@@ -40,7 +41,8 @@ def docker_hosts(
     host = Machine.create(workload, programs, configuration.workspace, mounts)
     host.state.files = evolve(host.state.files, directory=_PROJECT)
     for instance in containers:
-        block, words = instance.block, ["docker", "run", to_text(instance.argument("image"))]
+        block = instance.block
+        words = ["docker", "run", to_text(instance.argument("image"))]
         given = (*block.attributes, *(inner.labels[-1] for inner in block.blocks))
         understood = instance.counted and all(map(_UNDERSTOOD.fullmatch, given))
         understood &= "driver_options" not in block.text  # They may put a volume in memory.

@@ -189,7 +189,8 @@ class Instance:
     @cached_property
     def child(self) -> "Module":
         """The module that it calls. Raises UndecidableError unless that is in the tree."""
-        source, parent = certain(self.argument("source")), self.module
+        source = certain(self.argument("source"))
+        parent = self.module
         folder = Path(ospath.normpath(parent.folder / source))
         if not (source.startswith(".") and folder.is_dir()):
             raise UndecidableError
@@ -353,7 +354,8 @@ class Module:
         """Apply a function."""
         if name not in ("file", "filebase64", "templatefile"):
             if name.endswith("..."):
-                name, arguments = name[:-3], [*arguments[:-1], *collection(arguments[-1])]
+                name = name[:-3]
+                arguments = [*arguments[:-1], *collection(arguments[-1])]
             return FUNCTIONS[name](*arguments)
         workspace = self.configuration.workspace
         if not (path := workspace.find(self.configuration.folder / certain(arguments[0]), place)):

@@ -304,7 +304,8 @@ class _Site:
 
 def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) -> None:
     given: dict[str, Any] = {name: instance.argument(name, step) for name in step.attributes}
-    configuration, place = instance.module.configuration, step.place
+    configuration = instance.module.configuration
+    place = step.place
     try:
         if step.labels[1] not in ("file", "remote-exec"):
             raise KeyError(step.labels[1])
@@ -313,7 +314,8 @@ def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) ->
         elif "source" in given and (content := site.local_file(given["source"])) is not None:
             machine.write(given["destination"], content, place)
         elif "source" in given:
-            path, target = configuration.folder / given["source"], given["destination"]
+            path = configuration.folder / given["source"]
+            target = given["destination"]
             whole = not given["source"].endswith("/") and os.path.isdir(path)
             target = f"{target}/{path.name}" if whole else target
             machine.upload(path, target, place)

@@ -34,7 +34,8 @@ def roots(sources: Sequence[Source]) -> list[Source]:
 
 def modules_of(root: Source, sources: Sequence[Source]) -> set[str]:
     """Return the files of a root module and of those that it calls, even with a count of zero."""
-    folders, files = [ospath.normpath(Path(root.file).parent)], set()
+    folders = [ospath.normpath(Path(root.file).parent)]
+    files = set()
     for folder in folders:
         for source in (s for s in sources if ospath.normpath(Path(s.file).parent) == folder):
             files.add(source.file)
@@ -65,8 +66,10 @@ def _automatic(folder: Path) -> list[Path]:
 
 def declared(source: Source, variant: Path | None, workspace: Workspace) -> list[Instance]:
     """Return the resources and remote modules of a root module. Raises InputError and LimitError."""
-    folder, place = Path(source.file).parent, source.place()
-    configuration, given = Configuration(workspace, folder), dict[str, Lazy]()
+    folder = Path(source.file).parent
+    place = source.place()
+    configuration = Configuration(workspace, folder)
+    given: dict[str, Lazy] = {}
     root = Module(configuration, folder, configuration.body(folder, place), given)
     patterns = ("*/" * depth + "terragrunt.hcl" for depth in range(5))
     for path in (path for p in patterns for path in (workspace.root or folder).glob(p)):

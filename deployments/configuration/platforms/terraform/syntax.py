@@ -44,7 +44,9 @@ def parse(source: Source) -> Body:
 
 def _upgraded(text: str) -> str:
     """Remove what blocks could have before Terraform 0.12: quoted keys, and commas after arguments."""
-    lines, openers, heredoc = text.split("\n"), [""], ""
+    lines = text.split("\n")
+    openers = [""]
+    heredoc = ""
     for number, line in enumerate(lines):
         if heredoc:
             heredoc = "" if line.strip() == heredoc else heredoc
@@ -66,7 +68,8 @@ def _upgraded(text: str) -> str:
 
 def parse_template(source: Source) -> Expression:
     """Parse text with interpolations and directives."""
-    prefix, suffix = f"x = <<{_END}\n", f"\n{_END}\n"
+    prefix = f"x = <<{_END}\n"
+    suffix = f"\n{_END}\n"
     reader = _Terraform(source, prefix, suffix)
     return reader.template(reader.root, len(prefix), len(reader.data) - len(suffix))
 
@@ -114,7 +117,8 @@ class _Terraform(Reader):
         # The grammar may put the last operand's attributes after the operation.
         parts = [c for c in children(first)[0].children if c.type not in ("comment", "(", ")")]
         at = next(n for n, part in enumerate(parts) if not part.is_named)
-        sign, right = parts[at].type, self._term(parts[at + 1 :] + rest)
+        sign = parts[at].type
+        right = self._term(parts[at + 1 :] + rest)
         if sign == "!":
             return self._node(
                 first, "if", right, *(self._node(first, "value", x) for x in (False, True))
@@ -126,7 +130,8 @@ class _Terraform(Reader):
         for n, step in enumerate(steps):
             if step.type == "splat":
                 (splat,) = children(step)
-                inner, after = children(splat), steps[n + 1 :]
+                inner = children(splat)
+                after = steps[n + 1 :]
                 # `.*` applies only to the attributes that follow it, and `[*]` to everything.
                 dotted = (k for k, x in enumerate(inner) if not text_of(x).startswith("."))
                 end = next(dotted, len(inner)) if splat.type == "attr_splat" else len(inner + after)
@@ -142,7 +147,8 @@ class _Terraform(Reader):
         return value
 
     def _expression(self, syntax: Syntax) -> Expression:
-        text, parts = text_of(syntax), children(syntax)
+        text = text_of(syntax)
+        parts = children(syntax)
         match syntax.type:
             case "expression":
                 return self._term(parts)

@@ -76,7 +76,8 @@ class _Triggers(Object):
     owner: "Definition"
 
     def call(self, name: str, arguments: Sequence[Any], block: Block | None, place: Place) -> Any:
-        ruby, given = self.owner.ruby, [x for x in arguments if not isinstance(x, dict)]
+        ruby = self.owner.ruby
+        given = [x for x in arguments if not isinstance(x, dict)]
         options = {k: v for x in arguments if isinstance(x, dict) for k, v in x.items()}
         trigger = Provisioner(ruby, "trigger", place, options, ruby.undecided)
         if block:
@@ -166,7 +167,8 @@ class Definition(Object):
         return Object()
 
     def _sync(self, path: str, target: str, options: dict[str, Any]) -> None:
-        target, disabled = posixpath.normpath(target), options.get("disabled") is True
+        target = posixpath.normpath(target)
+        disabled = options.get("disabled") is True
         old = self.folders.get(target, Folder("." if target == "/vagrant" else None))
         # Without its folder a script fails, so one that may be disabled counts as present.
         if not self.ruby.undecided:

@@ -40,7 +40,8 @@ class Range(list[int]):
 
     def __init__(self, first: int, last: int, *, inclusive: bool) -> None:
         super().__init__(numbers(first, last + inclusive))
-        self.ends, self.inclusive = [first, last], inclusive
+        self.ends = [first, last]
+        self.inclusive = inclusive
 
 
 def identity(value: Any) -> Any:

@@ -73,7 +73,8 @@ _OPTIONS = {
 
 def machines(source: Source, workspace: Workspace, programs: Programs) -> list[Machine]:
     """Return the machines after `vagrant up`. Raises what `definitions` raises."""
-    ruby, folder = Ruby(source, workspace), Path(source.file).parent
+    ruby = Ruby(source, workspace)
+    folder = Path(source.file).parent
     defined = {_machine(own, folder, programs): own for own in definitions(ruby)}
     pending = {machine: _steps(own) for machine, own in defined.items()}
     # A playbook runs once, when all its machines have reached it.
@@ -133,7 +134,8 @@ def _steps(definition: Definition) -> list[Provisioner]:
 
 
 def _machine(definition: Definition, folder: Path, programs: Programs) -> Machine:
-    ruby, place = definition.ruby, definition.place
+    ruby = definition.ruby
+    place = definition.place
     hostname = definition.hostname if is_known(definition.hostname) else ""
     names = (definition.name, hostname, *definition.addresses)
     workload = Workload(
@@ -178,7 +180,8 @@ def _is_understood(step: Provisioner) -> bool:
 
 
 def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
-    before, options = evolve(machine.state, place=step.condition or step.place), step.options
+    before = evolve(machine.state, place=step.condition or step.place)
+    options = step.options
     try:
         if not _is_understood(step):
             raise UnknownValueError(step.place, "this provisioner is not applied")
@@ -196,7 +199,8 @@ def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
             for name, arguments, place in step.calls:
                 machine.run(split_lines(_docker(name, arguments), (place,)))
         elif step.kind == "puppet" and not step.condition:
-            hostname, workspace = machine.workload.hostname, step.ruby.workspace
+            hostname = machine.workload.hostname
+            workspace = step.ruby.workspace
             machine.calls += puppet.classes(options, hostname, folder, workspace, step.place)
             machine.skip(step.place, Cause.UNREAD_PUPPET, str(options))
         elif step.kind not in _HARMLESS:
@@ -209,7 +213,8 @@ def _apply(step: Provisioner, machine: Machine, folder: Path) -> None:
 
 def _content(step: Provisioner, name: str | None, folder: Path) -> Text:
     """Return a file of the project, or else the step's `inline` text."""
-    options, workspace = step.options, step.ruby.workspace
+    options = step.options
+    workspace = step.ruby.workspace
     if not name:
         return split_lines(options["inline"], origin(options["inline"], step.place))
     if not (path := workspace.find(_local(folder, certain(name)), step.place)):
@@ -232,7 +237,8 @@ def _shell(step: Provisioner, machine: Machine, folder: Path) -> None:
 
 
 def _docker(method: str, arguments: Sequence[Any]) -> str:
-    name, options = arguments[0], arguments[1] if len(arguments) > 1 else {}
+    name = arguments[0]
+    options = arguments[1] if len(arguments) > 1 else {}
     if method == "pull_images":
         return ""
     known = {"image", "cmd", "args", "daemonize", "restart", "auto_assign_name"}
@@ -330,7 +336,8 @@ def _play(
             machine.skip(step.place, "this playbook cannot be evaluated from the files", str(path))
         return
     for name, machine in by_name.items():
-        machine.state, workload = run.hosts[name].state, machine.workload
+        machine.state = run.hosts[name].state
+        workload = machine.workload
         machine.workload = workload.assuming(*project.notes)
         machine.problems |= run.problems
         machine.versions |= run.hosts[name].versions

@@ -93,12 +93,14 @@ class _Run:
         """Record the definitions of a file, and return its other statements."""
         if not (found := self.workspace.find(path, self.place)):
             raise KeyError(path)
-        cursor, rest = Cursor(tokens(self.workspace.read(found))), []
+        cursor = Cursor(tokens(self.workspace.read(found)))
+        rest = []
         while keyword := cursor.peek():
             if keyword not in ("class", "define", "node") or cursor.peek(1) == "{":
                 rest.append(cursor.take())
                 continue
-            header, body = cursor.until("{")[1:], cursor.take().inner
+            header = cursor.until("{")[1:]
+            body = cursor.take().inner
             if keyword == "class":
                 self.definitions[header[0].text.lstrip(":")] = header[1:], body
             elif keyword == "node":
@@ -154,10 +156,13 @@ class _Run:
             yield True, cursor.take()
 
     def _cases(self, cursor: Cursor, scope: _Scope, word: str) -> Iterator[tuple[Any, Token]]:
-        subject, inner = self._expression(cursor, scope), Cursor(cursor.take().inner)
+        subject = self._expression(cursor, scope)
+        inner = Cursor(cursor.take().inner)
         default = []
         while inner.peek():
-            labels, _, body = inner.until(":"), inner.take(), inner.take()
+            labels = inner.until(":")
+            _ = inner.take()
+            body = inner.take()
             if any(label.text == "default" for label in labels):
                 default.append((True, body))
             else:

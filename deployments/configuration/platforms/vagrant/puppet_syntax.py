@@ -35,12 +35,17 @@ class Token:
 def tokens(source: Source) -> list[Token]:
     """Split a manifest. Raises InputError."""
     levels: list[tuple[str, list[Token]]] = [("", [])]
-    at, line, spaced = 0, 1, True
+    at = 0
+    line = 1
+    spaced = True
     while match := _TOKEN.match(source.text, at):
-        kind, (closing, own), place = match.lastgroup or "", levels[-1], source.place(line)
+        kind = match.lastgroup or ""
+        closing, own = levels[-1]
+        place = source.place(line)
         divides = own and (own[-1].kind == "variable" or own[-1].text.isdecimal())
         if match[0] == "/" and not divides and (pattern := _PATTERN.match(source.text, at)):
-            kind, match = "pattern", pattern
+            kind = "pattern"
+            match = pattern
         if match[0] == closing:
             levels.pop()
         elif match[0] in _CLOSING.values() or len(levels) > _MAX_DEPTH:
@@ -49,7 +54,9 @@ def tokens(source: Source) -> list[Token]:
             inner: list[Token] = []
             own.append(Token(kind, match[0], place, inner, spaced))
             levels += [(_CLOSING[match[0]], inner)] if match[0] in _CLOSING else []
-        at, line, spaced = match.end(), line + match[0].count("\n"), kind == "space"
+        at = match.end()
+        line = line + match[0].count("\n")
+        spaced = kind == "space"
     if levels[1:]:
         raise InputError(source.place(line), "a bracket is not closed")
     return levels[0][1]

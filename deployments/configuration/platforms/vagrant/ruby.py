@@ -183,13 +183,15 @@ class Ruby:
     @contextmanager
     def possibly(self, place: Place) -> Iterator[None]:
         """Evaluate code that may or may not run."""
-        outer, self.undecided = self.undecided, self.undecided or place
+        outer = self.undecided
+        self.undecided = self.undecided or place
         yield
         self.undecided = outer or next(iter(self._left.values()), None)
 
     def until(self, keyword: str, code: Callable[[], Any]) -> Any:
         """Evaluate the code that `next` or `return` leaves. After a possible jump, all is undecided."""
-        outer, pending = self.undecided, self._left.pop(keyword, None)
+        outer = self.undecided
+        pending = self._left.pop(keyword, None)
         try:
             value = code()
         except _Jump as jump:

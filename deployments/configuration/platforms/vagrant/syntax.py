@@ -90,7 +90,8 @@ class _Ruby(Reader):
         return [*map(self.expression, fields(syntax, names))]
 
     def _literal(self, syntax: Syntax) -> tuple[Any, ...]:
-        text, children = text_of(syntax), _children(syntax)
+        text = text_of(syntax)
+        children = _children(syntax)
         match syntax.type:
             case "true" | "false" | "nil":
                 return "value", {"true": True, "false": False}.get(text)
@@ -133,7 +134,8 @@ class _Ruby(Reader):
                 test, yes, no = self._fields(syntax, f"condition {body} alternative")
                 return ("if", test, no, yes) if "unless" in syntax.type else ("if", test, yes, no)
             case "case" if subject := syntax.child_by_field_name("value"):
-                name, rest = self._node(syntax, "name", "case"), self.expression(None)
+                name = self._node(syntax, "name", "case")
+                rest = self.expression(None)
                 for clause in reversed(_children(syntax)[1:]):
                     if clause.type == "else":
                         rest = self.expression(clause)
@@ -144,10 +146,8 @@ class _Ruby(Reader):
                     rest = self._node(clause, "if", *chosen, rest)
                 return "case", self.expression(subject), rest
             case "for":
-                (names,), (items, loop) = (
-                    fields(syntax, "pattern"),
-                    self._fields(syntax, "value body"),
-                )
+                (names,) = fields(syntax, "pattern")
+                items, loop = self._fields(syntax, "value body")
                 return (
                     "call",
                     items,
@@ -189,10 +189,8 @@ class _Ruby(Reader):
             case "begin" if rescues := [c for c in _children(syntax) if c.type == "rescue"]:
                 # Each part may or may not run.
                 parts = [fields(c, "body")[0] if c in rescues else c for c in _children(syntax)]
-                maybe, nothing = (
-                    self._node(syntax, "value", placeholder("error")),
-                    self.expression(None),
-                )
+                maybe = self._node(syntax, "value", placeholder("error"))
+                nothing = self.expression(None)
                 return "body", *(
                     self._node(syntax, "if", maybe, self.expression(x), nothing) for x in parts
                 )
@@ -292,7 +290,8 @@ class _Ruby(Reader):
         return [self._node(syntax, "call", key, "to_sym", [], None) if label else key, value]
 
     def _string(self, syntax: Syntax) -> Expression:
-        opening, closing = syntax.children[0], syntax.children[-1]
+        opening = syntax.children[0]
+        closing = syntax.children[-1]
         raw = re.fullmatch(r":?'|%q.", text_of(opening))
         quotes = re.escape(text_of(opening)[-1] + text_of(closing))
         escape = re.compile(rf"\\()([\\{quotes}])") if raw else _ESCAPE
@@ -305,7 +304,8 @@ class _Ruby(Reader):
             raise self.unsupported(body)
         start = self.data.index(b"\n", body.start_byte) + 1
         pieces = self._pieces(body, start, self.data.rindex(b"\n", 0, last.end_byte) + 1)
-        raw, texts = "'" in opening, [p[0] if isinstance(p, tuple) else "#" for p in pieces]
+        raw = "'" in opening
+        texts = [p[0] if isinstance(p, tuple) else "#" for p in pieces]
         if "~" in opening:
             firsts = [n for n in range(len(texts)) if not n or texts[n - 1].endswith("\n")]
             margins = [texts[n][: len(texts[n]) - len(texts[n].lstrip(" \t"))] for n in firsts]

@@ -120,7 +120,8 @@ def _distinct_checks(
 
 def _is_closed(node: Node) -> bool:
     """Whether a container's fixed port allows only one of it, and no peer can reach its bus."""
-    published, port = node.workload.published, text_of(node, "port", "6379")
+    published = node.workload.published
+    port = text_of(node, "port", "6379")
     ports = {port, text_of(node, "tls-port")}
     return (
         bool(node.count and node.workload.private_network and published)
@@ -262,7 +263,8 @@ def _with_settings(
         for at in range(max(map(len, candidates)))
     ]
     pool = list(dict.fromkeys(node for nodes in candidates for node in nodes))
-    found, choices = dict(spec.parameters), list(spec.unspecified)
+    found = dict(spec.parameters)
+    choices = list(spec.unspecified)
     unset = {"ephemeral": False, "can_replicate": "yes", "can_fail_over": "yes"}
     options = {
         name: [v.get(name) or derived(unset.get(name, ""), "") for v in variants]

@@ -90,7 +90,8 @@ def _searches(
         # The crashes are simultaneous, so a replica on the master's host is never promoted.
         nodes[at]["can_fail_over"] = "no"
     kept = reduce_replicas(nodes, scenario, lost)
-    masters, down = values["nodes"], lost_masters
+    masters = values["nodes"]
+    down = lost_masters
     if reduce:
         masters, down = reduce_masters(masters, scenario, down)
     shard = {at: f"r{number}=1" if number else "m1=1" for number, at in enumerate(kept)}

@@ -247,7 +247,8 @@ def _created(node: Node, hosts: Setting, replicas: int) -> Topology:
         member = Member(text, _address(text), text, hosts.place)
         by_host.setdefault(member.address[0], []).append(member)
     ordered = [member for row in zip_longest(*by_host.values()) for member in row if member]
-    masters, rest = ordered[:count], ordered[count:]
+    masters = ordered[:count]
+    rest = ordered[count:]
 
     def assign(shift: int) -> tuple[tuple[Member, ...], ...]:
         rotated = rest[shift:] + rest[:shift]

@@ -97,18 +97,22 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
 
 
 def _explain_quorum(spec: CheckSpec, values: Values) -> Diagnostic:
-    nodes, quorum = values["nodes"], values["quorum"]
+    nodes = values["nodes"]
+    quorum = values["quorum"]
     effect = "no failover happens if a sentinel fails with the master"
     if votes_needed(values) > nodes:
         effect = "a failed master is never replaced"
     if quorum > nodes or quorum == nodes > 2:
-        parameter, cause = "quorum", f"the quorum is {quorum} of {nodes} sentinels"
+        parameter = "quorum"
+        cause = f"the quorum is {quorum} of {nodes} sentinels"
     elif values["phantoms"]:
         known = nodes + values["phantoms"]
-        parameter, cause = "phantoms", f"{nodes} sentinels run, but {known} count as voters"
+        parameter = "phantoms"
+        cause = f"{nodes} sentinels run, but {known} count as voters"
     else:
         needed = "the only sentinel" if nodes == 1 else "both sentinels"
-        parameter, cause = "nodes", f"a majority needs {needed}"
+        parameter = "nodes"
+        cause = f"a majority needs {needed}"
     return finding(spec, "sentinel-quorum", parameter, f"{cause}, so {effect}")
 
 
@@ -140,7 +144,8 @@ def warnings(
     views: Sequence[Monitor], nodes: Sequence[Node], sentinels: int, quorum: int
 ) -> Iterator[Diagnostic]:
     """Yield the risks that the table does not show. `sentinels` is 0 if their number is unknown."""
-    first, place = views[0], views[0].line.place
+    first = views[0]
+    place = views[0].line.place
     if sentinels > 2:
         known = sorted({address for view in views for address in view.known("known-sentinel")})
         members = [Member(host, port, place) for host, port in known]
@@ -194,7 +199,9 @@ def _own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]:
 
 
 def _address_warnings(monitor: Monitor) -> Iterator[Diagnostic]:
-    host, node, place = monitor.address[0], monitor.node, monitor.line.place
+    host = monitor.address[0]
+    node = monitor.node
+    place = monitor.line.place
     if is_local(host):
         message = (
             f"the master's address {host} is unusable for clients and sentinels on other hosts"

@@ -142,7 +142,8 @@ def _replica_count(
     place = views[0].line.place
     for line in observed:
         return derived(data.bounded(int(words(line)[1]), line.place), "num-slaves", line.place)
-    known, count = max(len(view.replicas) for view in views), len(instances.replicas)
+    known = max(len(view.replicas) for view in views)
+    count = len(instances.replicas)
     enclosed = voters.is_enclosed(views[0], instances)
     alone = enclosed and is_local(views[0].address[0])
     deployed = bool(instances.masters) and all(node.count or alone for node in instances.nodes)

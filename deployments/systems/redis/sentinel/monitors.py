@@ -97,7 +97,8 @@ def monitors(node: Node) -> list[Monitor]:
         _check_syntax(line)
     found: dict[str, Monitor] = {}
     for monitor in (Monitor(node, line) for line in named(node, MONITOR)):
-        line, first = monitor.line, found.setdefault(monitor.name, monitor)
+        line = monitor.line
+        first = found.setdefault(monitor.name, monitor)
         conditions = tuple(name for name in line.missing if name not in line.text)
         require_variables([evolve(line, missing=conditions)])
         if first is not monitor:
@@ -113,7 +114,8 @@ def monitors(node: Node) -> list[Monitor]:
 
 
 def _check_syntax(line: Setting) -> None:
-    option, values = line.name.partition(" ")[2], words(line)
+    option = line.name.partition(" ")[2]
+    values = words(line)
     if option == "quorum":
         raise rejected(line, "unrecognised statement", f"The quorum is the last word of {MONITOR}.")
     if option not in SENTINEL_OPTIONS:

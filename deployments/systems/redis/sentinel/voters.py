@@ -41,7 +41,8 @@ def quorums(views: Sequence[Monitor], given: Values) -> dict[str, Value]:
 def is_enclosed(view: Monitor, instances: Instances) -> bool:
     """Whether no other host can take part: an operator runs the nodes, the master's name is that
     of a container beside the sentinel, or one command starts a master and replicas on loopback."""
-    own, host = view.node.workload, view.address[0]
+    own = view.node.workload
+    host = view.address[0]
     if is_local(host) and view.node.process and instances.replicas:
         return all(node.workload.place == own.place for node in instances.nodes)
     return bool(view.node.volume) or any(
@@ -134,7 +135,8 @@ def check_peer_passwords(views: Sequence[Monitor]) -> None:
 
 def addresses(views: Sequence[Monitor], instances: Instances) -> dict[str, Value]:
     """Return `same_master` if one sentinel monitors a replica. Raises for other disagreements."""
-    first, nodes = views[0], instances.nodes
+    first = views[0]
+    nodes = instances.nodes
     master = at_address(nodes, first.address)
     deviating = [
         view
