@@ -62,7 +62,7 @@ class Remedy:
 
     def __str__(self) -> str:
         # A pattern without an inner slash would match at any depth.
-        paths = ("/" * ("/" not in path[:-1]) + path for path in self.exclude)
+        paths = (("/" if "/" not in path[:-1] else "") + path for path in self.exclude)
         patterns = ", ".join(toml_string(re.sub(r"[][*?!#\\]", r"\\\g<0>", path)) for path in paths)
         if not patterns:
             return self.text
@@ -207,7 +207,7 @@ class Audit:
         """Yield a sentence for each reason why paths were not searched or used, with `most` of them."""
         for reason, places in self.omitted.items():
             shown = [place.file for place in places[:most]]
-            more = f" and {len(places) - len(shown):,} more" * (len(shown) < len(places))
+            more = f" and {len(places) - len(shown):,} more" if len(shown) < len(places) else ""
             yield f"not searched ({reason}): {', '.join(shown)}{more}"
         if self.unused:
             yield f"not used: {', '.join(self.unused)}"

@@ -103,12 +103,15 @@ class Project:
             if read and not nested and not any(map(subject.covers, judgements)):
                 named = ", ".join(printable(path.as_posix()) for path in subject.paths)
                 message = "no cluster of a supported system was found for this declaration"
-                message += f" ({named})" * bool(named)
+                if named:
+                    message += f" ({named})"
                 yield Diagnostic(UNMATCHED, "error", subject.place, message)
 
     def unused(self, judgements: Sequence[Judgement]) -> Iterator[str]:
         """Yield a message for each accepted guess or finding that no cluster has."""
-        for entry in self.settings.accepted if self.is_whole else ():
+        if not self.is_whole:
+            return
+        for entry in self.settings.accepted:
             rules = {
                 f.diagnostic.rule for j in judgements if entry.scope.covers(j) for f in j.findings
             }
@@ -257,9 +260,8 @@ def _beside(folder: Path, read: Sequence[Path]) -> Iterator[Path]:
     """Yield the folders and candidate files that are neither among these paths nor above one."""
     for path in sorted(folder.glob("*"), key=lambda path: (path.name[0] == ".", path.name)):
         if not _is_named(read, [path]):
-            yield from (
-                [path] if path.name != ".git" and (path.is_dir() or is_candidate(path.name)) else []
-            )
+            if path.name != ".git" and (path.is_dir() or is_candidate(path.name)):
+                yield path
         elif not _is_named([path], read):
             yield from _beside(path, read)
 

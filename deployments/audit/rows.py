@@ -41,7 +41,8 @@ def one_row_each(
             if owner in rows:
                 rows[owner] = _with_part(rows[owner], link, row)
         if link.relation.effect is Effect.NO_VERDICT:
-            unread += [problem] if row else []
+            if row:
+                unread.append(problem)
             for cause in link.owners[0].problems[:1]:
                 parts[cause] += (problem.location, *parts[problem])
         elif not row:

@@ -205,7 +205,10 @@ class _Reader:
             found = sorted(self.root.glob(_pattern(entry)))
         except (ValueError, OSError, NotImplementedError) as error:
             entry.reject(str(error))
-        names = (path.relative_to(self.root).as_posix() + "/" * path.is_dir() for path in found)
+        names = (
+            path.relative_to(self.root).as_posix() + ("/" if path.is_dir() else "")
+            for path in found
+        )
         if not (kept := [*GitIgnoreSpec.from_lines(exclude).match_files(names, negate=True)]):
             entry.reject(f"{pattern!r} matches nothing that is not excluded")
         yield from (self.path(entry, str(name)) for name in kept)
@@ -234,7 +237,7 @@ class _Reader:
         variables = {name: str(s.value) for name, s in _variables(entry["variables"]).items()}
         if entry["profiles"]:
             variables["COMPOSE_PROFILES"] = ",".join(e.text() for e in entry["profiles"].elements())
-        text = " + ".join(map(str, files)) + f" with {', '.join(variables)}" * bool(variables)
+        text = " + ".join(map(str, files)) + (f" with {', '.join(variables)}" if variables else "")
         note = declaration(entry.place, printable(f"the Compose project {text}"))
         self.subjects.append(Scope(entry.place, files, note))
         return ComposeFiles(files, variables, note)
@@ -324,5 +327,6 @@ def _require_parameter(name: str, value: Located, systems: Sequence[SystemSpec])
             for rules in target.system.models:
                 knobs = target.model(rules.name).knobs()
                 known += (*rules.facts, *(word for k in knobs for word in (k.name, k.setting)))
-            errors += [str(error)] if name in known else []
+            if name in known:
+                errors.append(str(error))
     value.reject(errors[0] if errors else f"unknown parameter{did_you_mean(name, known)}")

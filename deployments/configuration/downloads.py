@@ -51,7 +51,9 @@ def _nearby(process: Process, paths: Sequence[Path], workspace: Workspace) -> It
     played = process.workload.platform is Platform.ANSIBLE or any(
         path.name == "Vagrantfile" and "ansible" in workspace.text(path) for path in paths
     )
-    for folder in () if played or process.image else (path.parent for path in paths[:1]):
+    if played or process.image:
+        return
+    for folder in (path.parent for path in paths[:1]):
         tasks = folder.parent.glob("tasks/*.y*ml") if folder.name in _OF_ROLE else ()
         scripts = (*folder.glob("*.sh"), *folder.parent.glob("*.sh"), *folder.glob("*/*.sh"))
         for path in sorted((*tasks, *scripts)[:50]):

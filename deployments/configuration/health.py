@@ -100,7 +100,11 @@ class Health:
     @property
     def state(self) -> str:
         """A short description of the current outage; empty without one."""
-        return "split brain now" if self.is_split else "writes are refused now" * bool(self.outages)
+        return (
+            "split brain now"
+            if self.is_split
+            else ("writes are refused now" if self.outages else "")
+        )
 
     @property
     def doubts(self) -> list[Diagnostic]:

@@ -120,7 +120,9 @@ def at_real_size(
     too_large: the scenarios that are known not to finish, and so are only hunted. With more than
     five voters, that applies to all.
     """
-    for entry in entries if voters <= HUNTED_VOTERS else ():
+    if voters > HUNTED_VOTERS:
+        return
+    for entry in entries:
         if isinstance(entry, Search) and not entry.advisory:
             hunt_only = entry.hunt_only or entry.scenario in too_large or voters > FIVE_VOTERS
             yield evolve(entry, symmetry=False, reduce=True, real_size=True, hunt_only=hunt_only)

@@ -145,7 +145,7 @@ class Secrets:
             self._add(*self._note_variable(name, value))
 
     def _note_variable(self, name: str, value: str) -> list[str]:
-        values = [value] * _is_secret_variable(name) + _url_passwords(value)
+        values = ([value] if _is_secret_variable(name) else []) + _url_passwords(value)
         if values:
             self._unnamed.setdefault(name, []).extend(values)
         return values
@@ -180,8 +180,11 @@ class Secrets:
             for match in _ASSIGNMENT.finditer(line):
                 if not _PROSE.match(line, match.start()) or match.group() == line.strip():
                     self._add(*_assigned(match))
-        for pattern in (_NEXT_LINE, _NEXT_ARGUMENT) if candidates else ():
-            self._add(*(value for match in pattern.finditer(text) for value in _assigned(match)))
+        if candidates:
+            for pattern in (_NEXT_LINE, _NEXT_ARGUMENT):
+                self._add(
+                    *(value for match in pattern.finditer(text) for value in _assigned(match))
+                )
         self._add(*_url_passwords(text))
         for name in [name for name in self._unnamed if name in text]:
             for value in self._unnamed.pop(name):

@@ -116,10 +116,11 @@ def _decoded(file: str, data: bytes, ending: str) -> str:
         line = text.count("\n", 0, text.index("\0")) + 1
         raise InputError(Place(printable(file), line), "not a text file: it contains U+0000")
     suspect = b"0" * MOST_DIGITS in text.encode("ascii", "ignore").translate(_DIGITS)
-    for number in re.finditer(r"\d{20,}", text) if suspect else ():
-        if len(number[0]) > MOST_DIGITS:
-            place = Place(printable(file), text.count("\n", 0, number.start()) + 1)
-            raise InputError(place, f"a number of {len(number[0]):,} digits")
+    if suspect:
+        for number in re.finditer(r"\d{20,}", text):
+            if len(number[0]) > MOST_DIGITS:
+                place = Place(printable(file), text.count("\n", 0, number.start()) + 1)
+                raise InputError(place, f"a number of {len(number[0]):,} digits")
     return text
 
 

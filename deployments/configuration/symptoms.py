@@ -47,10 +47,11 @@ def with_symptoms(observations: Sequence[Observation]) -> list[Fact]:
         for rule in (_several_leaders, _disputed_leader, _no_leader, _no_replica, _terms, _behind):
             facts += rule(group)
     is_split = any(isinstance(f, Outage) and f.cause is Cause.SPLIT_BRAIN for f in facts)
-    for (subject, topic), values in () if is_split else claims.items():
-        for place in [*values.values()][1:2]:
-            problem = f"the replies disagree on {topic}: {_joined(values)}"
-            facts.append(contradiction(place, problem, subject))
+    if not is_split:
+        for (subject, topic), values in claims.items():
+            for place in [*values.values()][1:2]:
+                problem = f"the replies disagree on {topic}: {_joined(values)}"
+                facts.append(contradiction(place, problem, subject))
     return [*facts, *(fact for group in views.values() for fact in _disagreements(group))]
 
 
@@ -68,7 +69,7 @@ def roles_shown(observations: Iterable[Observation]) -> str:
     leaders = len(_having(members, Role.LEADER))
     terms = members[0].terms
     others = len({member.id for member in members}) - leaders
-    counts = ((leaders, terms.leader), (others, "other " * bool(leaders) + terms.member))
+    counts = ((leaders, terms.leader), (others, ("other " if leaders else "") + terms.member))
     return " and ".join(f"{number} {noun}{'s' * (number > 1)}" for number, noun in counts if number)
 
 
@@ -124,7 +125,9 @@ def _no_leader(members: Sequence[Member]) -> Iterator[Fact]:
 def _no_replica(members: Sequence[Member]) -> Iterator[Fact]:
     replicas = _having(members, Role.FOLLOWER, Role.FAILED)
     able = [m for m in replicas if m.role is Role.FOLLOWER and m.electable and not m.lag]
-    for failed in () if able or _having(members, Role.LEADER) else members:
+    if able or _having(members, Role.LEADER):
+        return
+    for failed in members:
         counted = failed.replicas is not None and failed.replicas <= len(replicas)
         if failed.role is Role.FAILED_LEADER and counted:
             which = "that can be elected" if replicas else "to take over"
@@ -173,5 +176,5 @@ def _notice(rule: str, severity: Severity, seen: Member | View, problem: str, fi
 
 def _joined(texts: Iterable[str]) -> str:
     distinct = [*dict.fromkeys(texts)]
-    more = f" and {len(distinct) - _MAX_NAMES:,} more" * (len(distinct) > _MAX_NAMES)
+    more = f" and {len(distinct) - _MAX_NAMES:,} more" if len(distinct) > _MAX_NAMES else ""
     return ", ".join(distinct[:_MAX_NAMES]) + more

@@ -80,7 +80,9 @@ def find_fix(evaluator: Evaluator, before: Evaluation) -> VerifiedFix | None:
             if c.knob not in _changes(edits)
         ]
         condition = f"if {' and '.join(assumed)}, " if assumed else ""
-        condition = "once the cluster has recovered, " * bool(check.spec.health.doubts) + condition
+        condition = (
+            "once the cluster has recovered, " if check.spec.health.doubts else ""
+        ) + condition
         remaining = (c for c in after if c.severity and not ranks[c.scenario, c.question])
         runbook = check.target.system.runbook()
         procedures = runbook.for_changes(check.spec.model, _changes(edits), check.deployment())
@@ -121,7 +123,9 @@ def _verify(
                     return None
             evaluations.append(changed.evaluate(values))
         rows = [row for row in evaluator.policy.scenarios if row != "startup"]
-        for now in degraded_checks(check) if health.changes and not health.doubts else ():
+        if not health.changes or health.doubts:
+            continue
+        for now in degraded_checks(check):
             for values in now.cases():
                 evaluations.append(evolve(evaluator, check=now).evaluate(values, rows))
     cells = [cell for evaluation in evaluations for cell in evaluation.cells]

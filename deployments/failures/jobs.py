@@ -86,10 +86,15 @@ class Job:
         for name, value in self.environment:
             words += [f"--{name.replace('_', '-')}", option_text(value)]
         words += [word for name in self.properties for word in ("--property", name)]
-        words += (
-            ["--search", "hunt", "--walks", str(self.walks), "--continue"] if self.walks else []
+        if self.walks:
+            words += ["--search", "hunt", "--walks", str(self.walks), "--continue"]
+        return shlex.join(
+            [
+                *words,
+                *(["--symmetry"] if self.symmetry else []),
+                *(["--reduce"] if self.reduce else []),
+            ]
         )
-        return shlex.join([*words, *["--symmetry"] * self.symmetry, *["--reduce"] * self.reduce])
 
 
 def option_text(value: Any) -> str:

@@ -177,7 +177,7 @@ def _has_members(cluster: Cluster) -> bool:
 
 def _unlisted(cluster: Cluster) -> Diagnostic:
     roles = roles_shown(observations_of(cluster))
-    shown = f"shows {roles}, but " * bool(roles)
+    shown = f"shows {roles}, but " if roles else ""
     message = f"this reply {shown}does not list the cluster's members"
     return unknown(cluster.place, message, "Add the output or the files that do.")
 

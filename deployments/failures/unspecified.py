@@ -61,7 +61,8 @@ class Verdicts:
             results[result].append(" and ".join(labels))
         if len(results) == 1:
             # Without sizes it would only repeat the verdict.
-            yield from results if sizes else ()
+            if sizes:
+                yield from results
             return
         name = " and ".join(choice.knob for choice in others if not choice.every)
         for result, (*first, last) in results.items():

@@ -105,10 +105,11 @@ def no_writer(client: Client) -> Evidence:
     def available() -> bool:
         writers = [*client.writers()]
         seen.append(_accepting(writers))
-        for node in client.running(driver.nodes()) if len(writers) == 1 else ():
-            if (target := driver.follows(node)) not in (None, *writers):
-                seen.append(f"{node} sends clients to {target}, but {_accepting(writers)}")
-                return False
+        if len(writers) == 1:
+            for node in client.running(driver.nodes()):
+                if (target := driver.follows(node)) not in (None, *writers):
+                    seen.append(f"{node} sends clients to {target}, but {_accepting(writers)}")
+                    return False
         return len(writers) == 1
 
     sleep(driver.settle)  # A leader accepts writes until it notices the fault.

@@ -86,7 +86,7 @@ def configure(documents: tuple[Document, ...], given: Mapping[str, Any]) -> Conf
     return Configuration(
         knobs,
         origins,
-        open=(_DEVICE,) * is_open,
+        open=(_DEVICE,) if is_open else (),
         warnings=tuple(_warnings(files, bool(running))),
         doubt="; ".join(dict.fromkeys(_doubts([*dynamic, *(file.settings for file in files)]))),
     )

@@ -158,12 +158,13 @@ class Assembler:
     def _is_wrapper(self, system: SystemSpec, process: Process) -> bool:
         """Whether a script's input chooses among settings files, which are checked on their own."""
         with suppress(ConfigurationError):
-            for path in () if system.launch else system.command_line(process).files[:1]:
-                pattern = re.sub(r"\$\{\d\}", "*", basename(path.text))
-                chosen = "*" in pattern or (path.missing and not process.files.read(path.text))
-                if chosen and not (process.unknown or system.command_line(process).settings):
-                    names = fnmatch.filter(self.workspace.by_name, f"{pattern}*")
-                    return any(fnmatch.filter(names, usual) for usual in system.files)
+            if not system.launch:
+                for path in system.command_line(process).files[:1]:
+                    pattern = re.sub(r"\$\{\d\}", "*", basename(path.text))
+                    chosen = "*" in pattern or (path.missing and not process.files.read(path.text))
+                    if chosen and not (process.unknown or system.command_line(process).settings):
+                        names = fnmatch.filter(self.workspace.by_name, f"{pattern}*")
+                        return any(fnmatch.filter(names, usual) for usual in system.files)
         return False
 
     def _server(self, system: SystemSpec, process: Process) -> list[tuple[SystemSpec, Node]]:

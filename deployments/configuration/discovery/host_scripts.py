@@ -43,7 +43,9 @@ class HostScripts:
         for name, texts in versions.items():
             if len(texts) == 1 and name not in unknown and not os.path.exists(name):
                 self.workspace.generate(Path(name), *texts.values())
-        for source in sources if self.workspace.generated else ():
+        if not self.workspace.generated:
+            return
+        for source in sources:
             deployment, _ = self._results[source]
             if (deployment.processes or deployment.containers) and not (
                 deployment.texts or deployment.copies
@@ -99,13 +101,16 @@ def side_by_side(nodes: Sequence[tuple[SystemSpec, Node]]) -> list[tuple[SystemS
     started: dict[tuple[SystemSpec, str], list[Node]] = defaultdict(list)
     for system, node in nodes:
         if node.process and node.workload.platform in (Platform.SCRIPT, Platform.DOCKER):
-            started[system, node.workload.scope] += [] if node.fragment else [node]
+            servers = started[system, node.workload.scope]
+            if not node.fragment:
+                servers.append(node)
     folders: dict[tuple[SystemSpec, str], list[list[Node]]] = defaultdict(list)
     for (system, script), servers in started.items():
         folders[system, f"{os.path.dirname(script)}/ {variant_of(script)}"].append(servers)
     replaced: dict[Node, Node | None] = {}
     for (_, scope), groups in folders.items():
-        replaced |= _combine(groups, scope) if len(groups) > 1 else {}
+        if len(groups) > 1:
+            replaced |= _combine(groups, scope)
     return [(system, new) for system, node in nodes if (new := replaced.get(node, node))]
 
 

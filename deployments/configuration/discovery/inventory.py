@@ -319,8 +319,11 @@ class Inventory:
                 refusal = InputError(place, "this file has no settings of a supported system")
                 cause = Cause.OUTPUT if Path(source.file).suffix in ("", ".txt") else Cause.OTHER
                 return Found(problems=[evolve(refusal.diagnostic, cause=cause)])
-            for other, _ in () if found else discovery.settings(source, self.systems).nodes:
-                raise InputError(place, f"this is a file of {other.title}, not of {system.title}")
+            if not found:
+                for other, _ in discovery.settings(source, self.systems).nodes:
+                    raise InputError(
+                        place, f"this is a file of {other.title}, not of {system.title}"
+                    )
             files = Siblings(discovery.workspace, place)
             document = parse_named(source, system, discovery.workspace.environ, files)
         except ConfigurationError as error:

@@ -44,8 +44,9 @@ def with_samples(
     generated = workspace.generated
     workspace.generated = dict(generated)
     notes: dict[str, list[str]] = defaultdict(list)
-    for source in projects if found.nodes else ():
-        notes[dirname(source.file)] += samples.provide(source, workspace)
+    if found.nodes:
+        for source in projects:
+            notes[dirname(source.file)] += samples.provide(source, workspace)
     nodes = search().nodes if any(notes.values()) else []
     workspace.generated = generated
     # A sample may activate profiles, so that a file has other projects.

@@ -62,21 +62,24 @@ def search(playbooks: Sequence[Source], discovery: Discovery) -> Found:
     deployed = defaultdict(list)
     runs = list(_runs(playbooks, discovery))
     for index, run in enumerate(runs):
-        failures += () if run.hosts else run.problems
+        if not run.hosts:
+            failures += run.problems
         with reading(run.project.place):
             run, result = _on_platforms(run, discovery)
             result = _without_needless_guesses(run, result, discovery)
         runs[index] = run
         found.problems += result.problems
         covered.update(_covered(run, result, discovery.systems) if result.nodes else ())
-        for host in () if run.problems else run.hosts.values():
-            clients.update(machines.rendered(host.state, discovery.systems))
+        if not run.problems:
+            for host in run.hosts.values():
+                clients.update(machines.rendered(host.state, discovery.systems))
         for system in discovery.systems:
             deployed[system, run.inventory.path].append([n for s, n in result.nodes if s is system])
     for (system, _), variants in deployed.items():
         found.nodes += ((system, node) for node in machines.without_partial(variants))
     # A playbook that failed may use the templates that another has covered.
-    found.problems += failures if covered else ()
+    if covered:
+        found.problems += failures
     covered.update(_unused_roles(runs, playbooks, found, discovery))
     # A playbook may reach its roles through a link, while the tree has them under their own name.
     # A link to a file is another use of it, with the variables of its own folder.
@@ -196,7 +199,7 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
                         programs,
                         lambda text: any(system.mentioned(text) for system in discovery.systems),
                     )
-                    with suppress(*[LimitError] * futile):
+                    with suppress(*([LimitError] if futile else [])):
                         run.playbook(Path(source.file))
                         yield run
                 require_static(project)

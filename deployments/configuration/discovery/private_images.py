@@ -108,7 +108,9 @@ def _mounted_settings(
 ) -> Iterator[tuple[SystemSpec, Source]]:
     """Yield the mounted settings files of the systems of these nodes, named by their targets."""
     systems = dict.fromkeys(system for system, _ in nodes)
-    for mount in container.mounts if systems else ():
+    if not systems:
+        return
+    for mount in container.mounts:
         sources = dict(mount.files)
         with suppress(InputError):
             if found := mount.path and workspace.find(mount.path, mount.place):
@@ -135,14 +137,15 @@ def with_only_build(
     workspace = builds.workspace
     results = []
     used = workspace.used
-    for candidate in candidates if len(candidates) <= _MAX_CANDIDATES else ():
-        workspace.used = set()
-        built = run(candidate)
-        servers = _cluster(system, built).servers
-        # A server that keeps the container's image was only recognised by that name.
-        own = any(not node.process or node.process.image != container.image for node in servers)
-        if own and _named_files(nodes, container) <= _named_files(built, container):
-            results.append((built, workspace.used))
+    if len(candidates) <= _MAX_CANDIDATES:
+        for candidate in candidates:
+            workspace.used = set()
+            built = run(candidate)
+            servers = _cluster(system, built).servers
+            # A server that keeps the container's image was only recognised by that name.
+            own = any(not node.process or node.process.image != container.image for node in servers)
+            if own and _named_files(nodes, container) <= _named_files(built, container):
+                results.append((built, workspace.used))
     workspace.used = used
     if len(results) != 1:
         return nodes

@@ -58,9 +58,10 @@ def _ansible(sources: Sequence[Source], discovery: Discovery) -> Found:
         from splitbrain.configuration.discovery import playbooks  # Jinja is slow to import.
 
         found = playbooks.search(plays, discovery)
-        for role in roles if playbooks.only_roles(plays, sources) else ():
-            with reading(role.place()):
-                found.add(playbooks.search_role(role, discovery))
+        if playbooks.only_roles(plays, sources):
+            for role in roles:
+                with reading(role.place()):
+                    found.add(playbooks.search_role(role, discovery))
     discovery.workspace.used |= discovery.found.covered | found.covered
     return found
 
@@ -105,10 +106,11 @@ def _is_compose(source: Source) -> bool:
 def _backups(sources: Sequence[Source], discovery: Discovery) -> Found:
     """Skip the copies of project files that lie beside their originals."""
     found = Found()
-    for source in () if discovery.merge else sources:
-        if COPY.sub("", source.file) in discovery.pending:
-            discovery.skipped.append(unknown(source.place(), BACKUP))
-            found.covered.add(source.file)
+    if not discovery.merge:
+        for source in sources:
+            if COPY.sub("", source.file) in discovery.pending:
+                discovery.skipped.append(unknown(source.place(), BACKUP))
+                found.covered.add(source.file)
     return found
 
 

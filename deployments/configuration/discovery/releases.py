@@ -132,9 +132,10 @@ def chart_systems(folder: Path, systems: Sequence[SystemSpec]) -> list[SystemSpe
 
 def _apart(found: Found, note: str) -> Found:
     """Give a declared deployment its note, and a network of its own."""
-    for index, (system, node) in enumerate(found.nodes if note else ()):
-        workload = evolve(node.workload, scope=f"{note} {node.workload.scope}")
-        found.nodes[index] = system, evolve(node, workload=workload).assuming(note)
+    if note:
+        for index, (system, node) in enumerate(found.nodes):
+            workload = evolve(node.workload, scope=f"{note} {node.workload.scope}")
+            found.nodes[index] = system, evolve(node, workload=workload).assuming(note)
     return found
 
 
@@ -150,7 +151,9 @@ def _require_known_names(release: ChartRelease, texts: dict[Path, str], output: 
         packed = {"global", "tags", *re.findall(r"[\w-]+", listed)}
     for name in (option.split("=")[1] for option in release.values.options):
         parts = re.findall(r"[\w-]+", re.sub(r"\[\d+\]", "", name))
-        for part in parts if packed.isdisjoint(parts[:1]) else ():
+        if not packed.isdisjoint(parts[:1]):
+            continue
+        for part in parts:
             if part not in known and not re.search(rf"(?<![a-z]){part.lower()}(?![a-z])", rendered):
                 message = f"the chart has no value {name}{did_you_mean(part, sorted(known))}"
                 message = f"{release.note}, but {message}" if release.note else message
@@ -161,7 +164,8 @@ def _require_known_names(release: ChartRelease, texts: dict[Path, str], output: 
 def _unrendered(release: ChartRelease, texts: dict[Path, str]) -> Diagnostic:
     folder = release.folder
     command = "splitbrain audit --render"
-    command += "" if release.note else f" {shlex.quote(printable(str(folder)))}"
+    if not release.note:
+        command += f" {shlex.quote(printable(str(folder)))}"
     listed = (texts.get(folder / name, "") for name in ("Chart.yaml", "requirements.yaml"))
     remote = any(re.search(r"(?m)^[ -]+repository: *[\"']?[\w@]", text) for text in listed)
     if remote and not (folder / "charts").is_dir():

@@ -131,7 +131,8 @@ def _may_configure(source: Source, systems: Sequence[SystemSpec]) -> bool:
 def _signs_of_use(source: Source) -> Iterator[str]:
     """Yield the words, one of which a script has if it runs, edits or supplies a file."""
     path = Path(source.file)
-    yield from () if dockerfile.is_dockerfile(source) else [path.name]
+    if not dockerfile.is_dockerfile(source):
+        yield path.name
     if compose.is_compose(source) or dockerfile.is_dockerfile(source):
         yield from ("docker", "docker-compose", "podman", "podman-compose", "compose", ".env")
         yield from (word for word in _words(source) if _FILE_NAME.fullmatch(word))

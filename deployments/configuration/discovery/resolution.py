@@ -136,12 +136,13 @@ class Resolver:
         if refused:
             return refused
         try:
-            for system in () if source.basename.endswith(".txt") else systems:
-                if system.recognise(source):
-                    # Values may be named like a settings file, and have some of its keys.
-                    if not workload and (values := charts.read_values(source, [system])).nodes:
-                        return values
-                    return Found([(system, self._plain(source, system, workload, files))])
+            if not source.basename.endswith(".txt"):
+                for system in systems:
+                    if system.recognise(source):
+                        # Values may be named like a settings file, and have some of its keys.
+                        if not workload and (values := charts.read_values(source, [system])).nodes:
+                            return values
+                        return Found([(system, self._plain(source, system, workload, files))])
             return charts.read_values(source, systems)
         except ConfigurationError as error:
             return Found(problems=[diagnose(error, source.place())])
@@ -247,13 +248,14 @@ class Resolver:
             if not (processes or container.one_shot):
                 nodes += self._not_started(container.workload)
             # If a built image cannot be followed, its name may still identify the system.
-            for process in processes if container.build and not nodes else ():
-                if container.image and (
-                    process.unknown or self._may_launch(container.image, process)
-                ):
-                    nodes += assembler.nodes(
-                        evolve(process, image=container.image), container.one_shot
-                    )
+            if container.build and not nodes:
+                for process in processes:
+                    if container.image and (
+                        process.unknown or self._may_launch(container.image, process)
+                    ):
+                        nodes += assembler.nodes(
+                            evolve(process, image=container.image), container.one_shot
+                        )
         # A settings file that only an unrecognised container uses is still checked on its own.
         if nodes:
             used |= self.workspace.used

@@ -142,7 +142,8 @@ class Walk:
             for name in sorted(kept.intersection(names)):
                 self.seen.append(path := Path(here, name))
                 if not (is_candidate(name) or settings.match(name)):
-                    self.auxiliary += [path] if auxiliary.match(name) else []
+                    if auxiliary.match(name):
+                        self.auxiliary.append(path)
                 elif (count := count + 1) <= MAX_FILES:
                     yield path
                 else:

@@ -171,7 +171,7 @@ class _Parser:
                 for name in self.source.missing.get(token.line, ())
                 if f"${{{name}}}" in token.text or f"${{{name}}}" not in self.source.text
             ]
-            missing += names or [token.text] * (token.kind == "placeholder")
+            missing += names or ([token.text] if token.kind == "placeholder" else [])
         name = ".".join(filter(None, path))
         place = self.source.place(key.line)
         return Setting(name, value, place, tuple(dict.fromkeys(missing)))

@@ -238,11 +238,12 @@ class _Analysis(Statements):
         if (result := self.handler(call)) is not None:
             return result
         doubt = Unknown.RESULT if receiver.data is Unknown.RESULT else Unknown.INPUT
-        for value in () if _READ_ONLY.fullmatch(call.name) else (receiver, *call.arguments):
-            self.spoil(value)
-            if isinstance(value.data, Function):
-                with self.branch(doubt):
-                    self.invoke(value.data, None)
+        if not _READ_ONLY.fullmatch(call.name):
+            for value in (receiver, *call.arguments):
+                self.spoil(value)
+                if isinstance(value.data, Function):
+                    with self.branch(doubt):
+                        self.invoke(value.data, None)
         return doubt
 
     def static_method(self, name: str, arguments: list[Value]) -> Any:

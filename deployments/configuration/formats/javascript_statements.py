@@ -106,7 +106,8 @@ class Statements(ABC):
         try:
             yield
         except Jump as jump:
-            self.jumps += [] if jump.kind in ("throw", "quit") else [doubt]
+            if jump.kind not in ("throw", "quit"):
+                self.jumps.append(doubt)
         self.conditions.pop()
         self.forget(start, doubt)
 
@@ -164,7 +165,8 @@ class Statements(ABC):
             self.visit(body)
         except Jump as jump:
             # The body may fail before it jumps.
-            self.jumps += [] if jump.kind in ("throw", "quit") else [Unknown.RESULT]
+            if jump.kind not in ("throw", "quit"):
+                self.jumps.append(Unknown.RESULT)
         if handler:
             error, block = fields(handler, "parameter body")
             self.scope[text_of(error)] = Value(self.place(handler), Unknown.RESULT)

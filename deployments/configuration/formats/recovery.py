@@ -31,7 +31,9 @@ def outline(source: Source) -> Tree:
             levels.pop()
         if item != levels[-1][1]:
             continue
-        lines.append("  " * (len(levels) - 1) + "- " * item + (f"{key}: " if key else "") + value)
+        lines.append(
+            "  " * (len(levels) - 1) + ("- " if item else "") + (f"{key}: " if key else "") + value
+        )
         if item and key:
             levels.append((indent + len(match[2]), False))
         is_open = bool(key) and not line.partition(":")[2].partition("#")[0].strip()

@@ -16,7 +16,9 @@ def without_bystanders(nodes: _Nodes) -> list[tuple[SystemSpec, Node]]:
     """Guess that containers which only load a known server's variables are applications."""
     known = defaultdict(list)
     for system, node in nodes:
-        for variable in _signs(system, node) if node.image and node.image.complete else ():
+        if not node.image or not node.image.complete:
+            continue
+        for variable in _signs(system, node):
             known[system, variable.place].append(node)
 
     def is_bystander(system: SystemSpec, node: Node) -> bool:

@@ -56,7 +56,9 @@ def _listed(
     folder = ospath.commonpath([Path(c.place.file).absolute().parent for c in clusters])
     for path in (path for path in files if path.absolute().is_relative_to(folder)):
         for number, line in enumerate(lower_text(path).split("\n"), 1):
-            for addresses in () if _MONITORING.search(line) else _ADDRESSES.findall(line):
+            if _MONITORING.search(line):
+                continue
+            for addresses in _ADDRESSES.findall(line):
                 hosts = set(re.findall(r"([\w.-]+):\d", addresses))
                 named = {c: frozenset(hosts & c.servers[0].workload.names) for c in clusters}
                 if len({*named.values()} - {frozenset()}) > 1:

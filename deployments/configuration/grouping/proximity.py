@@ -64,7 +64,9 @@ def join_hosts(
             parts[key].append((group, [member.name for member in members]))
     for (first, names), *others in parts.values():
         names = names + [name for _, own in others for name in own]
-        for group, _ in others if len(set(names)) == len(names) else ():
+        if len(set(names)) != len(names):
+            continue
+        for group, _ in others:
             first += group
             group.clear()
     return list(filter(None, joined))

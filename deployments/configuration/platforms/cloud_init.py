@@ -144,11 +144,12 @@ class _Config:
                 machine.state.files = machine.state.files.append(path, lines, file.place)
             else:
                 machine.write(path, content, file.place)
-        for key, tree in (
-            self._entries(self.keys["coreos"]).items() if "coreos" in self.keys else ()
-        ):
-            if key not in _COREOS_KEYS:
-                machine.distrust(tree.place, f"the cloud-config key coreos.{key} is not applied")
+        if "coreos" in self.keys:
+            for key, tree in self._entries(self.keys["coreos"]).items():
+                if key not in _COREOS_KEYS:
+                    machine.distrust(
+                        tree.place, f"the cloud-config key coreos.{key} is not applied"
+                    )
         for unit in self._elements("coreos", "units"):
             path = f"/etc/systemd/system/{self._text(unit.get('name'))}"
             extras = {f"{path}.d/{x.get('name').text}": x for x in unit.get("drop-ins").elements}

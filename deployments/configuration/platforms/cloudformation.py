@@ -63,7 +63,9 @@ def machines(source: Source, workspace: Workspace, programs: Programs) -> list[M
                     "cloudformation/other-resource",
                 )
             )
-        for workload in stack.workloads(name, resource) if data else ():
+        if not data:
+            continue
+        for workload in stack.workloads(name, resource):
             machine = Machine.create(evolve(workload, scope=source.file), programs, workspace)
             text = stack.value(data)
             _install_helpers(machine, stack, to_text(text), resource)
@@ -71,7 +73,9 @@ def machines(source: Source, workspace: Workspace, programs: Programs) -> list[M
             found.append(machine)
             limit(len(found), 10 * MAX_REPLICAS)
     for resource in resources.values():
-        for machine in found if resource.get("Type").text == "AWS::SSM::Association" else ():
+        if resource.get("Type").text != "AWS::SSM::Association":
+            continue
+        for machine in found:
             machine.distrust(resource.place, "this resource may change the machines")
     for machine in found:
         machine.workload = machine.workload.assuming(*guesses)
@@ -81,7 +85,9 @@ def machines(source: Source, workspace: Workspace, programs: Programs) -> list[M
 def _overrides(source: Source, root: Tree, workspace: Workspace) -> Iterator[Guess]:
     """Doubt the defaults if another file gives some stack a parameter of the same name."""
     names = {name for name, own in root.get("Parameters").entries.items() if own.get("Default")}
-    for path in workspace.walked if names else ():
+    if not names:
+        return
+    for path in workspace.walked:
         if _CALLER.fullmatch(path.name) and str(path) != source.file:
             text = workspace.text(path)
             if _VALUES.search(text) and not names.isdisjoint(re.findall(r"\w+", text)):

@@ -110,9 +110,10 @@ def _in_repository(name: Tree) -> Tree:
     """Resolve Argo CD's `$values/PATH` from the nearest enclosing folder that has the file."""
     match = re.fullmatch(r"\$[\w-]+/([\w./-]+)", name.text)
     folder = Path(name.place.file).parent
-    for root in (folder, *folder.parents) if match else ():
-        if match and os.path.isfile(root / match[1]):
-            return evolve(name, data=ospath.relpath(root / match[1], folder), missing=())
+    if match:
+        for root in (folder, *folder.parents):
+            if match and os.path.isfile(root / match[1]):
+                return evolve(name, data=ospath.relpath(root / match[1], folder), missing=())
     return Tree(name.place)
 
 
@@ -193,7 +194,9 @@ def _inflated(root: Tree, edits: Sequence[Tree], workspace: Workspace) -> Iterat
 
 def of_commands(source: Source) -> Iterator[Release]:
     """Yield the releases that the commands of a script or a Makefile install."""
-    for match in _COMMAND.finditer(source.text) if "helm" in source.text else ():
+    if "helm" not in source.text:
+        return
+    for match in _COMMAND.finditer(source.text):
         try:
             words = shlex.split(match[1].replace("\\\n", " "))
         except ValueError:

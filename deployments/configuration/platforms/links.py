@@ -67,9 +67,10 @@ class Builds:
                 with suppress(InputError):
                     self._workflow(source, path.parent.parent.parent)
             with reading(source.place()):
-                for match in _BUILD.finditer(source.text) if " build " in source.text else ():
-                    with suppress(InputError):
-                        self._command(source, match)
+                if " build " in source.text:
+                    for match in _BUILD.finditer(source.text):
+                        with suppress(InputError):
+                            self._command(source, match)
 
     def _workflow(self, source: Source, root: Path) -> None:
         """Record the builds of a GitHub Actions workflow."""

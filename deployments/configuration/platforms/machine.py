@@ -161,9 +161,10 @@ class Machine:
                 self.state.files = files.put(
                     target, File(from_source(workspace.read(found))), place
                 )
-            for child in sorted(found.iterdir()) if found.is_dir() else ():
-                if child.name != ".git" and not child.is_symlink():
-                    self.upload(child, posixpath.join(target, child.name), place)
+            if found.is_dir():
+                for child in sorted(found.iterdir()):
+                    if child.name != ".git" and not child.is_symlink():
+                        self.upload(child, posixpath.join(target, child.name), place)
         except InputError as error:
             self.state.files = files.spoil(target, unknown(place, error.diagnostic.message))
 

@@ -30,14 +30,16 @@ def load(source: Source, workspace: Workspace, programs: Programs) -> Deployment
     found = run()
     written = _written(found)
     # Together the recipes may exceed the limits, but each still shows which images it builds.
-    for target in _TARGET.findall(source.text) if found.problems and not found.commands else ():
-        if " build " in _as_script(source, target).text:
-            found.commands += (c for c in run(target).commands if " build " in c.source.text)
+    if found.problems and not found.commands:
+        for target in _TARGET.findall(source.text):
+            if " build " in _as_script(source, target).text:
+                found.commands += (c for c in run(target).commands if " build " in c.source.text)
     # A file that a target writes differently on its own has several versions, and is not used.
-    for target in _TARGET.findall(source.text) if written else ():
-        written += [
-            text for text in _written(run(target)) if text.name in {w.name for w in written}
-        ]
+    if written:
+        for target in _TARGET.findall(source.text):
+            written += [
+                text for text in _written(run(target)) if text.name in {w.name for w in written}
+            ]
     edited = [
         entry
         for entry in found.texts
@@ -95,7 +97,7 @@ def _as_script(source: Source, target: str) -> Source:
             skipping = bool(_TEARDOWN.match(line)) or target not in ("", rule[0])
         command = re.sub(r"(?:^|\s)#[^'\"\n]*$", "", line.lstrip("\t @-+"))
         if line.startswith("\t") and command and not (skipping or command.startswith("#")):
-            lines.append('[ "$condition" ] && ' * bool(conditions) + f"( {expand(command)} )")
+            lines.append(('[ "$condition" ] && ' if conditions else "") + f"( {expand(command)} )")
         else:
             lines.append("\n" * line.count("\n"))
     return evolve(source, text="\n".join(lines))

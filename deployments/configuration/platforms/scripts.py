@@ -126,7 +126,9 @@ def _copies(end: State) -> Iterator[Source]:
     """Yield the files copied within the tree. Unknown code after `compose up` cannot affect them."""
     ups = [x.state for x in end.launches if x.kind == "setup" and "up" in (w.text for w in x.words)]
     state = ups[-1] if ups and end.unknown else end
-    for path, file in () if state.unknown else state.files.changes.items():
+    if state.unknown:
+        return
+    for path, file in state.files.changes.items():
         if file and file.source and (copy := state.files.provided.local(path)):
             yield evolve(file.source, name=str(copy))
 

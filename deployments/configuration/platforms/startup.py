@@ -112,7 +112,9 @@ def _prepare(
     }
     strays = dict(files.strays)
     for mount in mounts:
-        for path, file in volumes.items() if mount.volume else ():
+        if not mount.volume:
+            continue
+        for path, file in volumes.items():
             if (relative := below(path, _root(mount))) is not None:
                 target = posixpath.normpath(f"{mount.target}/{relative}")
                 if "*" in target and file and file.problem:

@@ -28,8 +28,9 @@ def with_findings(
     A finding that denies an assumption goes to all of those checks, and any other to the first.
     """
     groups: dict[str, list[Facts]] = {}
-    for server in system.facts(cluster, given) if specs else ():
-        groups.setdefault(server.group, []).append(server)
+    if specs:
+        for server in system.facts(cluster, given):
+            groups.setdefault(server.group, []).append(server)
     searched = any(not spec.single for spec in specs)
     found = {"": [*(system.findings(cluster) if searched else _unsaved(system, cluster, specs))]}
     # A system's own finding of a cause is more specific than the shared one.
@@ -78,7 +79,9 @@ def _unsaved(
 ) -> Iterator[Diagnostic]:
     """Apply `SystemSpec.storage`, unless a check has its own finding about storage."""
     explained = any(d.rule.startswith("storage/") for spec in specs for d in spec.diagnostics)
-    for node in () if explained else cluster.servers:
+    if explained:
+        return
+    for node in cluster.servers:
         with suppress(InputError):
             yield from storage.no_volume(node, system.storage(node))
 
@@ -86,7 +89,9 @@ def _unsaved(
 def _refusals(server: Facts) -> Iterator[Diagnostic]:
     yield from server.refusals
     fixed = sorted(filter(is_remote_ip, server.node.workload.aliases))
-    for own in (*server.listeners, *server.bound) if fixed and is_bridged(server.node) else ():
+    if not fixed or not is_bridged(server.node):
+        return
+    for own in (*server.listeners, *server.bound):
         if is_remote_ip(own.host) and own.host not in fixed:
             message = f"the server listens on {own.host}, but its container has {fixed[0]}"
             message += ": it does not start"
@@ -97,7 +102,9 @@ def _refusals(server: Facts) -> Iterator[Diagnostic]:
 def _container_names(network: Network) -> Iterator[Diagnostic]:
     """The services of one file may be started one by one, each on its own machine."""
     owners: dict[object, object] = {}
-    for workload in () if network.spans_machines() else (node.workload for node in network.nodes):
+    if network.spans_machines():
+        return
+    for workload in (node.workload for node in network.nodes):
         name = workload.container_name
         container = (workload.place, workload.replica)
         if (

@@ -51,7 +51,9 @@ class Network:
             return
         owners: dict[object, Workload] = {}
         for workload in (n.workload for n in self.nodes if n.workload.platform is Platform.COMPOSE):
-            for port, _ in () if workload.virtual_ip else sorted(workload.published or ()):
+            if workload.virtual_ip:
+                continue
+            for port, _ in sorted(workload.published or ()):
                 key = workload.scope, workload.machine, workload.host, port
                 if owners.setdefault(key, workload).place != workload.place:
                     text = f"the services that publish port {port} use different hosts or addresses"

@@ -263,7 +263,7 @@ def _seq(call: Call) -> None:
         raise UndecidableError
     limit(len(options.get("s", "") + form[0]) * len(numbers))
     texts = (f"{form[1]}d{form[2]}" % number for number in numbers)
-    call.print(options.get("s", "\n").join(texts) + "\n" * bool(numbers))
+    call.print(options.get("s", "\n").join(texts) + ("\n" if numbers else ""))
 
 
 def _expr(call: Call) -> None:

@@ -161,10 +161,11 @@ class Interpreter:
     def _subshell(self, node: syntax.Group, state: State) -> States:
         ends = [state.after(end) for end in self._block(node.body, evolve(state))]
         race = unknown(node.place, "a background job changes the file at an unknown time", PROVIDE)
-        for end in ends if node.background else ():
-            for path, file in end.files.changes.items():
-                if (old := state.files.at(path)) and old != file:
-                    end.files = end.files.spoil(path, race)
+        if node.background:
+            for end in ends:
+                for path, file in end.files.changes.items():
+                    if (old := state.files.at(path)) and old != file:
+                        end.files = end.files.spoil(path, race)
         return ends
 
     def _conditional(self, node: syntax.Conditional, state: State) -> None:

@@ -55,6 +55,6 @@ def seeks_absent_server(call: Call, programs: Programs) -> bool:
     name = probe[1] or probe[2]
     traces = (*state.files.changes, *(mount.target for mount in state.files.provided.mounts))
     stem = name.partition("-")[0]
-    area = "/etc/" * (" /etc/" in probe[0])
+    area = "/etc/" if " /etc/" in probe[0] else ""
     found = any(stem in path and path.startswith(area) for path in traces)
     return programs.is_service(name) and not found

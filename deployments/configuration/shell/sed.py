@@ -78,7 +78,7 @@ class _Script:
         if pattern == command.text and UNSET.fullmatch(pattern):
             pattern = command.text = "\0"  # Whether sed fails or not, the text stays as it is.
         command.missing = names(pattern)
-        command.pattern = "(?i)" * ("i" in command.flags.lower())
+        command.pattern = "(?i)" if "i" in command.flags.lower() else ""
         command.pattern += patterns.from_posix(pattern, self.extended)
 
     def _pattern(self, delimiter: str) -> str:
@@ -263,7 +263,8 @@ def _arguments(call: Call) -> tuple[str, str, list[str]]:
         name, _, value = word.partition("=")
         word = long[name] + value if name in long else word
         if not word.startswith("-") or word == "-":
-            operands += [word] if word else []
+            if word:
+                operands.append(word)
         elif match := re.fullmatch(r"(?s)-([nEru]*)(?:([ief])(.*))?", word):
             flags += match[1] + (match[2] or "")
             if match[2] in ("e", "f") and (match[3] or words):

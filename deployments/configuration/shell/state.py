@@ -204,8 +204,9 @@ class State:
                     self.files = self.files.spoil(path, found)
         if variables:
             self.unknown_environment = self.unknown_environment or (found,)
-            for name in self.variables if self.host else ():
-                self.assign(name, {"0": placeholder(name)})
+            if self.host:
+                for name in self.variables:
+                    self.assign(name, {"0": placeholder(name)})
 
     def outcomes(self, place: Place) -> list[tuple[bool, "State"]]:
         """Return whether the last command succeeded; both outcomes if that is unknown."""

@@ -213,7 +213,9 @@ def _require_one_datacenter(servers: Sequence[Node]) -> None:
 def _require_stated_bootstrap(cluster: Cluster, voters: Sequence[Node], size: int) -> None:
     """Unread files or flags may add the missing servers or bootstrap."""
     expects = [expectation(node).value for node in voters]
-    for node in () if any(0 < expect <= size for expect in expects) else cluster.nodes:
+    if any(0 < expect <= size for expect in expects):
+        return
+    for node in cluster.nodes:
         for guess in guessed_empty(node):
             message = f"the servers cannot bootstrap if {guess}"
             raise UnknownValueError(node.place, message, "Add it to the checked folder.")

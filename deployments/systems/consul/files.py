@@ -157,8 +157,9 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
         if is_server(document):
             workload = Workload(source.place(), hostname=_host_folder(document, files), notes=notes)
             nodes.append(Node(workload, document, files=files))
-            for name in {*names} - {source.basename} if main is own else ():
-                files.read(name)  # Marks it as used, so that it is not checked on its own.
+            if main is own:
+                for name in {*names} - {source.basename}:
+                    files.read(name)  # Marks it as used, so that it is not checked on its own.
     return nodes
 
 

@@ -36,7 +36,8 @@ def _flags(words: tuple[Setting, ...]) -> Iterator[Setting]:
         if flag := option.startswith("-") and _FLAGS.get(option.lstrip("-")):
             given.append(flag)
             yield evolve(word, value=f"-{flag}{equals}{value}")
-            yield from () if equals or flag == "server" else words[index + 1 : index + 2]
+            if not equals and flag != "server":
+                yield from words[index + 1 : index + 2]
         elif word.missing and not (index and words[index - 1].text.startswith("-")):
             yield word  # It may be any option.
     if "server" in given and "bootstrap-expect" not in given:

@@ -195,7 +195,7 @@ def _command(process: Process, image: str) -> tuple[list[Setting], dict[str, dic
     official = OFFICIAL.matches(image)
     if scripted and PROGRIUM.matches(image):
         paths = Setting("config_dir", "/config", place), Setting("data_dir", "/data", place)
-        role = [Setting("server", "true", place)] * image.endswith("-server")
+        role = [Setting("server", "true", place)] if image.endswith("-server") else []
         return [*paths, *role, *parse_flags(process.argv)], {"/config": {}}
     if not ((direct and "agent" in words) or (official and scripted)):
         raise UnknownValueError(
@@ -292,7 +292,7 @@ def _reads(process: Process, path: Setting) -> Diagnostic:
     name = process.workload.name or "the agent"
     kind = "" if _may_be_file(path) else "the folder "
     problem = absent_settings(path.place, name, kind + path.text, _ABSENT)
-    return evolve(problem, subject=path.text + "/" * bool(kind))
+    return evolve(problem, subject=path.text + ("/" if kind else ""))
 
 
 def absent_folder(node: Node) -> str:

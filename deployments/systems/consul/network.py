@@ -59,7 +59,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             tuple(Address(host, gossip, place, name) for host in sorted(joins(node)) if not joined),
             seeds=True,
             remote=remote,
-            directories=(Directory(path, directory, path == "/consul/data"),) * bool(path),
+            directories=(Directory(path, directory, path == "/consul/data"),) if path else (),
             quorum_probes=_QUORUM_PROBES if expectation(node).value > 1 else "",
             refusals=(*_invalid_addresses(node), *_invalid_key(node)),
         )

@@ -139,7 +139,7 @@ def _peer_facts(peers: Sequence[_Server], alive: Sequence[_Server]) -> Iterator[
         name = name_of(peer.name, peer.address)
         behind = most - indexes.get(peer, most)
         role = Role.LEADER if peer.leads else Role.FOLLOWER if most else Role.LEADERLESS
-        lag = f"it lacks {behind:,} entries" * (behind > _MAX_LAG)
+        lag = f"it lacks {behind:,} entries" if behind > _MAX_LAG else ""
         yield Member(peer.place, peer.address, name, role, Terms("server"), lag=lag)
         yield Claim(peer.place, f"the address of {name}", peer.address)
     hosts = {peer.address.rpartition(":")[0] for peer in peers}
@@ -171,13 +171,15 @@ def _line(line: Tree) -> Iterator[_Entry]:
     elif row := _MEMBER.fullmatch(text):
         if re.search(r"^server$|\brole=consul\b", row[4]):
             yield _Server(place, MEMBERS, row[1], row[2], row[3] != "left", row[3])
-            yield from [Claim(place, "the datacenter", row[5])] if row[5] else ()
+            if row[5]:
+                yield Claim(place, "the datacenter", row[5])
             if row[3] != "left" and (build := _BUILD.search(text, row.start(4))):
                 yield Version(place, build[1])
     elif "No cluster leader" in text:
         yield Outage(place, Cause.NO_LEADER, "no server is the leader")
     elif row := _SETTING.fullmatch(text):
-        yield from [Setting(_SETTINGS[row[1]], row[2], place)] if row[1] in _SETTINGS else ()
+        if row[1] in _SETTINGS:
+            yield Setting(_SETTINGS[row[1]], row[2], place)
     elif not _SKIPPED.match(text):
         yield Unread(place, "expected node, ID, address, state and voter, or a row of members")
 

@@ -82,7 +82,9 @@ def _renumbered(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     if not (advertised and outside and is_bridged(node)):
         return
     translated = any(name.startswith("advertise_addrs.") for name in node.document.settings)
-    for port in () if translated else ports(node):
+    if translated:
+        return
+    for port in ports(node):
         outer = {number for number, inner in published if inner == port}
         if outer and port not in outer and all(map(str.isdecimal, outer)):
             message = (

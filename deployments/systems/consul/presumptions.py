@@ -21,21 +21,24 @@ def presumed_server(process: Process) -> Process | None:
     if is_rebuild(process):
         return process
     place = process.workload.place
-    for folder in () if process.argv and not process.unknown else _DIRECTORIES:
-        with suppress(InputError):
-            sources = _mounted(process.files, folder) or directory(process.files, folder).values()
-            if is_server(merged(place.file, (s for source in sources for s in read(source)))):
-                words = ("consul", "agent", f"-config-dir={folder}")
-                guess = Guess(
-                    f"the image of {process.workload.name} runs {' '.join(words)}",
-                    "image/presumed-command",
+    if not process.argv or process.unknown:
+        for folder in _DIRECTORIES:
+            with suppress(InputError):
+                sources = (
+                    _mounted(process.files, folder) or directory(process.files, folder).values()
                 )
-                return evolve(
-                    process,
-                    workload=process.workload.assuming(guess),
-                    argv=tuple(Setting("command", word, place) for word in words),
-                    overrides_entrypoint=True,
-                )
+                if is_server(merged(place.file, (s for source in sources for s in read(source)))):
+                    words = ("consul", "agent", f"-config-dir={folder}")
+                    guess = Guess(
+                        f"the image of {process.workload.name} runs {' '.join(words)}",
+                        "image/presumed-command",
+                    )
+                    return evolve(
+                        process,
+                        workload=process.workload.assuming(guess),
+                        argv=tuple(Setting("command", word, place) for word in words),
+                        overrides_entrypoint=True,
+                    )
     return None
 
 

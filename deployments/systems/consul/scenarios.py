@@ -208,8 +208,9 @@ def _rollouts(values: Values, servers: list[int | None]) -> Iterator[Search]:
     asked: Properties = {**SAFETY, "availability": (resumes, "every_member_can_vote")}
     # Writes stop if a server stops while there are two voters, whatever the size of the cluster.
     shrinks = values["cleanup_dead_servers"] and values["min_quorum"] < len(servers)
-    notes = ["rolling-restart is searched for any two servers in a row"] * (not plain)
-    notes += ["after a leave, writes need only resume once the server is back"] * leaves
+    notes = ["rolling-restart is searched for any two servers in a row"] if not plain else []
+    if leaves:
+        notes.append("after a leave, writes need only resume once the server is back")
     for leader in (servers.index(kind) + 1 for kind in dict.fromkeys(servers)):
         start = _parameters(values, tuple(k or 0 for k in servers), leader) | {
             "terms": 3,

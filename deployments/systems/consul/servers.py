@@ -92,9 +92,10 @@ def _validate(node: Node) -> None:
         raise InputError(path.place, f"{path.text} must end in .hcl or .json since Consul 1.0")
     released = node.workload.version or node.contained
     modern = released and node.workload.release >= (1,)
-    for name, setting in node.document.settings.items() if modern else ():
-        if old := re.match(AUTO_JOIN, name):
-            raise InputError(setting.place, f"Consul refuses to start: 1.0 removed {old[0]}")
+    if modern:
+        for name, setting in node.document.settings.items():
+            if old := re.match(AUTO_JOIN, name):
+                raise InputError(setting.place, f"Consul refuses to start: 1.0 removed {old[0]}")
     factor = node.document.settings.get("performance.raft_multiplier")
     if factor and not factor.missing and not 1 <= integer(factor) <= 10:
         raise InputError(factor.place, f"Consul refuses to start: {factor.name} must be 1 to 10")

@@ -55,7 +55,7 @@ def for_server(source: Source) -> Source:
         }
         for tag, name in names.items():
             line = line.replace(tag, f"${{{name}}}")
-        conditions = ("a condition of the template",) * (_CONDITIONAL in line)
+        conditions = ("a condition of the template",) if _CONDITIONAL in line else ()
         if names or conditions:
             missing[number] = (*missing.get(number, ()), *names.values(), *conditions)
         lines.append(line.replace(_CONDITIONAL, ""))

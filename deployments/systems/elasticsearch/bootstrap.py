@@ -85,7 +85,8 @@ def match(voters: Sequence[Node], size: int) -> Bootstrap:
         numbered[entry] = next(
             (n for n in free if n > len(voters) or _may_be(entry, voters[n - 1])), 0
         )
-        assumed += [entry] if numbered[entry] else []
+        if numbered[entry]:
+            assumed.append(entry)
     lists: list[Numbers | None] = []
     for number, node in enumerate(voters, 1):
         own = tuple(numbered.get(entry, number) for entry in entries(node))

@@ -171,7 +171,8 @@ def _bitnami(values: Tree, product: str) -> list[Node]:
         count = part.get("replicaCount") or part.get("replicas") or Tree(part.place, "2")
         groups.append(pods := Pods(workload, count.setting("replicaCount"), persistence(part)))
         roles = [role, *(extra.text for extra in part.get("extraRoles").elements)]
-        roles += [] if part.flag("masterOnly", default=True) else ["data"]
+        if not part.flag("masterOnly", default=True):
+            roles.append("data")
         pods.generate(names.ROLES, tuple(roles))
         pods.generate(names.CLUSTER, values.get("clusterName").text or product[: -len("search")])
         pods.generate(names.SEEDS, "master")

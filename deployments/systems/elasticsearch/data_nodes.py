@@ -52,7 +52,8 @@ def _from_files(
         yield "shard_copies", derived(1, "there is one data node", data[0].place)
     elif data:
         hosts = {node.workload.host for node in data}
-        rows = ["host-down"] * (len(hosts) == 1 and "" not in hosts)
-        rows += [TWO_DOWN] * (len(data) == 2 and all(map(eligible, data)))
+        rows = ["host-down"] if len(hosts) == 1 and "" not in hosts else []
+        if len(data) == 2 and all(map(eligible, data)):
+            rows.append(TWO_DOWN)
         if rows:
             yield "all_copies_fail", derived(",".join(rows), "the data nodes", data[0].place)

@@ -101,10 +101,11 @@ def _with_host_name(node: Node) -> Node:
     name = node.workload.hostname
     settings = dict(node.document.settings)
     overridden = node.process and "HOSTNAME" in node.process.environment
-    for key, setting in settings.items() if name and in_container(node) and not overridden else ():
-        if {*setting.missing} == {"HOSTNAME"}:
-            text = ",".join(setting.value) if isinstance(setting.value, tuple) else setting.text
-            settings[key] = evolve(setting, value=text.replace("${HOSTNAME}", name), missing=())
+    if name and in_container(node) and not overridden:
+        for key, setting in settings.items():
+            if {*setting.missing} == {"HOSTNAME"}:
+                text = ",".join(setting.value) if isinstance(setting.value, tuple) else setting.text
+                settings[key] = evolve(setting, value=text.replace("${HOSTNAME}", name), missing=())
     return evolve(node, document=evolve(node.document, settings=settings))
 
 

@@ -254,7 +254,9 @@ def _unseeded(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Nodes that have a master stop probing, so one that restarts must find them itself."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
     blind = [node for node in nodes if not any(SCHEMA.find(node, name) for name in finders)]
-    for node in blind if len(blind) < len(nodes) else ():
+    if len(blind) >= len(nodes):
+        return
+    for node in blind:
         others = [other for other in nodes if other is not node and eligible(other)]
         if others and _since_2(node) and all(are_apart((node, other)) for other in others):
             message = "this node has no seed hosts, so after a restart it cannot find the others"

@@ -154,7 +154,9 @@ def _recovery(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         "data_": [*filter(holds_data, nodes)],
         "master_": [*filter(eligible, nodes)],
     }
-    for role, members in sizes.items() if node.count else ():
+    if not node.count:
+        return
+    for role, members in sizes.items():
         setting = by_name(node, f"gateway.recover_after_{role}nodes")
         if setting and amount(plain(setting)) == len(members) > 1:
             message = (

@@ -86,8 +86,9 @@ def checks(cluster: Cluster, given: Values) -> Sequence[CheckSpec]:
     """Choose the model by version, and derive its parameters."""
     layers = combine(cluster)
     modern = _is_zen2(layers, cluster.model, given)
-    for node in layers.nodes if modern else ():
-        zen2.validate(node)
+    if modern:
+        for node in layers.nodes:
+            zen2.validate(node)
     spec = None if "nodes" in given else _standalone(layers.nodes, modern)
     spec = spec or (zen2.check if modern else zen.check)(layers, given)
     warnings = one_voter(layers.nodes) if spec.single else ()
@@ -101,12 +102,14 @@ def checks(cluster: Cluster, given: Values) -> Sequence[CheckSpec]:
 
 def _is_zen2(layers: Layers, model: str, given: Values) -> bool:
     modern = model == ZEN2.name or any(runs_zen2(n, "version" not in given) for n in layers.nodes)
-    for node in layers.nodes if modern else ():
-        if () < release(node) < (7,):
-            message = (
-                "this node is older than version 7, and cannot be checked as part of a Zen2 cluster"
-            )
-            raise InputError(node.place, message, "Check each version on its own.")
+    if modern:
+        for node in layers.nodes:
+            if () < release(node) < (7,):
+                message = (
+                    "this node is older than version 7, and cannot be checked as part of a Zen2"
+                    " cluster"
+                )
+                raise InputError(node.place, message, "Check each version on its own.")
     # Role letters other than these came with version 7.
     return modern or any({*row.text} - {*"mdic-"} for row in layers.running)
 

@@ -86,7 +86,8 @@ def check(layers: Layers, given: Values) -> CheckSpec:
 def _require_resolved(nodes: Sequence[Node], given: Values) -> None:
     """Report all missing variables at once."""
     needed = [] if QUORUM in given else [names.MASTER, names.CLIENT, MINIMUM]
-    needed += [] if "nodes" in given else [names.MASTER, names.CLIENT, names.HOSTS]
+    if "nodes" not in given:
+        needed += [names.MASTER, names.CLIENT, names.HOSTS]
     require_variables(s for node in nodes for name in needed for s in SCHEMA.all(node, name))
 
 
@@ -155,7 +156,9 @@ def _sizes(size: Voters, quorum: int) -> Value | Choice:
     limit = size.most if size.most and size.most >= least else 3 * MAX_VOTERS
     most = min(max(least, 2 * quorum), limit)
     sizes = sorted({least, most - 1, most} - {least - 1}) if quorum > 3 else range(least, most + 1)
-    beyond = "with more nodes, each side of a partition can also elect a master" * (limit > most)
+    beyond = (
+        "with more nodes, each side of a partition can also elect a master" if limit > most else ""
+    )
     return Choice("nodes", {n: str(n) for n in sizes}, size.why, "--nodes", VOTER, beyond)
 
 

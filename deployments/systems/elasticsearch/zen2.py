@@ -53,10 +53,11 @@ def validate(node: Node) -> None:
                 setting.place, f"{name} was removed in version 8, so the node does not start"
             )
     parses_arrays = node.workload.release >= ((3,) if is_opensearch(node) else (8, 2))
-    for name in () if parses_arrays else (names.INITIAL, names.HOSTS):
-        for setting in filter(is_array_text, SCHEMA.all(node, name)):
-            message = f"older releases take the brackets in {setting.name} as part of the names"
-            raise UnknownValueError(setting.place, message, "Write a,b,c.")
+    if not parses_arrays:
+        for name in (names.INITIAL, names.HOSTS):
+            for setting in filter(is_array_text, SCHEMA.all(node, name)):
+                message = f"older releases take the brackets in {setting.name} as part of the names"
+                raise UnknownValueError(setting.place, message, "Write a,b,c.")
     generated = ANY_RELEASE in node.document.commented and not () < release(node) < (8,)
     if generated and _has_seeds(node) and eligible(node) and not SCHEMA.find(node, names.INITIAL):
         message = f"since version 8 the package writes {names.INITIAL}, and the script keeps it"
@@ -167,12 +168,16 @@ def _bootstrap(
         LISTS: derived(text, setting.name if setting else f"{names.INITIAL} is not set", place)
     }
     if setting and size > 1 and (matched.assumed or len(voters) < size):
-        claims = [f"{printable(', '.join(matched.assumed))} can be master"] * bool(matched.assumed)
-        claims += [f"all nodes have the same {setting.name}"] * (len(voters) < size)
+        claims = (
+            [f"{printable(', '.join(matched.assumed))} can be master"] if matched.assumed else []
+        )
+        if len(voters) < size:
+            claims.append(f"all nodes have the same {setting.name}")
         found[LISTS] = evolve(assumed(text, ", and ".join(claims)), place=place)
     if not setting and voters[0].fragment:
         found[LISTS] = assumed(text, "the nodes have persistent storage and no bootstrap list")
-    warnings += matched.warnings(setting) if setting else ()
+    if setting:
+        warnings += matched.warnings(setting)
     if setting and setting.form == "operator":
         found["bootstrap_once"] = derived(True, "the operator bootstraps the cluster")
     if running or "bootstrap_once" in found:

@@ -125,7 +125,9 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
 def _rows(real: Layout, values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
     small, note = (real.reduced(0), _note(real)) if reduce else (real, "")
     founded = any(values["discovery"] or len(own) == 1 for own in real.founders.values())
-    rows = [row for row in (*FAULTS, *["host-down"] * bool(values["hosts"])) if row != "startup"]
+    rows = [
+        row for row in (*FAULTS, *(["host-down"] if values["hosts"] else [])) if row != "startup"
+    ]
     if not (founded or values["formed"]) or len(real.voting_only) == real.size:
         reason = "the cluster never forms"
         yield Search("startup", FORMS, {}, small.parameters(), note)

@@ -29,7 +29,8 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     quorum = values[QUORUM]
     version = values["version"]
     setting = f"{MINIMUM} is {'not set' if quorum == -1 else quorum}"
-    setting += f" on some nodes ({values['minimums']})" if values["minimums"] else ""
+    if values["minimums"]:
+        setting += f" on some nodes ({values['minimums']})"
     split = name in ("no_lasting_split_brain", DIVERGED) or "both lead" in violation.reason
     place = spec.location(QUORUM)
     fix = ""

@@ -80,9 +80,10 @@ def _cause(violation: Violation) -> tuple[str, str] | None:
         return "etcd/ephemeral-storage", "ephemeral"
     if violation.property == "acknowledged_writes_survive" and "apply" in actions:
         return "etcd/inconsistent-index", "atomic_apply"
-    for switch in ("force_new_cluster", "unsafe_no_fsync") if viable else ():
-        if row.having(switch):
-            return f"etcd/{switch.replace('_', '-')}", switch
+    if viable:
+        for switch in ("force_new_cluster", "unsafe_no_fsync"):
+            if row.having(switch):
+                return f"etcd/{switch.replace('_', '-')}", switch
     if len(layout.founded) > 1:
         return "etcd/cluster-id-mismatch", "tokens" if row.values["tokens"] else "initial_cluster"
     if len(layout.running) < row.values["nodes"]:
@@ -140,7 +141,7 @@ def warnings(seats: Sequence[Seat], size: int, given: Values) -> Iterator[Diagno
         yield from _odd_founder(seats)
     risky = {"unsafe-no-fsync": True}
     if size > 1:
-        risky |= {"strict-reconfig-check": False}
+        risky["strict-reconfig-check"] = False
     else:
         yield from _single_member(seats[0].server)
     found = {}

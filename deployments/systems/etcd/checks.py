@@ -90,8 +90,8 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
             **dict(rollouts.stop_hook(nodes)),
             **({} if "pre_vote" in given else {"pre_vote": _pre_vote(seats, versions)}),
         },
-        unspecified=(_ANY_CONTROL_PLANE if stacked else _ANY_SIZE,) * unsized
-        + (_ANY_STATE,) * open_state,
+        unspecified=((_ANY_CONTROL_PLANE if stacked else _ANY_SIZE,) if unsized else ())
+        + ((_ANY_STATE,) if open_state else ()),
         assumptions=(*dict.fromkeys(_assumptions(seats, exact)), *releases.assumptions(versions)),
         diagnostics=warnings,
         hosts=tuple(seat.name for seat in seats) if exact else (),

@@ -43,7 +43,9 @@ def with_founders(groups: list[list[Node]]) -> list[list[Node]]:
                 joiners += [(address, node, group) for address in membership(node).peers - present]
     for address, founders in alone.items():
         grown = [(node, group) for wanted, node, group in joiners if wanted == address]
-        for founder in filter(None, founders if grown else ()):
+        if not grown:
+            continue
+        for founder in filter(None, founders):
             node, cluster = grown[0]
             certain = len(founders) == 1 and all(group is cluster for _, group in grown)
             # A container's name leads to it only within its own project.

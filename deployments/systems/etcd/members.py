@@ -258,10 +258,15 @@ def _validate_urls(server: Server) -> None:
         message = f"{server.name} listens for peers only on loopback, so they may not reach it"
         raise UnknownValueError(server.place(_LISTEN), message, f"Set {_LISTEN}.")
     advertised = {url.strip() for url in server.text(_ADVERTISE).split(",")}
-    for name, urls in server.peers.items() if server.find(_ADVERTISE) else ():
-        if advertised & urls and not advertised & own:
-            message = f"this member is named {server.name}, but advertises the peer URL of {name}"
-            raise InputError(server.place("name"), message, "Give each its own name and peer URL.")
+    if server.find(_ADVERTISE):
+        for name, urls in server.peers.items():
+            if advertised & urls and not advertised & own:
+                message = (
+                    f"this member is named {server.name}, but advertises the peer URL of {name}"
+                )
+                raise InputError(
+                    server.place("name"), message, "Give each its own name and peer URL."
+                )
     # If it listens on 0.0.0.0, etcd advertises the host's default address.
     detected = not server.find(_ADVERTISE) and "0.0.0.0" in bound
     if server.resolved(_ADVERTISE) and server.text(_STATE) == "new" and not detected:

@@ -156,7 +156,8 @@ def _alarms(source: Source) -> Iterator[Outage]:
 def _views(rows: Sequence[_Row]) -> Iterator[Observation]:
     """Yield the cluster ids, the leaders, each member list, and the members that are in none."""
     for row in rows:
-        yield from [View(row.place, row.cluster)] if row.cluster else ()
+        if row.cluster:
+            yield View(row.place, row.cluster)
         if row.version and (row.leads or row.leader.strip("0")):
             yield Claim(row.place, "the leader", row.leader or row.id)
     lists = _lists(rows)
@@ -211,7 +212,7 @@ def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iter
     most = max((row.index for row in answered if row.leads), default=0)
     for row in answered:
         role = Role.LEADER if row.leads else Role.LEADERLESS if leaderless else Role.FOLLOWER
-        lag = f"it lacks {most - row.index:,} entries" * (0 < row.index < most - _MAX_LAG)
+        lag = f"it lacks {most - row.index:,} entries" if 0 < row.index < most - _MAX_LAG else ""
         yield Member(row.place, row.id, printable(row.url), role, term=row.term or None, lag=lag)
     lost = [] if leaderless else lost
     failed = [row for row in (*status, *health) if row.error and not row.version]

@@ -40,7 +40,9 @@ def urls(server: Server, name: str) -> Iterator[tuple[Setting, str]]:
 def _unexpanded(server: Server) -> Iterator[Diagnostic]:
     """A reference that is not marked as unresolved reaches a container's etcd as text."""
     names = ("initial-advertise-peer-urls", _PEERS, "initial-cluster")
-    for setting in filter(None, map(server.find, names)) if server.node.contained else ():
+    if not server.node.contained:
+        return
+    for setting in filter(None, map(server.find, names)):
         given = setting.form in (FLAG, VARIABLE) and not setting.missing
         if given and (match := re.search(PLACEHOLDER, setting.text)):
             message = f"nothing expands {match[0]} in {setting.name}, so etcd does not start"

@@ -45,5 +45,6 @@ def _removal(node: Node) -> Place | None:
     texts = [" ".join(str(word.value) for word in words)]
     for path in re.findall(r"/\S+\.sh\b", texts[0]):
         with suppress(InputError):
-            texts += [source.text] if (source := node.process.files.read(path)) else ()
+            if source := node.process.files.read(path):
+                texts.append(source.text)
     return words[-1].place if any(map(_REMOVAL.search, texts)) else None

@@ -40,7 +40,8 @@ def from_lists(servers: Sequence[Server]) -> list[Seat]:
             aliases = server.node.workload.aliases
             known = (n for n in urls if n == name or host_of(urls[n]) in aliases)
             name = next(known, name or "member")
-            name += f"-{len(taken) + 1}" if name in taken else ""
+            if name in taken:
+                name += f"-{len(taken) + 1}"
             listed = [name]
         elif name not in listed:
             name = next((other for other in listed if other not in taken), listed[0])

@@ -147,10 +147,14 @@ def special(source: Source, environ: Mapping[str, str], files: Files) -> list[No
 def _folder_sources(source: Source, files: Files) -> list[Source]:
     """Return an application's files, with those that a build copies from a folder per profile."""
     sources = spring.folder_sources(files, ".")
-    for folder in files.list(".") if "src/main/resources/" in source.file else ():
-        for name in files.list(folder) if "." not in folder else ():
-            found = _PROFILE_FOLDER.search(f"src/main/resources/{folder}/{name}")
-            sources += filter(None, [files.read(f"{folder}/{name}")] if found else [])
+    if "src/main/resources/" in source.file:
+        for folder in files.list("."):
+            if "." in folder:
+                continue
+            for name in files.list(folder):
+                found = _PROFILE_FOLDER.search(f"src/main/resources/{folder}/{name}")
+                if found:
+                    sources += filter(None, [files.read(f"{folder}/{name}")])
     return sources
 
 
@@ -185,7 +189,10 @@ def _profiles(
         first = group[0].node
         scope = f"{ospath.abspath(first.place.file)}:{first.place.line} {first.workload.name}"
         for server in group:
-            notes = (*server.node.workload.notes, *[note] * bool(unchecked and group in chosen))
+            notes = (
+                *server.node.workload.notes,
+                *([note] if unchecked and group in chosen else []),
+            )
             node = evolve(
                 server.node, workload=evolve(server.node.workload, scope=scope, notes=notes)
             )

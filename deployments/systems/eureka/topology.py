@@ -178,7 +178,8 @@ def membership(node: Node) -> Membership:
     """Describe a server for grouping. `clusters` divides the result again."""
     server = Server(node)
     peers = {str(_key(address)) for address in server.known_peers()}
-    peers |= {str(_DEFAULT_URL)} if _uses_default(server) else set()
+    if _uses_default(server):
+        peers |= {str(_DEFAULT_URL)}
     own = {str(Address(host, server.address.port)) for host in server.hosts}
     tokens = set() if node.process else {node.workload.scope}
     if not server.is_container:

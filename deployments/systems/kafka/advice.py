@@ -207,7 +207,9 @@ def _setting_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
             f"set {FACTOR}=3" if spec.subject.startswith("default") else "give the topic 3 replicas"
         )
         if 0 < brokers < 3:
-            yield _fix(spec, "run 3 brokers" + f" and {text}" * (nodes != 3), nodes=3, brokers=3)
+            yield _fix(
+                spec, "run 3 brokers" + (f" and {text}" if nodes != 3 else ""), nodes=3, brokers=3
+            )
         else:
             yield _fix(spec, text, nodes=3)
     if minimum == 1 or minimum >= max(nodes, 3):

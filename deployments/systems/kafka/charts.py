@@ -64,7 +64,9 @@ def read_values(values: Tree) -> Iterator[Node]:
     workload = _workload(values, old)
     yield from _single_set(values, workload) if old else _pools(values, workload)
     provisioning = values.get("provisioning")
-    for topic in provisioning.get("topics").elements if provisioning.flag("enabled") else ():
+    if not provisioning.flag("enabled"):
+        return
+    for topic in provisioning.get("topics").elements:
         factor = topic.get("replicationFactor") or provisioning.get("replicationFactor")
         settings = [
             *_settings(topic.get("config")),

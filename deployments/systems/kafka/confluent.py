@@ -92,7 +92,8 @@ def _owners(
 def _topic(topic: Resource, cluster: Workload) -> Node:
     spec = topic.tree.get("spec")
     settings = [value.setting(name) for name, value in spec.get("configs").entries.items()]
-    settings += [spec.get("replicas").setting(FACTOR)] if spec.get("replicas") else []
+    if spec.get("replicas"):
+        settings.append(spec.get("replicas").setting(FACTOR))
     workload = evolve(topic.workload, name=spec.get("name").text or topic.workload.name)
     node = fragment(TOPIC, workload, settings, CONFLUENT)
     return evolve(node, document=evolve(node.document, workload=cluster), unknown=topic.unknown)

@@ -37,17 +37,20 @@ _CONFLUENT = {
 
 def _files(release: Release) -> dict[str, str]:
     files = dict(_WITH_ZOOKEEPER) if release < (4,) else {}
-    for name, (roles, id, listeners, logs) in _KRAFT.items() if release >= (2, 8) else ():
-        if release[:2] == (3, 9) and name != "server":
-            continue  # Their quorum settings are not known.
-        folder, quorum = (
-            ("config/kraft", "voters=1@") if release < (4,) else ("config", "bootstrap.servers=")
-        )
-        files[f"{folder}/{name}.properties"] = abridged(
-            f"process.roles={roles} node.id={id} controller.quorum.{quorum}localhost:9093"
-            f" listeners={listeners} controller.listener.names=CONTROLLER"
-            f" log.dirs=/tmp/kraft-{logs}-logs {_COMMON}"
-        )
+    if release >= (2, 8):
+        for name, (roles, id, listeners, logs) in _KRAFT.items():
+            if release[:2] == (3, 9) and name != "server":
+                continue  # Their quorum settings are not known.
+            folder, quorum = (
+                ("config/kraft", "voters=1@")
+                if release < (4,)
+                else ("config", "bootstrap.servers=")
+            )
+            files[f"{folder}/{name}.properties"] = abridged(
+                f"process.roles={roles} node.id={id} controller.quorum.{quorum}localhost:9093"
+                f" listeners={listeners} controller.listener.names=CONTROLLER"
+                f" log.dirs=/tmp/kraft-{logs}-logs {_COMMON}"
+            )
     return files
 
 

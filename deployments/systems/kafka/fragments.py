@@ -99,7 +99,8 @@ def read_output(paste: Paste) -> Sequence[Node] | None:
     if facts and "PartitionCount:" not in source.text:
         fix = "Add the line with PartitionCount and Configs, which a filter omits."
         facts.append(Unread(source.place(), "these partitions lack their topic's settings", fix))
-    facts += (*quorum_facts(source), *quorum_members(source)) if nodes else ()
+    if nodes:
+        facts += (*quorum_facts(source), *quorum_members(source))
     return [*nodes, reply(source.place(), facts)] if facts else nodes
 
 
@@ -113,7 +114,8 @@ def _descriptions(source: Source) -> Iterator[Node]:
             if match.re is _TOPIC:
                 kind = TOPIC
                 settings.append(Setting(FACTOR, match["factor"], place))
-                settings += [Setting(TOPIC_ID, "", place)] if "TopicId:" in line else []
+                if "TopicId:" in line:
+                    settings.append(Setting(TOPIC_ID, "", place))
             elif match["of"] == "topic":
                 kind = TOPIC_CONFIG
             else:

@@ -128,7 +128,9 @@ def _reject_edited_scripts(process: Process) -> None:
     files = process.files
     for folder, name in product(("confluent", "kafka"), _STEPS):
         file = files.at(f"/etc/{folder}/docker/{name}") if isinstance(files, FileSystem) else None
-        for line in file.lines if file else ():
+        if not file:
+            continue
+        for line in file.lines:
             if re.search(r"(?i)replication.factor|insync|unclean|flush|log.dir|voters", line.text):
                 raise UnknownValueError(line.place, "this changes the image's start script")
 
@@ -237,7 +239,7 @@ def _debezium(process: Process, provided: Document | None) -> Iterator[Setting]:
 def _fabric(process: Process, provided: Document | None) -> Iterator[Setting]:
     """The start script applies the variables only if it gives the server its file."""
     words = [word.text for word in process.argv]
-    scripted = ["/docker-entrypoint.sh"] * process.overrides_entrypoint
+    scripted = ["/docker-entrypoint.sh"] if process.overrides_entrypoint else []
     stock = words == [*scripted, "/opt/kafka/bin/kafka-server-start.sh", _STOCK_FILES[0]]
     if not stock and (start := _first_argument(process)) is not None and process.argv[start:]:
         message = "the image's start script either drops these arguments or ignores its variables"

@@ -80,8 +80,9 @@ def findings(nodes: Cluster) -> Iterator[Diagnostic]:
         yield from _cluster_ids(cluster.servers)
     for node in cluster.servers:
         yield from listeners.voters(node, cluster.servers, cluster.controllers)
-    for node in cluster.controllers if len(cluster.controllers) > 1 else ():
-        yield from listeners.of_controller(node)
+    if len(cluster.controllers) > 1:
+        for node in cluster.controllers:
+            yield from listeners.of_controller(node)
     yield from _formatted_alone(cluster)
     yield from _one_host(cluster)
     yield from pitfalls.findings(cluster)
@@ -139,7 +140,9 @@ def _cluster_ids(servers: Sequence[Node]) -> Iterator[Diagnostic]:
                 message,
                 "Format all nodes with one id.",
             )
-    for node in servers if len(servers) > 1 else ():
+    if len(servers) <= 1:
+        return
+    for node in servers:
         process = node.process
         stock = process and process.image and "bitnami" in process.image.text and not process.argv
         if stock and process and process.environment.keys().isdisjoint(_CLUSTER_IDS):

@@ -137,7 +137,9 @@ def _zookeeper(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
     """Warn if brokers on several machines each use one server. A name may stand for several."""
     addresses = (listeners(node, name) for node in brokers for name in (LISTENERS, ADVERTISED))
     machines = {host for found in addresses for host, _ in found.values() if is_remote_ip(host)}
-    for node in brokers if len(machines) > 1 < len(brokers) else ():
+    if not len(machines) > 1 < len(brokers):
+        return
+    for node in brokers:
         setting = find(node, ZOOKEEPER)
         host = parse_address(plain(setting))[0]
         if setting and "," not in setting.text and (is_loopback(host) or is_remote_ip(host)):

@@ -31,10 +31,11 @@ _DOWNLOAD = re.compile(r"(?m)^[^#\n]{0,300}?\bkafka_2\.\d+-(\d+\.\d+\.\d+)")
 def references(source: Source) -> Iterator[Node]:
     """Yield a fragment for each such line."""
     is_connect = contains("storage.replication.factor", source.text)
-    for match in _CONNECT.finditer(source.text) if is_connect else ():
-        place = source.place_at(match.start(1))
-        name = match[1].lower().replace("_", ".")
-        yield fragment(CONNECT, Workload(place), [Setting(name, match[2], place)])
+    if is_connect:
+        for match in _CONNECT.finditer(source.text):
+            place = source.place_at(match.start(1))
+            name = match[1].lower().replace("_", ".")
+            yield fragment(CONNECT, Workload(place), [Setting(name, match[2], place)])
     if source.basename.startswith("application") and (acks := _ACKS.search(source.text)):
         place = source.place_at(acks.start(1))
         yield fragment(APPLICATION, Workload(place), [Setting(APPLICATION, acks[1], place)])
@@ -55,9 +56,10 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
         if len(targets := beside or nearest([node], clusters)) == 1:
             targets[0].append(node)
     downloads = [[node] for node in nodes if node.fragment == DOWNLOAD]
-    for group in clusters if downloads else ():
-        if not any(n.workload.version or n.volume or n.contained for n in group):
-            found = [node for (node,) in nearest(group, downloads)]
-            if len({node.document.settings[DOWNLOAD].text for node in found}) == 1:
-                group.append(found[0])
+    if downloads:
+        for group in clusters:
+            if not any(n.workload.version or n.volume or n.contained for n in group):
+                found = [node for (node,) in nearest(group, downloads)]
+                if len({node.document.settings[DOWNLOAD].text for node in found}) == 1:
+                    group.append(found[0])
     return groups

@@ -61,7 +61,8 @@ def _records(node: Node) -> Iterator[Diagnostic]:
         longer = [other for other, own in times if own > time and own != 7 * _DAY]
         if time <= _HOUR or longer:
             message = f"{setting.name} deletes records after {_span(time)}, read or not"
-            message += f", and overrides {longer[0].name}" if longer else ""
+            if longer:
+                message += f", and overrides {longer[0].name}"
             yield _finding(setting, message, "Keep records for longer than any consumer's outage.")
     limit = find(node, "retention.bytes") or find(node, "log.retention.bytes")
     if limit and (size := number(limit)) is not None and 0 <= size < _SEGMENT_BYTES:

@@ -42,7 +42,8 @@ def resource(kafka: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
     for topic in _members(kafka, scope, "KafkaTopic"):
         spec = topic.tree.get("spec")
         settings = _config(spec)
-        settings += [spec.get("replicas").setting(FACTOR)] if spec.get("replicas") else []
+        if spec.get("replicas"):
+            settings.append(spec.get("replicas").setting(FACTOR))
         name = spec.get("topicName").text or topic.workload.name
         node = fragment(TOPIC, evolve(topic.workload, name=name), settings, STRIMZI)
         # The document's workload identifies the cluster.

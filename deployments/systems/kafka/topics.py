@@ -71,7 +71,8 @@ def topic_checks(cluster: Topology, given: Values) -> list[CheckSpec]:
     for topic in topics:
         damage = facts[topic.workload.name] if topic and topic.workload.name else []
         for number, parameters in enumerate(_combinations(cluster, topic, given), 1):
-            parameters |= {} if topic else _of_applications(cluster, parameters, given)
+            if not topic:
+                parameters |= _of_applications(cluster, parameters, given)
             key = bool(damage), *(value.value for value in parameters.values())
             _, names, shown = found.setdefault(key, (parameters, [], []))
             name = f"topic {topic.workload.name}" if topic else _DEFAULTS
@@ -118,9 +119,8 @@ def _topics(cluster: Topology) -> Iterator[Node]:
     for topic in topics + [change for change in changes if change.workload.name not in names]:
         settings = dict(topic.document.settings)
         for change in changes:
-            settings |= (
-                change.document.settings if change.workload.name == topic.workload.name else {}
-            )
+            if change.workload.name == topic.workload.name:
+                settings |= change.document.settings
         yield evolve(topic, document=evolve(topic.document, settings=settings))
 
 

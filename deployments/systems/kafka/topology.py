@@ -218,7 +218,8 @@ def replicas_per_host(brokers: Sequence[Node], factor: int) -> int:
         balanced = len(set(racks.values())) == 1
         per_rack = ceil(factor / len(racks)) if balanced else max(1, factor - len(racks) + 1)
         counts.append(min(per_rack, max(racks.values())))
-    for host in hosts.keys() - {""} if len(hosts) > 1 else ():
-        here = {literal(node, RACK) for node in brokers if node.workload.host == host}
-        counts.append(min(factor, hosts[host], per_rack * len(here)))
+    if len(hosts) > 1:
+        for host in hosts.keys() - {""}:
+            here = {literal(node, RACK) for node in brokers if node.workload.host == host}
+            counts.append(min(factor, hosts[host], per_rack * len(here)))
     return max(counts)

@@ -153,9 +153,10 @@ def write_concern(found: ReplicaSet, concern: js.Value, layout: Topology) -> Val
 
 def journaling(found: ReplicaSet, concern: js.Value, w: str, protocol: int) -> Value:
     """Return whether writes are journaled before they are acknowledged."""
-    for node in found.servers if release(found) < (4,) else ():
-        if not (journal := SCHEMA.value(node, JOURNAL)).value:
-            return journal
+    if release(found) < (4,):
+        for node in found.servers:
+            if not (journal := SCHEMA.value(node, JOURNAL)).value:
+                return journal
     default = w == MAJORITY and flag(found.config, JOURNAL_DEFAULT, bool(protocol))
     place = (concern.entries.get("j") or found.config.get(JOURNAL_DEFAULT)).place
     return derived(flag(concern, "j", default), f"j, w and {JOURNAL_DEFAULT}", place)

@@ -157,7 +157,9 @@ def _documents(text: str) -> Iterator[tuple[int, str]]:
 def _output(source: Source) -> Iterator[Node]:
     delayed = set[str]()
     known = _STATE.search(source.text) or _SETTINGS.search(source.text)
-    for before, text in _documents(source.text) if known else ():
+    if not known:
+        return
+    for before, text in _documents(source.text):
         if not (_STATE.search(text) or re.search(r"\b(?:host|defaultWrite\w*)[\"']?\s*:", text)):
             continue
         padded = "\n" * before + f"({text})"
@@ -190,11 +192,13 @@ def _literal(call: Call) -> Value | None:
 
 def connection_strings(source: Source) -> Iterator[Node]:
     """Yield the clients that a text configures. Their credentials are dropped."""
-    for number, line in enumerate(
-        source.text.split("\n") if "mongodb://" in source.text else (), 1
-    ):
+    if "mongodb://" not in source.text:
+        return
+    for number, line in enumerate(source.text.split("\n"), 1):
         is_client = not re.match(r"\s*(?:#|//|\*|echo\b)|.*\bmongo(?:sh)? ", line)
-        for match in _URI.finditer(line) if is_client else ():
+        if not is_client:
+            continue
+        for match in _URI.finditer(line):
             query = {key.lower(): text for key, text in parse_qsl(match[2] or "")}
             hosts = match[1].split(",")
             name = query.get("replicaset", "")

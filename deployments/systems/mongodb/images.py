@@ -139,7 +139,8 @@ def automatic_configs(servers: Sequence[Node]) -> list[Value]:
         twins = [
             other for other in servers if (other.workload.hostname or other.workload.name) == host
         ]
-        host += f".{number}" if len(twins) > 1 else ""
+        if len(twins) > 1:
+            host += f".{number}"
         members.append(
             Value.of(
                 node.place, {"_id": number, "host": f"{host}:{port(node)}", **_MODES[_role(node)]}

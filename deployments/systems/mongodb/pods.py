@@ -62,7 +62,9 @@ class Pods:
             RESOURCE: {"_id": self.name, "members": self.members, **fields},
             DEFAULTS: {"w": w} if w else None,
         }
-        for kind, content in contents.items() if self.servers else ():
+        if not self.servers:
+            return
+        for kind, content in contents.items():
             node = description(kind, Value.of(self.workload.place, content), self.name, ())
             yield evolve(node, workload=self.scoped)
 

@@ -183,7 +183,8 @@ def _instances(size: int, real: Instance) -> Iterator[Instance]:
     subsets = [frozenset(c) for n in members for c in combinations(members, n)]
     marked = subsets if real.marked else [_NOBODY]
     roles = ["1", "0", ARBITER, DELAYED, NONVOTING]
-    roles += [f"0{NO_INDEXES}"] if real.layout.unindexed else []
+    if real.layout.unindexed:
+        roles.append(f"0{NO_INDEXES}")
     for others in combinations_with_replacement(roles, size - 1):
         for first in ("1", "2") if "1" in others else ("1",):
             for w in (MAJORITY, *map(str, range(1, size + 2))):

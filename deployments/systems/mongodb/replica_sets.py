@@ -67,7 +67,8 @@ def membership(node: Node) -> Membership:
     peers = {":".join(address(host)) for host in (*node.hosts, target) if host and GAP not in host}
     tokens = {f"{node.place.file} {target}"} if target else set()
     folder = str(PurePath(node.place.file).parent)
-    tokens |= {f"output in {folder}"} if node.fragment in (CONF, STATUS, DEFAULTS) else set()
+    if node.fragment in (CONF, STATUS, DEFAULTS):
+        tokens |= {f"output in {folder}"}
     return Membership(peers=frozenset(peers), cluster=node.name, tokens=frozenset(tokens))
 
 

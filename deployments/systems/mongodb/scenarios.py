@@ -132,7 +132,8 @@ def _partial_partition(layout: Topology, values: Values) -> Iterator[Search | No
     else:
         large = len(small.roles) > 3
         note = f"{row}: {'one failover' if large else 'two failovers'}; recovery may use more"
-        note += "" if small == layout else f"; {_note(small, layout)}"
+        if small != layout:
+            note += f"; {_note(small, layout)}"
         for search in searches(row, Instance(small), values, note):
             parameters = {**search.parameters, "terms": 2 if large else 3}
             yield evolve(search, parameters=parameters, reduce=large)

@@ -197,7 +197,8 @@ class Session:
         elif name and call.optional:
             raise UnknownValueError(call.place, "the files do not show whether this command runs")
         elif name == CONCERN:
-            self.concerns += [argument] if argument.data else []
+            if argument.data:
+                self.concerns.append(argument)
         elif name and current:
             if script.quoted:
                 self._remember(script)

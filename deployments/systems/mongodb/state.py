@@ -61,9 +61,10 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
         if unreachable or state not in ("PRIMARY", "SECONDARY", "ARBITER"):
             problem = "is not reachable" if unreachable else f"has the state {printable(state)}"
             yield Down(member.place, host, problem, _ROLE, name, INSPECT * (not unreachable))
-        yield from [Claim(member.place, "the primary", host, name)] * (role is Role.LEADER)
+        if role is Role.LEADER:
+            yield Claim(member.place, "the primary", host, name)
         is_late = 0 < time < newest - _MAX_LAG_SECONDS and not (unreachable or host in delayed)
-        lag = f"it lags by {newest - time:,.0f} s" * is_late
+        lag = f"it lags by {newest - time:,.0f} s" if is_late else ""
         own = status.get("term").data if member.get("self").truthy else None
         term = int(own) if isinstance(own, float) and own >= 0 else None
         yield Observed(member.place, host, host, role, _TERMS, name, term, lag=lag)

@@ -78,7 +78,8 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     for command in (node for node in cluster.nodes if node.fragment == "command"):
         for line in named(command, HOSTS):
             members = [node for node in servers if is_cluster_node(node)]
-            yield from _creation(line, command, members, names) if members else ()
+            if members:
+                yield from _creation(line, command, members, names)
 
 
 def announced(node: Node) -> Iterator[Address]:

@@ -118,8 +118,9 @@ def of_sentinels(records: Sequence[Record]) -> Iterator[Observation]:
             role = Role.LEADER if reported == state.MASTER else Role.FOLLOWER
             followed = _address(record, "master-host", "master-port")
             # Host names may be aliases of each other.
-            if only and re.fullmatch(r"[\d.:]+", followed + _address(only)) and not failed:
-                for own in (_address(only), followed) if text_of(record, "master-host") else ():
+            are_numeric = only and re.fullmatch(r"[\d.:]+", followed + _address(only))
+            if only and are_numeric and not failed and text_of(record, "master-host"):
+                for own in (_address(only), followed):
                     yield Claim(place, "the master", own, only["name"].text)
             role = Role.FAILED if failed else role
             subject = text_of(master, "name") or address

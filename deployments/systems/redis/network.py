@@ -132,7 +132,9 @@ def _monitored_replicas(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     for node in servers:
         lines = [line for line in named(node, MONITOR) if not is_unresolved(line)]
         alone = [s for s in lines if tuple(map(str.lower, words(s)[1:3])) not in followed]
-        for line in alone if len(alone) < len(lines) else ():
+        if len(alone) >= len(lines):
+            continue
+        for line in alone:
             message = (
                 "no instance in the files replicates this address; if it is a replica of the other"
                 " master, the two monitors undo each other's failovers"
@@ -190,10 +192,12 @@ def _tls(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     if not instances or any(text_of(node, "port") != "0" for node in instances):
         return
     for node in servers:
-        needed = ("tls-replication", *("tls-cluster",) * is_cluster_node(node))
+        needed = ("tls-replication", *(("tls-cluster",) if is_cluster_node(node) else ()))
         # Bitnami's images set these from variables that are not read.
         scripted = node.image and node.image.settings and not named(node, "tls-cert-file")
-        for name in () if scripted or node.volume else needed:
+        if scripted or node.volume:
+            continue
+        for name in needed:
             if text_of(node, name, "no").lower() == "no":
                 message = f"the instances only accept TLS, but without {name} this node omits it"
                 yield finding("security/tls-mismatch", node.place, message, f"Set {name} yes.")

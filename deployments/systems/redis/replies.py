@@ -199,7 +199,8 @@ def _scalars(source: Source) -> Iterator[Setting]:
 
 def _flattened(tree: Tree) -> Iterator[Setting]:
     for key, value in (*tree.entries.items(), *(("", element) for element in tree.elements)):
-        yield from [Setting("", key, value.place)] if key else ()
+        if key:
+            yield Setting("", key, value.place)
         yield from _flattened(value)
     if not isinstance(tree.data, dict | tuple):
         yield Setting("", tree.text, tree.place)
@@ -296,10 +297,11 @@ def _cluster_shards(scalars: Sequence[Setting]) -> Iterator[Setting]:
 
 def _cluster_check(source: Source) -> Iterator[Setting]:
     start = source.text.rfind(">>> Performing Cluster Check")
-    for match in _CHECKED.finditer(source.text, start) if start >= 0 else ():
-        _, id, address, slots, master = match.groups()
-        place = source.place_at(match.start())
-        yield Setting(MEMBER, (id, address, "", master or "-", "", slots.lstrip("0")), place)
+    if start >= 0:
+        for match in _CHECKED.finditer(source.text, start):
+            _, id, address, slots, master = match.groups()
+            place = source.place_at(match.start())
+            yield Setting(MEMBER, (id, address, "", master or "-", "", slots.lstrip("0")), place)
     for match in _UNREACHABLE.finditer(source.text, 0, max(start, 0)):
         values = (match[1], match[1], "fail", "-", "", "")
         yield Setting(MEMBER, values, source.place_at(match.start()))
@@ -343,12 +345,14 @@ def _config_get(server: Record) -> list[Setting]:
         return []
     values = {spec.name: text for spec, text in specs}
     needed = ["appendonly", "save", "min-replicas-to-write"]
-    needed += ["appendfsync"] * (values.get("appendonly") != "no")
+    if values.get("appendonly") != "no":
+        needed.append("appendfsync")
     needed += _CLUSTER_SETTINGS if values.get("cluster-enabled") == "yes" else ["replica-priority"]
     absent = " ".join(name for name in needed if name not in values)
     # These decide only together with other values. An unknown ACL stands for any password.
     others = ["min-replicas-max-lag", "no-appendfsync-on-rewrite", "masterauth"]
-    others += ["aclfile"] * ("requirepass" not in values)
+    if "requirepass" not in values:
+        others.append("aclfile")
     place = next(iter(server.values())).place
     unknown = (
         Setting(name, "${unknown}", place, (f"the reply to CONFIG GET {absent or name}",))

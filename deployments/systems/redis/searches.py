@@ -33,7 +33,7 @@ def searches(
         "availability": (resumes,),
     }
     if "partition" in scenario:
-        lasting = "writes_resume_in_partition" + "_after_restart" * restarts(faults)
+        lasting = "writes_resume_in_partition" + ("_after_restart" if restarts(faults) else "")
         properties["availability"] += (lasting,)
     if scenario == ROLLING_RESTART:
         properties["availability"] += ("every_node_rejoins",)

@@ -152,10 +152,11 @@ class Group:
 
     def ephemeral(self, *names: str) -> dict[str, Value]:
         """Return whether a server loses its data, which is in the first of these paths that is set."""
-        for server in () if "ephemeral" in self.given else self.servers:
-            for storage in _storages(server, names):
-                if storage.kind == "ephemeral":
-                    return {"ephemeral": derived(True, storage.description, storage.place)}
+        if "ephemeral" not in self.given:
+            for server in self.servers:
+                for storage in _storages(server, names):
+                    if storage.kind == "ephemeral":
+                        return {"ephemeral": derived(True, storage.description, storage.place)}
         return {}
 
     @property

@@ -64,12 +64,16 @@ def _quorum(server: Server) -> _Addresses:
     for setting in filter(None, (by_name(server.node, name) for name in names)):
         prefix = "()" if setting.name == JRAFT_PEERS else r"(\w+)-"
         entries = re.findall(rf"{prefix}([^;,:]+):(\d+)", setting.text) if plain(setting) else []
-        for id, host, port in entries if len(entries) > 1 else ():
+        if len(entries) <= 1:
+            continue
+        for id, host, port in entries:
             peers.append(Address(host.strip().lower(), port, setting.place, setting.name))
-            listeners += [Address("", port, setting.place, "")] * (id in own)
+            if id in own:
+                listeners.append(Address("", port, setting.place, ""))
     return tuple(listeners), (), tuple(peers)
 
 
 def _directories(server: Server) -> Iterator[Directory]:
     with suppress(InputError):
-        yield from map(Directory, log_directories(server) if kind(server) == "broker" else ())
+        if kind(server) == "broker":
+            yield from map(Directory, log_directories(server))

@@ -135,7 +135,9 @@ def warnings(cluster: Cluster, voters: int) -> Iterator[Diagnostic]:
     if voters == 1 and len(clients) > 1:
         message = "several brokers use this one server: while it is down, no partition fails over"
         yield Diagnostic(rule, "warning", cluster.place, message, "Run 3 servers.")
-    for client in clients if voters > 1 else ():
+    if voters <= 1:
+        return
+    for client in clients:
         if len(_hosts(client)) == sum(_is_named(node, client) for node in cluster.servers) == 1:
             message = f"{_CONNECT} lists one of {voters} servers, so the broker fails with it"
             yield Diagnostic(rule, "warning", client.place, message, "List all servers.")

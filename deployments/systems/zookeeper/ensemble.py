@@ -100,7 +100,9 @@ def assemble(servers: Sequence[Server]) -> Ensemble:
 def _entries(servers: Sequence[Server]) -> dict[int, Entry]:
     entries: dict[int, Entry] = {}
     for server in servers:
-        for id, entry in server.listed.entries.items() if len(server.listed.entries) > 1 else ():
+        if len(server.listed.entries) <= 1:
+            continue
+        for id, entry in server.listed.entries.items():
             first = entries.setdefault(id, entry)
             if first.votes != entry.votes or not _same_host(first.host, entry.host, servers):
                 aspect = "host" if first.votes == entry.votes else "role"

@@ -108,9 +108,10 @@ def _bitnami(process: Process, file: Document | None) -> Iterator[Setting]:
         if flag.text.lower() in ("1", "yes", "true"):
             yield evolve(flag, value="true")
     servers = _entries(process, "ZOO_SERVERS", ",;")
-    for position, server in enumerate(servers if len(servers) > 1 else (), 1):
-        address, _, number = server.text.partition("::")
-        yield evolve(server, name=f"server.{number or position}", value=address)
+    if len(servers) > 1:
+        for position, server in enumerate(servers, 1):
+            address, _, number = server.text.partition("::")
+            yield evolve(server, name=f"server.{number or position}", value=address)
     for name, variable in process.environment.items():
         if name.startswith("ZOO_CFG_"):
             yield evolve(variable, name=name.removeprefix("ZOO_CFG_").replace("_", "."), form=name)

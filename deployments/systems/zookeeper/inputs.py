@@ -166,11 +166,14 @@ def overridden_servers(node: Node) -> Iterator[Setting]:
         for name, text in re.findall(r"(server\.\d+)=(\S+)", variable.text)
     ]
     with suppress(InputError):
-        for source in filter(None, map(node.files.read, _paths(node))) if node.files else ():
-            # A template may have a line for each branch of a condition.
-            if not re.search(r"\{[{%]|<%", source.text):
-                found = entries(source.file, source.text)
-                lines = [Setting(e.name, e.text.strip(), source.place(e.place.line)) for e in found]
+        if node.files:
+            for source in filter(None, map(node.files.read, _paths(node))):
+                # A template may have a line for each branch of a condition.
+                if not re.search(r"\{[{%]|<%", source.text):
+                    found = entries(source.file, source.text)
+                    lines = [
+                        Setting(e.name, e.text.strip(), source.place(e.place.line)) for e in found
+                    ]
     last = {line.name: line.text for line in lines}
     yield from (s for s in lines if re.fullmatch(r"server\.\d+", s.name) and s.text != last[s.name])
 

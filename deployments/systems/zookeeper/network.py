@@ -106,7 +106,9 @@ def _collisions(servers: Sequence[Server]) -> Iterator[Diagnostic]:
         local = (
             len(entries) > 1 and not server.node.count and all(is_loopback(e.host) for e in entries)
         )
-        for name in ("dataDir", "clientPort") if local else ():
+        if not local:
+            continue
+        for name in ("dataDir", "clientPort"):
             relative = name == "dataDir" and not re.match(r"/|\w:", server.text(name))
             if (
                 server.text(name)

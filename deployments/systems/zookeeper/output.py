@@ -109,7 +109,7 @@ def _members(
         place = source.place_at(match.start())
         state = "" if match in idle else match[1]
         role = Role.LEADER if state in _WRITERS else Role.FOLLOWER if state else Role.LEADERLESS
-        name = (host or f"the one at {place}") + " (standalone)" * (state == "standalone")
+        name = (host or f"the one at {place}") + (" (standalone)" if state == "standalone" else "")
         yield Member(place, name, name, role, Terms("server"), is_anonymous=not host, mode=state)
 
 

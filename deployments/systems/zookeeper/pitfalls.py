@@ -103,7 +103,9 @@ def _wildcards(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     owners: dict[int, Server] = {}
     for server in servers:
         entries = server.listed.entries
-        for id, entry in entries.items() if len({e.port for e in entries.values()}) == 1 else ():
+        if len({e.port for e in entries.values()}) != 1:
+            continue
+        for id, entry in entries.items():
             if entry.host == "0.0.0.0" and (
                 server.id != id if server.id else owners.setdefault(id, server) is not server
             ):

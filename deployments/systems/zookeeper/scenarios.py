@@ -170,7 +170,7 @@ class Row:
         rejoins = self.scenario == ROLLING_RESTART and not (
             self.values["server_lists"] or self.values["myids"]
         )
-        further = ("ensemble_forms",) if startup else ("all_members_rejoin",) * rejoins
+        further = ("ensemble_forms",) if startup else (("all_members_rejoin",) if rejoins else ())
         properties: Mapping[Question, tuple[str, ...]] = {
             "split-brain": SPLIT_BRAIN,
             "data-loss": DATA_LOSS,

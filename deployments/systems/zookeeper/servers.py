@@ -151,10 +151,11 @@ def _myid_in_copy(node: Node, data_directory: str) -> Source | None:
 def ignored_list(server: Server) -> Setting | None:
     """Return a variable that lists other servers, although this one runs standalone."""
     process = server.node.process
-    for name, variable in process.environment.items() if process and server.standalone else ():
-        several = name[-1].isdigit() or re.search(r":\d+:\d+.*[ ,;].*:\d+:\d", variable.text)
-        if _LIST.fullmatch(name) and several and len(server.listed.entries) < 2:
-            return evolve(variable, name=name)
+    if process and server.standalone:
+        for name, variable in process.environment.items():
+            several = name[-1].isdigit() or re.search(r":\d+:\d+.*[ ,;].*:\d+:\d", variable.text)
+            if _LIST.fullmatch(name) and several and len(server.listed.entries) < 2:
+                return evolve(variable, name=name)
     return None
 
 

@@ -55,7 +55,9 @@ def validate(server: Server) -> list[Diagnostic]:
 
 def _short_timeouts(server: Server, integers: dict[str, int]) -> Iterator[Diagnostic]:
     """The limits are those of the official image, the shortest in common use."""
-    for name, least in () if server.standalone else (("initLimit", 10000), ("syncLimit", 4000)):
+    if server.standalone:
+        return
+    for name, least in (("initLimit", 10000), ("syncLimit", 4000)):
         if 0 < (time := integers.get(name, 0) * integers.get("tickTime", 0)) < least:
             message = f"{name} ticks last {time} ms, so a slow disk or a pause breaks the quorum"
             place = server.settings[name].place

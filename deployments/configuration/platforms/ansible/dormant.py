@@ -27,7 +27,10 @@ def files_of(task: Task, scope: Scope, seen: frozenset[Path] = frozenset()) -> I
     with suppress(InputError, *FAILURES):
         given = next(filter(None, map(task.arguments.get, ("src", "file", FREE))), "")
         name = known(to_text(scope.expand(given)))
-        for path in {*scope.search(name, kind, task.tree.place)} - seen if name else ():
-            yield scope.project.read(path)
-            for tree in scope.project.tree(path).elements if kind == "tasks" else ():
-                yield from files_of(parse(tree), scope, seen | {path})
+        if name:
+            for path in {*scope.search(name, kind, task.tree.place)} - seen:
+                yield scope.project.read(path)
+                if kind != "tasks":
+                    continue
+                for tree in scope.project.tree(path).elements:
+                    yield from files_of(parse(tree), scope, seen | {path})

@@ -32,11 +32,15 @@ def generated_inventories(workspace: Workspace) -> list[Inventory]:
     found: list[Inventory] = []
     paths = (path for path in workspace.walked if path.suffix == ".tf")
     modules = [Source(str(path), workspace.text(path)) for path in paths]
-    for root in roots(modules) if any("local_" in source.text for source in modules) else ():
-        with suppress(*_UNREADABLE):
-            resources = (x for v in variants(root) for x in declared(root, v, workspace))
-            for inventory in (i for x in resources if x.kind in LOCAL_FILES for i in _written(x)):
-                found += [inventory] * (inventory not in found)
+    if any("local_" in source.text for source in modules):
+        for root in roots(modules):
+            with suppress(*_UNREADABLE):
+                resources = (x for v in variants(root) for x in declared(root, v, workspace))
+                for inventory in (
+                    i for x in resources if x.kind in LOCAL_FILES for i in _written(x)
+                ):
+                    if inventory not in found:
+                        found.append(inventory)
     return found
 
 

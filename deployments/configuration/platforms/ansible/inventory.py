@@ -276,7 +276,8 @@ def _ini(inventory: Inventory, source: Source) -> None:
                 variables = dict(map(_assignment, words))
                 bracketed = host[:1] == "<"
                 host = _filled(host, inventory.groups[name].hosts)
-                inventory.placeholders += [host] * bracketed
+                if bracketed:
+                    inventory.placeholders.append(host)
                 inventory.add(host, name, variables, source.place(number))
         except ValueError:
             raise InputError(source.place(number), "expected NAME=value in the inventory") from None

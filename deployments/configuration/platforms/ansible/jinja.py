@@ -204,8 +204,10 @@ class Template:
             loop = {"index0": index, "index": index + 1, "length": len(items)}
             loop |= {"first": index == 0, "last": index + 1 == len(items)}
             loop |= {"revindex0": len(items) - index - 1, "revindex": len(items) - index}
-            loop |= {"previtem": items[index - 1]} if index else {}
-            loop |= {} if loop["last"] else {"nextitem": items[index + 1]}
+            if index:
+                loop["previtem"] = items[index - 1]
+            if not loop["last"]:
+                loop["nextitem"] = items[index + 1]
             yield from scope(item, loop)._block(node.body)
         yield from self._block(() if items else node.else_)
 

@@ -103,7 +103,9 @@ def apply(call: Call) -> State:
 def _record_releases(call: Call) -> None:
     """A task may pin a release in the name of an archive or a package, without a variable."""
     removes = call.arguments.get("state") in ("absent", "removed")
-    for key in () if removes else ("url", "src", "deb", "name", "pkg", "cmd", FREE):
+    if removes:
+        return
+    for key in ("url", "src", "deb", "name", "pkg", "cmd", FREE):
         for text in (text for text in as_list(call.arguments.get(key)) if isinstance(text, str)):
             pattern = _PINNED if packages.MANAGERS.fullmatch(call.module) else _ARCHIVE
             for name, version in pattern.findall(text):

@@ -28,10 +28,12 @@ _FACT = re.compile(r"ansible_(?:facts\W+)?(?:os_family|distribution|pkg_mgr|syst
 def platforms(project: Project, is_relevant: Callable[[str], bool]) -> Iterator[tuple[Facts, bool]]:
     """Yield each platform, and whether the playbook names it; none if it asks for no such fact."""
     text = " ".join(f"{path} {project.read(path).text}" for path in project.parsed)
-    for facts in _PLATFORMS if _FACT.search(text) and is_relevant(text) else ():
+    if not _FACT.search(text) or not is_relevant(text):
+        return
+    for facts in _PLATFORMS:
         common = facts in _COMMON
         family = facts["os_family"]
-        name = facts["distribution"] + f"|{family}" * (common or family != "RedHat")
+        name = facts["distribution"] + (f"|{family}" if common or family != "RedHat" else "")
         named = bool(re.search(rf"""(?i)["'](?:{name})["']|(?:{name})\.ya?ml""", text))
         if common or named:
             yield facts, named

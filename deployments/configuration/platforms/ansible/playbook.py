@@ -164,7 +164,7 @@ class Run:
                 controller = controller.having(variables=controller.load(name, play.place))
         terms = as_list(controller.expand(native(play.get("hosts"))))
         pattern = known(",".join(map(to_text, terms)))
-        names = self.inventory.select(pattern) or [pattern] * (pattern in _LOCAL)
+        names = self.inventory.select(pattern) or ([pattern] if pattern in _LOCAL else [])
         if not names:
             return
         magic = {**dict.fromkeys(_PLAY_HOSTS, names), "playbook_dir": str(folder.absolute())}
@@ -259,7 +259,9 @@ class Run:
                     receivers = scopes if once else [scope]
                     results = self._iterate(task, scope, receivers)
                     fields |= {receiver.host: results for receiver in receivers}
-        for host in (s.host for s in scopes) if (name := tree.get("register").text) else ():
+        if not (name := tree.get("register").text):
+            return
+        for host in (s.host for s in scopes):
             host.facts[name] = Result(f"{name}_of_{host.name}", fields.get(host, {}))
 
     def _iterate(self, task: Task, scope: Scope, receivers: Scopes) -> dict[str, Any]:

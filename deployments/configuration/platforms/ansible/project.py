@@ -112,11 +112,12 @@ class Project:
         """Combine variables, of which later ones take precedence. Raises InputError."""
         combined: dict[str, Any] = {}
         for layer in layers:
-            for name in combined.keys() & layer.keys() if self.merges else ():
-                if isinstance(combined[name], dict) and isinstance(layer[name], dict):
-                    layer = {**layer, name: self.layered(combined[name], layer[name])}
-                elif is_unknown(combined[name]) and isinstance(layer[name], dict):
-                    layer = {**layer, name: combined[name]}
+            if self.merges:
+                for name in combined.keys() & layer.keys():
+                    if isinstance(combined[name], dict) and isinstance(layer[name], dict):
+                        layer = {**layer, name: self.layered(combined[name], layer[name])}
+                    elif is_unknown(combined[name]) and isinstance(layer[name], dict):
+                        layer = {**layer, name: combined[name]}
             combined.update(layer)
         return combined
 

@@ -134,7 +134,7 @@ def entered(scope: Scope, tree: Tree) -> Scope:
     environment = scope.expand(native(tree.get("environment")))
     if isinstance(environment, dict):
         scope = scope.having(environment=environment)
-    never = [False] * ("never" in as_list(native(tree.get("tags"))))
+    never = [False] if "never" in as_list(native(tree.get("tags"))) else []
     return evolve(scope, conditions=(*scope.conditions, *never, *as_list(native(tree.get("when")))))
 
 

@@ -101,9 +101,12 @@ class _Selection:
         """Record the self-contained projects, and return whether any is new."""
         before = sum(map(len, self.bases.values()))
         for project in projects:
-            for name in () if _without_image(project) else project.services:
+            if _without_image(project):
+                continue
+            for name in project.services:
                 known = self.bases[project.context.folder, name]
-                known += [] if any(project is other for other in known) else [project]
+                if not any(project is other for other in known):
+                    known.append(project)
         return sum(map(len, self.bases.values())) > before
 
     def _default(self, folder: Path, given: dict[Path, Source]) -> Project | None:
@@ -119,7 +122,8 @@ class _Selection:
         if not sources:
             with collecting(errors):
                 sources += self._first(folder, DEFAULTS, given)
-                sources += self._first(folder, OVERRIDES, given) if sources else []
+                if sources:
+                    sources += self._first(folder, OVERRIDES, given)
         if not sources:
             return None
         return self.load(
@@ -165,19 +169,20 @@ class _Selection:
         """Lay a fragment over the nearest files that define the services that it lacks."""
         needed = _without_image(project) or _undefined_dependencies(project) or self._bare(project)
         file = path_of(project.sources[0])
-        for folder in file.parents if needed else ():
-            bases = [
-                base
-                for base in self.bases[folder, min(needed)]
-                if base is not project and needed <= base.services.keys()
-            ]
-            best = max((_affinity(base, file) for base in bases), default=None)
-            bases = [base for base in bases if _affinity(base, file) == best]
-            if 0 < len(bases) <= MAX_BASES:
-                return [
-                    self.load([*_explicit(base, needed, self.workspace), *project.sources])
-                    for base in bases
+        if needed:
+            for folder in file.parents:
+                bases = [
+                    base
+                    for base in self.bases[folder, min(needed)]
+                    if base is not project and needed <= base.services.keys()
                 ]
+                best = max((_affinity(base, file) for base in bases), default=None)
+                bases = [base for base in bases if _affinity(base, file) == best]
+                if 0 < len(bases) <= MAX_BASES:
+                    return [
+                        self.load([*_explicit(base, needed, self.workspace), *project.sources])
+                        for base in bases
+                    ]
         return [project]
 
 

@@ -24,7 +24,9 @@ _SOURCE = re.compile(r"""--from-([\w-]+)[= ]((?:"[^"]*"|'[^']*'|\S)+)""")
 
 def created_objects(source: Source, workspace: Workspace) -> Iterator[Object]:
     """Yield the ConfigMaps that the commands in a script, a Makefile or a README create."""
-    for match in _CREATE.finditer(source.text) if " create c" in source.text else ():
+    if " create c" not in source.text:
+        return
+    for match in _CREATE.finditer(source.text):
         place = source.place_at(match.start())
         problems: list[Diagnostic] = []
         tree = Tree(place, {"kind": Tree(place, "ConfigMap")}).put(

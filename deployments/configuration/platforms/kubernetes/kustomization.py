@@ -83,7 +83,7 @@ def charts(root: Tree, workspace: Workspace) -> list[Tree]:
 
 def chart_fields(root: Tree, workspace: Workspace) -> set[Place]:
     """Return the locations of the fields that only inflate Helm charts."""
-    keys = ["helmCharts", *["generators"] * bool(_chart_generators(root, workspace))]
+    keys = ["helmCharts", *(["generators"] if _chart_generators(root, workspace) else [])]
     return {root.get(key).place for key in keys if root.get(key).elements}
 
 

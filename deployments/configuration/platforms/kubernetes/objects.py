@@ -198,7 +198,9 @@ def _header(document: Source, offset: int) -> list[Tree]:
     tree = Tree(place, {"kind": Tree(place, kind[1])})
     for path in (("metadata",), ("spec", "scaleTargetRef")):
         block = re.search(rf"{path[-1]}:.*(?:\n[ #{{].*|\n(?=\n))*", document.text)
-        for key, value in reversed(_NAME_FIELD.findall(block[0]) if block else []):
+        if not block:
+            continue
+        for key, value in reversed(_NAME_FIELD.findall(block[0])):
             tree = tree.put(Tree(place, value), *path, key)
     return [tree]
 

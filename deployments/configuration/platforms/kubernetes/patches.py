@@ -90,14 +90,15 @@ def _matches(pattern: Tree, texts: Sequence[str]) -> bool:
 
 def _satisfies(selector: Tree, labels: dict[str, str]) -> bool:
     results = []
-    for term in selector.text.split(",") if selector.text else ():
-        match = re.fullmatch(r"([\w./-]+)(?: *(!=|==?) *([\w.-]*))?", term.strip())
-        if match is None:
-            raise UnknownValueError(selector.place, "this selector is not supported")
-        key, operator, value = match.groups()
-        results.append(
-            (labels.get(key) == value) != (operator == "!=") if operator else key in labels
-        )
+    if selector.text:
+        for term in selector.text.split(","):
+            match = re.fullmatch(r"([\w./-]+)(?: *(!=|==?) *([\w.-]*))?", term.strip())
+            if match is None:
+                raise UnknownValueError(selector.place, "this selector is not supported")
+            key, operator, value = match.groups()
+            results.append(
+                (labels.get(key) == value) != (operator == "!=") if operator else key in labels
+            )
     return all(results)
 
 

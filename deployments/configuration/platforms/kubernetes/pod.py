@@ -66,10 +66,11 @@ class Pod:
             "affinity", "nodeAffinity", "requiredDuringSchedulingIgnoredDuringExecution"
         )
         terms = required.get("nodeSelectorTerms").elements
-        for expression in terms[0].get("matchExpressions").elements if len(terms) == 1 else ():
-            values = expression.get("values").elements
-            if expression.get("operator").text == "In" and len(values) == 1:
-                pinned[expression.get("key").text] = values[0].text
+        if len(terms) == 1:
+            for expression in terms[0].get("matchExpressions").elements:
+                values = expression.get("values").elements
+                if expression.get("operator").text == "In" and len(values) == 1:
+                    pinned[expression.get("key").text] = values[0].text
         return next(
             (pinned[key] for key in _TOPOLOGY if key in pinned), self.spec.get("nodeName").text
         )

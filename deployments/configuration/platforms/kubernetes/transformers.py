@@ -50,8 +50,11 @@ def add_metadata(
         paths.append((*TEMPLATES[item.kind], "metadata", section))
     if selectors and item.kind == "Service":
         paths.append(("spec", "selector"))
-    for path in paths if pairs else ():
-        item = item.put(Tree(pairs.place, {**item.tree.get(*path).entries, **pairs.entries}), *path)
+    if pairs:
+        for path in paths:
+            item = item.put(
+                Tree(pairs.place, {**item.tree.get(*path).entries, **pairs.entries}), *path
+            )
     return item
 
 

@@ -87,16 +87,19 @@ def _arguments(instance: Instance) -> Iterator[str]:
             name = to_text(network.get("name"))
             yield f"--network={name if is_known(name) else 'attached'}"
         yield from (f"--network-alias={name}" for name in collection(network.get("aliases") or []))
-        yield from [f"--ip={network['ipv4_address']}"] if network.get("ipv4_address") else ()
+        if network.get("ipv4_address"):
+            yield f"--ip={network['ipv4_address']}"
     for _, volume in instance.blocks("volumes"):
         source = volume.get("host_path") or volume["volume_name"]
-        yield f"--volume={source}:{volume['container_path']}" + ":ro" * _is_read_only(volume)
+        yield f"--volume={source}:{volume['container_path']}" + (
+            ":ro" if _is_read_only(volume) else ""
+        )
     for _, mount in instance.blocks("mounts"):
         given = (key for key in ("type", "source", "target") if mount.get(key))
         yield (
             "--mount="
             + ",".join(f"{key}={certain(mount[key])}" for key in given)
-            + ",ro" * _is_read_only(mount)
+            + (",ro" if _is_read_only(mount) else "")
         )
     entrypoint = listed("entrypoint")
     yield from (f"--entrypoint={word}" for word in entrypoint[:1])

@@ -73,7 +73,9 @@ class Configuration:
             body = Body(place)
             for path in sorted(folder.glob("*.tf"), key=lambda path: (_is_override(path), path)):
                 found = None if path.name.startswith(".") else self.workspace.find(path, place)
-                for block in parse(self.workspace.read(found)).blocks if found else ():
+                if not found:
+                    continue
+                for block in parse(self.workspace.read(found)).blocks:
                     _add(body, block, _is_override(path))
             self.modules[folder] = body
         return self.modules[folder]

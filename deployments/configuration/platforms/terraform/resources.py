@@ -187,11 +187,9 @@ def _boot(instance: Instance, site: "_Site") -> None:
         others += ((f"metadata.{name}", block.place) for name in metadata if _CODE.fullmatch(name))
     elif metadata and instance.kind.startswith("google_"):
         others.append(("metadata", block.place))
-    for machine in (
-        site.of(instance)
-        if any(given.values()) or (block.named("provisioner") and _is_machine(instance))
-        else ()
-    ):
+    if not (any(given.values()) or (block.named("provisioner") and _is_machine(instance))):
+        return
+    for machine in site.of(instance):
         for name, place in others:
             if name not in given:
                 machine.distrust(place, f"{name} is not applied")

@@ -174,7 +174,7 @@ class _Terraform(Reader):
             case "function_call":
                 given = _of(syntax, "function_arguments")
                 arguments = [value for part in given for value in self._inner(part)]
-                spread = "..." * any(_of(part, "ellipsis") for part in given)
+                spread = "..." if any(_of(part, "ellipsis") for part in given) else ""
                 return self._node(syntax, "call", text_of(parts[0]) + spread, arguments)
             case "for_tuple_expr" | "for_object_expr":
                 key, value = [None, *self._inner(syntax)][-2:]
@@ -236,7 +236,9 @@ class _Terraform(Reader):
                 raise InputError(self.line(row), "this syntax is not supported")
             return match[0][1:]
 
-        return re.sub(_ESCAPE + r"|\\u[0-9a-fA-F]{4}|\\." * (opening == '"'), character, line)
+        return re.sub(
+            _ESCAPE + (r"|\\u[0-9a-fA-F]{4}|\\." if opening == '"' else ""), character, line
+        )
 
     def _nested(self, syntax: Syntax, tokens: Iterator[Any]) -> tuple[Expression, str]:
         """Return the text up to the directive that closes a block, and that directive's type."""

@@ -134,7 +134,8 @@ class Definition(Object):
             if self.ruby.undecided:
                 raise UnknownValueError(place, "the machines are only known at run time")
             blocks = self.machines.setdefault(to_text(certain(arguments[0])), [])
-            blocks += [(block, place)] if block else []
+            if block:
+                blocks.append((block, place))
             if options.get("autostart", True) is not True:
                 self.manual[arguments[0]] = place
             limit(len(self.machines), MAX_REPLICAS)
@@ -155,7 +156,8 @@ class Definition(Object):
                 placeholder("hostname") if self.ruby.undecided else to_text(arguments[0])
             )
         elif name == "network":
-            self.addresses += [to_text(options["ip"])] if "ip" in options else []
+            if "ip" in options:
+                self.addresses.append(to_text(options["ip"]))
         elif name == "synced_folder":
             self._sync(arguments[0], certain(arguments[1]), options)
         elif name in ("hostname", "host_name"):

@@ -33,7 +33,9 @@ def levels(
             raise KeyError(directory)
         for file in sorted(data.glob(UNKNOWN.sub("*", name).removeprefix("./"))):
             own = workspace.find(file, place)
-            for tree in _load(own, workspace)[:1] if own else ():
+            if not own:
+                continue
+            for tree in _load(own, workspace)[:1]:
                 values = _interpolated(plain(tree) or {}, facts, tree.place)
                 yield dict.fromkeys(values, placeholder("fact")) if is_unknown(name) else values
 

@@ -62,7 +62,7 @@ def classes(
     )
     path /= options.get("manifest_file", "default.pp" if base == folder else "")
     names = {"hostname": hostname.partition(".")[0]} if hostname else {}
-    names |= dict.fromkeys(("fqdn", "clientcert", "certname") * ("." in hostname), hostname)
+    names |= dict.fromkeys(("fqdn", "clientcert", "certname") if "." in hostname else (), hostname)
     run = _Run(workspace, place, ChainMap(names | dict(options.get("facter", {}))))
     if config := options.get("hiera_config_path") or (base != folder and base / "hiera.yaml"):
         with suppress(*(() if "hiera_config_path" in options else (KeyError,))):
@@ -151,7 +151,7 @@ class _Run:
         while word:
             test = _truth(self._expression(cursor, scope))
             yield (not test if word == "unless" and test is not None else test), cursor.take()
-            word = "elsif" * cursor.skip("elsif")
+            word = "elsif" if cursor.skip("elsif") else ""
         if cursor.skip("else"):
             yield True, cursor.take()
 

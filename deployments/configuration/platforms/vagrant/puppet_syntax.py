@@ -53,7 +53,8 @@ def tokens(source: Source) -> list[Token]:
         elif kind != "space":
             inner: list[Token] = []
             own.append(Token(kind, match[0], place, inner, spaced))
-            levels += [(_CLOSING[match[0]], inner)] if match[0] in _CLOSING else []
+            if match[0] in _CLOSING:
+                levels.append((_CLOSING[match[0]], inner))
         at = match.end()
         line = line + match[0].count("\n")
         spaced = kind == "space"

@@ -200,7 +200,8 @@ class Ruby:
             value = jump.args[1]
         if left := self._left.pop(keyword, None):
             value = placeholder(f"line_{left.line}")
-        self._left |= {keyword: pending} if pending else {}
+        if pending:
+            self._left[keyword] = pending
         self.undecided = outer or next(iter(self._left.values()), None)
         return value
 

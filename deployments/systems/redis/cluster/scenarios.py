@@ -86,9 +86,10 @@ def _searches(
     reduce: bool = True,
 ) -> Iterator[Search]:
     nodes = profiles(values, ("can_fail_over",))
-    for at in lost if 0 in lost else ():
-        # The crashes are simultaneous, so a replica on the master's host is never promoted.
-        nodes[at]["can_fail_over"] = "no"
+    if 0 in lost:
+        for at in lost:
+            # The crashes are simultaneous, so a replica on the master's host is never promoted.
+            nodes[at]["can_fail_over"] = "no"
     kept = reduce_replicas(nodes, scenario, lost)
     masters = values["nodes"]
     down = lost_masters

@@ -114,15 +114,16 @@ def _searches(
     values: Values, scenario: str, reduce: bool, sentinels: int = 0, lost: Collection[int] = ()
 ) -> Iterator[Search]:
     nodes = profiles(values, ("replica_priority", "accepts_commands"))
-    for at in lost if 0 in lost else ():
-        # The crashes are simultaneous, so a replica on the master's host is never promoted.
-        nodes[at]["replica_priority"] = "0"
+    if 0 in lost:
+        for at in lost:
+            # The crashes are simultaneous, so a replica on the master's host is never promoted.
+            nodes[at]["replica_priority"] = "0"
     kept = reduce_replicas(nodes, scenario, lost)
     voters, sentinels = reduce_sentinels(values, sentinels) if reduce else ({}, sentinels)
     faults = _FAULTS.get(scenario, {})
     if scenario == "host-down":
         crashes = [f"redis{number}=1" for number, at in enumerate(kept, 1) if at in lost]
-        faults = {"crashes": ",".join([f"sentinel={sentinels}"] * bool(sentinels) + crashes)}
+        faults = {"crashes": ",".join(([f"sentinel={sentinels}"] if sentinels else []) + crashes)}
     elif scenario == TWO_DOWN:
         faults = {"crashes": f"sentinel={sentinels},redis=1"}
     elif scenario == "restart-all":
