@@ -8,6 +8,7 @@ import pytest
 from splitbrain.checks.source_import import OLD_PACKAGES
 from tests.compatibility.frozen import RELEASES
 from tests.locks.conftest import no_time_limits  # noqa: F401  Some programs are locks.
+from tests.locks.postgres.conftest import installed  # noqa: F401
 
 collect_ignore = ["releases"]
 

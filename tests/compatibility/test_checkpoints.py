@@ -107,6 +107,9 @@ def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, release
         pytest.param("894fc0d9", "raft", "raft", marks=pytest.mark.extended),
         pytest.param("894fc0d9", "paxos", "paxos", marks=pytest.mark.slow),
         pytest.param("894fc0d9", "elasticsearch", "elasticsearch", marks=pytest.mark.slow),
+        ("b48d6fca", "selecting", "selecting.py"),
+        ("b48d6fca", "raft", "raft"),
+        ("b48d6fca", "kafka", "kafka"),
     ],
 )
 def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, project, command):

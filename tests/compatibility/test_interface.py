@@ -12,7 +12,15 @@ from tests.compatibility.interface import flags, parameters
 
 INTERFACES = {
     release: recorded(release, "interface.json")
-    for release in ("9680424", "7604aed", "0b7b5c48", "eba818e2", "8ef3e11b", "894fc0d9")
+    for release in (
+        "9680424",
+        "7604aed",
+        "0b7b5c48",
+        "eba818e2",
+        "8ef3e11b",
+        "894fc0d9",
+        "b48d6fca",
+    )
 }
 
 

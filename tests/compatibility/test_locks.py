@@ -7,35 +7,55 @@ import pytest
 from splitbrain.traces.schedule import load
 from tests.compatibility.frozen import archived
 
-RELEASE = "894fc0d9"
-#: Each run as a schedule (.trace) and an ITF trace (.json).
-FILES = archived(RELEASE, "lock-runs.tar.xz")
-QUICK_FILES = ("plain-outage.json", "redis-pause.trace", "sqlite-clock-skew.trace")
+#: Each run as a schedule (.trace), and some also as an ITF trace (.json).
+FILES = {release: archived(release, "lock-runs.tar.xz") for release in ("894fc0d9", "b48d6fca")}
+QUICK_FILES = (
+    "plain-outage.json",
+    "redis-pause.trace",
+    "sqlite-clock-skew.trace",
+    "redis-Jitter-slow-call-exclusive.trace",
+    "redis-LoserServes-no-fault-taken_over.json",
+)
 
-pytestmark = pytest.mark.parametrize("release", [RELEASE])
+
+def runs(release, mark):
+    for name in FILES[release]:
+        yield pytest.param(release, name, marks=[] if name in QUICK_FILES else [mark])
 
 
 @pytest.mark.parametrize(
-    "name",
-    [name if name in QUICK_FILES else pytest.param(name, marks=pytest.mark.slow) for name in FILES],
+    ("release", "name"),
+    [*runs("894fc0d9", pytest.mark.slow), *runs("b48d6fca", pytest.mark.release)],
 )
-def test_a_stored_run_shows_the_same_violation(name, project, command):
+def test_a_stored_run_shows_the_same_violation(release, name, project, command, request):
     if name.startswith("kubernetes"):
         pytest.importorskip("kubernetes")
+    if name.startswith("postgres"):
+        request.getfixturevalue("installed")
     file = project / name
-    file.write_text(FILES[name], encoding="utf-8")
-    stored = load(FILES[f"{file.stem}.trace"])
+    file.write_text(FILES[release][name], encoding="utf-8")
+    stored = load(FILES[release][f"{file.stem}.trace"])
     result = command.json("replay", file, "--model", stored.model)
     assert result["replays"], result["reason"]
     assert result["property"] == stored.property
 
 
+@pytest.mark.parametrize("release", ["894fc0d9"])
 def test_contenders_share_the_globals_of_their_file(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
     import_module("shared_globals").test_only_long_work_overlaps()
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("release", FILES)
 def test_the_generated_test_passes(project, monkeypatch):
     monkeypatch.syspath_prepend(project)
     import_module("test_my_lock").test_each_fault()
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("installed")
+@pytest.mark.parametrize("release", ["b48d6fca"])
+def test_the_generated_test_for_postgres_passes(project, monkeypatch):
+    monkeypatch.syspath_prepend(project)
+    import_module("test_my_job").test_each_fault()

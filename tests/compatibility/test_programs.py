@@ -12,11 +12,13 @@ from tests.compatibility.frozen import recorded
 from tests.compatibility.interface import key_paths
 
 EXTENDED = re.compile(
+    "raft/|converted_views.*hunt|"
     "prove|check elasticsearch|own_bully|own_raft|shared_volume|audit (site|examples/infrastructure)"
 )
 #: Whole failure tables, and long searches with the reference engine.
 RELEASE = re.compile(
     "audit examples/infrastructure|unsafe.yml --out|own_bully.*reference|implementations/server.py"
+    "|(redis_locks|postgres_locks|my_lock|my_job).py"
 )
 #: Fault tables, hunts, and a proof like that of 0.5.0. Other tests sample the same programs.
 SLOW = re.compile("894fc0d9 .*(late_starts|--ci|prove)")
@@ -42,7 +44,7 @@ def cases(release):
 
 COMMANDS = [
     case
-    for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48", "8ef3e11b", "894fc0d9")
+    for release in ("34e2fff", "9680424", "7604aed", "0b7b5c48", "8ef3e11b", "894fc0d9", "b48d6fca")
     for case in cases(release)
 ]
 
@@ -54,6 +56,8 @@ def test_command(release, old, project, command, monkeypatch, request):
         monkeypatch.syspath_prepend(project)
         installed_platforms.cache_clear()
         request.addfinalizer(installed_platforms.cache_clear)
+    if re.search("postgres_locks|my_job", old["command"]):
+        request.getfixturevalue("installed")
     exit_code = command(*old["command"].split())
     if "examples/infrastructure" in old["command"] and "--baseline" in old["command"]:
         # A corrected result: a rollout of the cluster `logs`, which has no volumes, loses its data.

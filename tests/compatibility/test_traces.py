@@ -5,7 +5,7 @@ import pytest
 from tests.compatibility.frozen import archived
 
 #: itf-traces.tar.xz has the release's own `replay --out` of its schedules; for 0b7b5c48, of its lassos.
-#: The archive of 894fc0d9 has only the traces that are new or changed in it.
+#: The archive of 894fc0d9 has only the traces that are new or changed in it. b48d6fca has none.
 ARCHIVES = [
     *(
         (release, "traces.tar.xz")
@@ -50,3 +50,10 @@ def test_stored_trace(name, command, tmp_path):
 def test_a_run_of_real_code_is_exported_as_its_release_did(project, command):
     assert command("replay", "run.trace", "--model", "server.py", "--out", "new.jsonl") == 0
     assert (project / "new.jsonl").read_text() == (project / "run.jsonl").read_text()
+
+
+@pytest.mark.parametrize("release", ["b48d6fca"])
+def test_converted_views_are_exported_as_their_release_did(project, command):
+    model = "converted_views.py:TwoOwners"
+    assert command("replay", "two-owners.trace", "--model", model, "--out", "new.jsonl") == 0
+    assert (project / "new.jsonl").read_text() == (project / "two-owners.jsonl").read_text()
