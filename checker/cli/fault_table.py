@@ -4,9 +4,11 @@ import json
 import shlex
 from collections import defaultdict
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+import click
 from rich.console import Console
 from rich.table import Table
 from rich.text import Text
@@ -51,7 +53,10 @@ def check_each_fault(
     with Status() as status:
         if not (as_json or with_traces):
             status.announce("running the code to learn its lease, and then under each fault")
-        table: FaultTable = plan.subject.fault_table(plan, selected.origins, status.show)
+        on_first_bug = partial(_print_first_bug, status, selected)
+        table: FaultTable = plan.subject.fault_table(
+            plan, selected.origins, status.show, on_first_bug
+        )
     pictures = _write_traces(table, out)
     code = pictures.exit_code(table.exit_code)
     if as_json or with_traces:
@@ -71,6 +76,18 @@ def check_each_fault(
         _print_verdict(console, table)
     pictures.report()
     return code
+
+
+def _print_first_bug(status: Status, selected: Selection, fault: str, cell: Cell) -> None:
+    """Print to stderr, so that stdout stays one report or one JSON document."""
+    status.clear()
+    lines = (
+        f"first bug ({fault}): {cell.reason}",
+        f"  {_command(selected, cell)}",
+        "The other cells are still being checked. Press Ctrl-C to see the report and the run now.",
+    )
+    for line in lines:
+        click.echo(printable(line), err=True)
 
 
 def _bugs(table: FaultTable) -> list[tuple[str, str, Cell]]:

@@ -118,6 +118,10 @@ class {title}(Contenders):
     stores = {{"redis": Redis()}}
 
     def main(self, node):
+        # Import your application here, and not at the top of this file or of its test. Only inside
+        # main do its connections lead to the simulated store, instead of your real server.
+        # from myapp.jobs import run_job
+
         r = node.redis(socket_timeout=1)
         while not r.set("job", node.name, nx=True, ex=4):
             time.sleep(1)
@@ -137,8 +141,6 @@ splitbrain check {name}.py
 
 import time
 
-import psycopg
-
 from splitbrain import Contenders
 from splitbrain.stores import Postgres
 
@@ -148,6 +150,10 @@ class {title}(Contenders):
     stores = {{"db": Postgres()}}
 
     def main(self, node):
+        # Import your application here, and not at the top of this file or of its test. Only inside
+        # main do its connections lead to the simulated store, instead of your real server.
+        import psycopg
+
         # Every address leads to a private server. The lock ends with this connection.
         with psycopg.connect("postgresql://app@db.invalid/app", autocommit=True) as connection:
             connection.execute("SELECT pg_advisory_lock(hashtext('job'))")
@@ -157,7 +163,11 @@ class {title}(Contenders):
 '''
 
 LOCK_TEST = '''\
-"""No single fault shows a bug in {title}."""
+"""No single fault shows a bug in {title}.
+
+pytest runs the top of this file, of {name}.py and of conftest.py before splitbrain can guard them.
+Code that they import can reach a real server, so import your application only inside main.
+"""
 
 from {name} import {title}
 

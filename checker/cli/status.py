@@ -24,6 +24,10 @@ class Status:
         return self
 
     def __exit__(self, *error: object) -> None:
+        self.clear()
+
+    def clear(self) -> None:
+        """Make room for other output."""
         if sys.stderr.isatty():
             click.echo("\r\x1b[K", nl=False, err=True)
 

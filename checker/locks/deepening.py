@@ -49,11 +49,14 @@ _NEEDS = {
 _STRICT = {strictly_exclusive.name: exclusive.name, strictly_taken_over.name: taken_over.name}
 
 Level = dict[str, int | None]
+OnBug = Callable[[str, Cell], None]
 
 
-def fill_table(plan: Plan, given: Collection[str], show: Callable[[str], None]) -> FaultTable:
-    """Check a lock under each fault. given: the parameters that must not change. show: for progress."""
-    return _Deepening(plan, given, show).run()
+def fill_table(
+    plan: Plan, given: Collection[str], show: Callable[[str], None], on_first_bug: OnBug | None
+) -> FaultTable:
+    """Check a lock under each fault. See `Subject.fault_table`."""
+    return _Deepening(plan, given, show, on_first_bug).run()
 
 
 def _fixed_bounds(model: LockModel, given: Collection[str]) -> dict[str, int | None]:
@@ -86,7 +89,13 @@ def _levels(model: LockModel, fault: Fault, fixed: Level) -> list[Level]:
 
 
 class _Deepening:
-    def __init__(self, plan: Plan, given: Collection[str], show: Callable[[str], None]) -> None:
+    def __init__(
+        self,
+        plan: Plan,
+        given: Collection[str],
+        show: Callable[[str], None],
+        on_first_bug: OnBug | None,
+    ) -> None:
         model = plan.protocol
         assert isinstance(model, LockModel)
         self._begun = monotonic()
@@ -94,7 +103,8 @@ class _Deepening:
         #: The work of the last search of each row whose bounds can still rise.
         self._costs: dict[str, int] = {}
         self._model = model
-        self._plan = plan.searched(until="decided")
+        self._plan = plan
+        self._on_first_bug = on_first_bug
         self._show = show
         self._fixed = _fixed_bounds(model, given)
         self._levels = {fault.name: _levels(model, fault, self._fixed) for fault in FAULTS}
@@ -126,8 +136,11 @@ class _Deepening:
         self._table.notes = (*self._raised_bounds(), *notes(self._model))
         return self._table
 
+    def _has_bug(self) -> bool:
+        return any(self._table.graded(Grade.BUG))
+
     def _allowed(self, work: int) -> int:
-        return WORK_AFTER_BUG if any(self._table.graded(Grade.BUG)) else work
+        return WORK_AFTER_BUG if self._has_bug() else work
 
     def _remaining_work(self) -> int:
         return self._allowed(TOTAL_WORK) - (self._model.program.work - self._work_before)
@@ -158,6 +171,21 @@ class _Deepening:
         if self._time_limit is None:
             model.state_graph.max_work = start + max_work
         plan = attrs.evolve(self._plan, protocol=model, properties=properties)
+        exploration = self._decide(row, plan, parameters).exploration
+        if exploration.complete:
+            row.bounds = level
+            row.states = exploration.counts.distinct
+            if level != levels[-1]:
+                self._costs[row.fault.name] = program.work - start
+
+    def _decide(self, row: Row, plan: Plan, parameters: dict[str, int | None]) -> Report:
+        """Grade the properties of a plan, and return the report of the last search.
+
+        Until a bug is known, a search stops at each violation, so that the user sees it at once. The
+        next one has the other properties, and reuses the edges of the graph.
+        """
+        stops_early = not self._has_bug()
+        plan = plan.searched(until="violated" if stops_early else "decided")
         self._show(row.fault.name)
         report = check(plan, lambda counts: self._show(row.fault.name), self._begun)
         exploration = report.exploration
@@ -165,12 +193,28 @@ class _Deepening:
             raise ModelError(exploration.failure.message)
         self._table.is_interrupted = exploration.interrupted
         for result in report.results:
-            self._grade(row, report, result, parameters)
-        if exploration.complete:
-            row.bounds = level
-            row.states = exploration.counts.distinct
-            if level != levels[-1]:
-                self._costs[row.fault.name] = program.work - start
+            if result.property.name not in _STRICT:
+                self._grade(row, report, result, parameters)
+        last_report = report
+        if stops_early and report.verdict is Verdict.VIOLATED:
+            self._announce_bug()
+            rest = [
+                each.property for each in report.results if each.verdict is not Verdict.VIOLATED
+            ]
+            if rest and not (exploration.complete or exploration.halted):
+                last_report = self._decide(
+                    row, attrs.evolve(plan, properties=tuple(rest)), parameters
+                )
+        # The grade of a strict property depends on the final one of its column.
+        for result in report.results:
+            if result.property.name in _STRICT:
+                self._grade(row, report, result, parameters)
+        return last_report
+
+    def _announce_bug(self) -> None:
+        if self._on_first_bug and self._has_bug():
+            row, _, cell = next(self._table.graded(Grade.BUG))
+            self._on_first_bug(row.fault.name, cell)
 
     def _open_properties(self, row: Row) -> tuple[Property, ...]:
         """The properties whose cells a larger search can make worse."""

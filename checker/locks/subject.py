@@ -8,7 +8,7 @@ from attrs import evolve
 from splitbrain.errors import UsageError
 from splitbrain.host.undo import restoring
 from splitbrain.locks import narration, scope
-from splitbrain.locks.deepening import fill_table
+from splitbrain.locks.deepening import OnBug, fill_table
 from splitbrain.locks.fault_table import FaultTable
 from splitbrain.locks.faults import BUDGET_PARAMETERS, FAULT_PARAMETERS
 from splitbrain.locks.model import LockModel
@@ -68,10 +68,14 @@ class LockSubject(Subject):
         return not self.model.fault_budgets
 
     def fault_table(
-        self, plan: Any, given: Collection[str], show: Callable[[str], None]
+        self,
+        plan: Any,
+        given: Collection[str],
+        show: Callable[[str], None],
+        on_first_bug: OnBug | None = None,
     ) -> FaultTable:
         try:
-            return fill_table(plan, given, show)
+            return fill_table(plan, given, show, on_first_bug)
         finally:
             self.close()
 

@@ -144,8 +144,21 @@ class Subject:
         """Whether a check without further options tries each fault in turn, with `fault_table`."""
         return False
 
-    def fault_table(self, plan: Any, given: Collection[str], show: Callable[[str], None]) -> Any:
-        """The `FaultTable`. given: the parameters that the user has set. show: reports progress."""
+    def fault_table(
+        self,
+        plan: Any,
+        given: Collection[str],
+        show: Callable[[str], None],
+        on_first_bug: Callable[[str, Any], None] | None = None,
+    ) -> Any:
+        """The `FaultTable`.
+
+        Args:
+            plan: The plan of the check.
+            given: The parameters that the user has set.
+            show: Reports progress.
+            on_first_bug: Gets the fault and the cell of the first bug, as soon as it is confirmed.
+        """
         raise NotImplementedError
 
     def confirm(self, runs: Sequence[Any], exhaustive: bool) -> tuple[str, ...]:
