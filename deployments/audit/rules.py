@@ -8,6 +8,7 @@ RULES = {
     "input/contradiction": "Nodes disagree on a setting that the model cannot vary by node.",
     "input/misspelt-setting": "A name is a near miss of a deciding setting, which is unset.",
     "input/unknown-setting": "A setting is unknown to splitbrain and was not checked.",
+    "input/unchecked-rule": "A rule was not checked, because it needs a value that is unknown.",
     "input/limit": "Reading a deployment exceeded the limit on time or memory.",
     "input/declaration": "No cluster belongs to a declaration in splitbrain.toml.",
     "input/chart": "A Helm chart was not rendered.",

@@ -128,6 +128,11 @@ class InputError(ConfigurationError):
         self.diagnostic = Diagnostic(self.rule, "error", location, message, fix, related)
         super().__init__(str(self.diagnostic))
 
+    @property
+    def summary(self) -> str:
+        """What is wrong with the input, for the report of a rule that needs it."""
+        return self.diagnostic.message
+
 
 class UnknownValueError(InputError):
     """A value is needed, but the files do not determine it."""

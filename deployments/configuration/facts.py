@@ -52,6 +52,8 @@ class Facts:
     group: the `CheckSpec.name` of the checks that it belongs to, if not to all.
     identity: its id, which shows that two settings files are not for the same server.
     essential: the searches depend on it. Otherwise its listeners only cause warnings.
+    address_settings: the settings from which its addresses come. If one has an unset variable, the
+        rules about the network are reported as not checked.
     """
 
     node: Node
@@ -68,3 +70,4 @@ class Facts:
     group: str = ""
     identity: int | None = None
     essential: bool = True
+    address_settings: tuple[Setting | None, ...] = ()

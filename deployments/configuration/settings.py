@@ -135,6 +135,7 @@ class Workload:
     neighbours: the names of all services of its Compose project.
     sidecar_gates: like `gate`, the probes of the pod's other containers that may test this one.
     max_unavailable: the number or percentage of its replicas that an update may stop at once.
+    assigned_variables: those that Kubernetes takes from the fields of its pod, such as its IP.
     """
 
     place: Place
@@ -167,6 +168,7 @@ class Workload:
     neighbours: frozenset[str] = field(default=frozenset(), eq=False)
     sidecar_gates: tuple[Setting, ...] = ()
     max_unavailable: Setting | None = None
+    assigned_variables: frozenset[str] = field(default=frozenset(), eq=False)
 
     @platform.default
     def _platform(self) -> Platform:
@@ -250,6 +252,28 @@ def refuse_misspelt(settings: Mapping[str, Setting], names: Mapping[str, str]) -
             )
 
 
+class UnsetVariableError(UnknownValueError):
+    """Variables have no value. variables: each with the first setting that uses it."""
+
+    def __init__(self, variables: Mapping[str, Setting]) -> None:
+        self.variables = variables
+        first = next(iter(variables))
+        uses = ", ".join(f"{name} ({use.name}, {use.place})" for name, use in variables.items())
+        plural = "s" if len(variables) > 1 else ""
+        super().__init__(
+            variables[first].place,
+            f"the verdict depends on the environment variable{plural} {uses}: not set here",
+            f"Pass the value that the node has, as in {first}=... splitbrain check ...",
+        )
+
+    @property
+    def summary(self) -> str:
+        """The variables without their locations, so that all nodes can share one warning."""
+        settings = ", ".join(dict.fromkeys(use.name for use in self.variables.values()))
+        plural = "s" if len(self.variables) > 1 else ""
+        return f"{settings} depends on the unset variable{plural} {', '.join(self.variables)}"
+
+
 def require_variables(settings: Iterable[Setting]) -> None:
     """Raise UnknownValueError if a setting is unresolved, naming all missing variables at once."""
     variables: dict[str, Setting] = {}
@@ -266,14 +290,7 @@ def require_variables(settings: Iterable[Setting]) -> None:
                 raise UnknownValueError(setting.place, f"{depends}, which is not in the files")
             variables.setdefault(name, setting)
     if variables:
-        first = next(iter(variables))
-        uses = ", ".join(f"{name} ({use.name}, {use.place})" for name, use in variables.items())
-        plural = "s" if len(variables) > 1 else ""
-        raise UnknownValueError(
-            variables[first].place,
-            f"the verdict depends on the environment variable{plural} {uses}: not set here",
-            f"Pass the value that the node has, as in {first}=... splitbrain check ...",
-        )
+        raise UnsetVariableError(variables)
 
 
 def integer(setting: Setting) -> int:

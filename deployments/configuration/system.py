@@ -168,7 +168,8 @@ class SystemSpec:
     #: The ids of the shared rules that do not apply, each with the reason.
     exempt: Mapping[str, str] = field(factory=dict)
     #: Further findings that contradict the models' assumptions. After an error, availability is
-    #: undetermined. It is not called for a single node.
+    #: undetermined. It is not called for a single node. If it raises `InputError`, the findings that
+    #: it has yielded are kept, and no cell holds.
     findings: Callable[[Cluster], Iterable[Diagnostic]] = lambda cluster: ()
     #: In place of `Facts.directories`, the storage of a single node's data, if it keeps any.
     storage: Callable[[Node], Storage | None] = lambda node: None

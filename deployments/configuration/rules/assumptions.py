@@ -8,6 +8,9 @@ from splitbrain.configuration.diagnostics import Denial, Diagnostic
 from splitbrain.configuration.rules.causes import UNREACHABLE
 from splitbrain.configuration.scenarios import DEEP_ROWS, QUESTIONS, ROLLING_RESTART, Question
 
+#: A rule needs a value that is unknown.
+UNCHECKED = "input/unchecked-rule"
+
 _AVAILABILITY: tuple[Question, ...] = ("availability",)
 _DATA: tuple[Question, ...] = ("data-loss", "availability")
 _SAFETY: tuple[Question, ...] = ("split-brain", "data-loss")
@@ -68,6 +71,7 @@ _RULES = {
     NO_COPY: "version/master-newer-than-replica",
     FORGETS: "storage/hidden-volume storage/temporary-directory",
     SHARES_FILES: "storage/shared-directory",
+    UNDECLARED: UNCHECKED,
     UNSETTLED: "health/terms-differ",
     SEARCHED: "quorum/two-voters quorum/even-voters quorum/shared-host health/member-down",
     NOT_A_SCENARIO: "storage/no-volume",

@@ -1,15 +1,17 @@
 """Applies the rules to a cluster, and gives each finding to the checks that it concerns."""
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
+from functools import partial
 
 from attrs import evolve
 
-from splitbrain.configuration.cluster import Cluster
-from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.cluster import Cluster, Node
+from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Facts
 from splitbrain.configuration.rules import storage
 from splitbrain.configuration.rules.assumptions import (
+    NOT_A_SCENARIO,
+    UNDECLARED,
     denied_questions,
     with_denial,
     with_plugin_default,
@@ -17,6 +19,7 @@ from splitbrain.configuration.rules.assumptions import (
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.network import Network
 from splitbrain.configuration.rules.reachability import is_bridged, is_remote_ip
+from splitbrain.configuration.rules.runner import merge_unchecked, rule, run
 from splitbrain.configuration.system import CheckSpec, SystemSpec, Values
 
 
@@ -32,7 +35,11 @@ def with_findings(
         for server in system.facts(cluster, given):
             groups.setdefault(server.group, []).append(server)
     searched = any(not spec.single for spec in specs)
-    found = {"": [*(system.findings(cluster) if searched else _unsaved(system, cluster, specs))]}
+    if searched:
+        name = f"the rules of {system.title}"
+        found = {"": run(name, UNDECLARED, partial(system.findings, cluster))}
+    else:
+        found = {"": [*_unsaved(system, cluster, specs)]}
     # A system's own finding of a cause is more specific than the shared one.
     specs = list(specs)
     explained = {(d.rule, d.severity) for d in found[""]}
@@ -63,7 +70,7 @@ def with_findings(
             known = specs[index].diagnostics
             new = (d for d in distinct if (not position or denied_questions(d)) and d not in known)
             specs[index] = evolve(specs[index], diagnostics=(*known, *new))
-    return specs
+    return [evolve(spec, diagnostics=merge_unchecked(spec.diagnostics)) for spec in specs]
 
 
 def _declared(system: SystemSpec, findings: Iterable[Diagnostic]) -> tuple[Diagnostic, ...]:
@@ -82,8 +89,13 @@ def _unsaved(
     if explained:
         return
     for node in cluster.servers:
-        with suppress(InputError):
-            yield from storage.no_volume(node, system.storage(node))
+        yield from _data_is_on_no_volume(system, node)
+
+
+@rule(NOT_A_SCENARIO)
+def _data_is_on_no_volume(system: SystemSpec, node: Node) -> Iterator[Diagnostic]:
+    """A single node loses its data when its container is removed."""
+    return storage.no_volume(node, system.storage(node))
 
 
 def _refusals(server: Facts) -> Iterator[Diagnostic]:

@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import combinations
 
 from attrs import evolve
@@ -12,6 +12,7 @@ from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.rules.assumptions import APART, ONLY_DELAYS
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import require_address
 from splitbrain.configuration.rules.pitfalls import plain
 from splitbrain.configuration.rules.reachability import (
     are_apart,
@@ -19,6 +20,7 @@ from splitbrain.configuration.rules.reachability import (
     is_loopback,
     is_machine,
 )
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Guess, Platform, Workload
 
 
@@ -40,6 +42,7 @@ class Network:
         yield from self._separate_networks()
         yield from self._duplicates()
         for server in self.servers:
+            yield from _address_is_unreachable(server)
             yield from self._loopback(server)
             yield from self._unpublished(server)
             yield from self._balancers(server)
@@ -276,6 +279,13 @@ class Network:
                 # A seed host is tried again until it leads to another node.
                 denies = ONLY_DELAYS if server.seeds else APART
                 yield finding("network/virtual-ip", peer.place, message, fix, "warning", denies)
+
+
+@rule(APART)
+def _address_is_unreachable(server: Facts) -> Iterable[Diagnostic]:
+    """The other rules see only the known addresses. An unknown one may have any of their faults."""
+    require_address(server.node, *server.address_settings)
+    return ()
 
 
 def _probes(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:

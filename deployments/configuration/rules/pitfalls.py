@@ -2,12 +2,15 @@
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Denial, Diagnostic
-from splitbrain.configuration.rules.assumptions import ONLY_DELAYS
+from splitbrain.configuration.rules.assumptions import DENIALS, ONLY_DELAYS, UNDECLARED
+from splitbrain.configuration.rules.inputs import require_address, require_comparable, require_known
+from splitbrain.configuration.rules.runner import run
 from splitbrain.configuration.settings import Setting, unfilled
 
 HARMFUL = "settings/harmful"
@@ -28,6 +31,8 @@ class Pitfall:
     rule: str = HARMFUL
     #: See `Diagnostic.denies`.
     denies: Denial | None = None
+    #: The value is an address, which the platform may assign.
+    is_address: bool = False
 
 
 @frozen
@@ -48,7 +53,10 @@ def by_name(node: Node, name: str) -> Setting | None:
 
 
 def plain(setting: Setting | None) -> str:
-    """Return a value in lower case without quotes, or "" if it is unset or unresolved."""
+    """Return a value in lower case without quotes, or "" if it is unset or unresolved.
+
+    A rule that needs the value uses `inputs.known_text`, so that it is not skipped silently.
+    """
     if not setting or setting.missing or unfilled(setting.text) or re.search("[${]", setting.text):
         return ""
     return setting.text.strip(" \"'").lower()
@@ -88,44 +96,71 @@ def long_timeout(names: str) -> Pitfall:
 def harmful(
     nodes: Iterable[Node], pitfalls: Sequence[Pitfall], find: Lookup = by_name
 ) -> Iterator[Diagnostic]:
-    """Warn about each harmful value."""
+    """Warn about each harmful value. Each setting of each node is a rule of its own."""
     for node in nodes:
-        for pitfall, name in ((p, name) for p in pitfalls for name in p.names.split()):
-            if (setting := find(node, name)) and (text := plain(setting)) and pitfall.test(text):
-                message = f"{name} is {text}, so {pitfall.consequence}"
-                yield Diagnostic(
-                    pitfall.rule,
-                    "warning",
-                    setting.place,
-                    message,
-                    pitfall.fix,
-                    denies=pitfall.denies,
-                )
+        for pitfall in pitfalls:
+            denies = pitfall.denies or DENIALS.get(pitfall.rule, UNDECLARED)
+            for name in pitfall.names.split():
+                check = partial(_value_is_harmful, node, name, pitfall, find)
+                yield from run(f"{name} has a harmful value", denies, check)
+
+
+def _value_is_harmful(
+    node: Node, name: str, pitfall: Pitfall, find: Lookup
+) -> Iterator[Diagnostic]:
+    setting = find(node, name)
+    if pitfall.is_address:
+        require_address(node, setting)
+    else:
+        require_known(setting)
+    text = plain(setting)
+    if setting and text and pitfall.test(text):
+        message = f"{name} is {text}, so {pitfall.consequence}"
+        yield Diagnostic(
+            pitfall.rule, "warning", setting.place, message, pitfall.fix, denies=pitfall.denies
+        )
 
 
 def disagreements(
     nodes: Sequence[Node], agreements: Iterable[Agreement], find: Lookup = by_name
 ) -> Iterator[Diagnostic]:
-    """Warn about each setting that has several known values."""
+    """Warn about each setting that has several values. Each setting is a rule of its own."""
     for agreement in agreements:
-        settings = [find(node, agreement.name) for node in nodes]
-        values = {plain(s) if s else agreement.default or "" for s in settings} - {""}
-        if len(values) > 1:
-            first, *others = dict.fromkeys(s.place for s in settings if s)
-            message = (
-                f"{agreement.name} differs between nodes ({', '.join(sorted(values))}), so"
-                f" {agreement.consequence}"
-            )
-            fix = "Give all nodes one value."
-            yield Diagnostic(
-                DIFFER, "warning", first, message, fix, tuple(others), denies=agreement.denies
-            )
+        denies = agreement.denies or DENIALS[DIFFER]
+        check = partial(_nodes_disagree, nodes, agreement, find)
+        yield from run(f"{agreement.name} differs between nodes", denies, check)
+
+
+def _nodes_disagree(
+    nodes: Sequence[Node], agreement: Agreement, find: Lookup
+) -> Iterator[Diagnostic]:
+    settings = [find(node, agreement.name) for node in nodes]
+    if agreement.default is None:
+        settings = [setting for setting in settings if setting]
+    values = {plain(s) if s else agreement.default or "" for s in settings} - {""}
+    if len(values) <= 1:
+        require_comparable(settings)
+        return
+    first, *others = dict.fromkeys(s.place for s in settings if s)
+    message = (
+        f"{agreement.name} differs between nodes ({', '.join(sorted(values))}), so"
+        f" {agreement.consequence}"
+    )
+    fix = "Give all nodes one value."
+    yield Diagnostic(DIFFER, "warning", first, message, fix, tuple(others), denies=agreement.denies)
 
 
 def mixed_versions(
     nodes: Iterable[Node], parts: int, consequence: str, denies: Denial
 ) -> Iterator[Diagnostic]:
     """Warn if the versions of the nodes differ in their first `parts` numbers."""
+    check = partial(_versions_differ, list(nodes), parts, consequence, denies)
+    yield from run("versions differ between nodes", denies, check)
+
+
+def _versions_differ(
+    nodes: Sequence[Node], parts: int, consequence: str, denies: Denial
+) -> Iterator[Diagnostic]:
     versions = {
         node.workload.release[:parts]: version
         for node in nodes
@@ -144,3 +179,7 @@ def mixed_versions(
             (new.place,),
             denies=denies,
         )
+    else:
+        images = [n.process.image for n in nodes if n.process and n.process.image]
+        tags = [evolve(image, value=image.text.rpartition(":")[2]) for image in images]
+        require_comparable(tags)

@@ -17,6 +17,6 @@ _PITFALLS = (
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     """Yield the findings about the brokers that may be masters."""
-    return harmful(
-        (node for node in cluster.servers if plain(by_name(node, ROLE)) != "slave"), _PITFALLS
-    )
+    for node in cluster.servers:
+        if plain(by_name(node, ROLE)) != "slave":
+            yield from harmful([node], _PITFALLS)

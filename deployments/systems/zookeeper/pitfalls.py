@@ -33,7 +33,12 @@ _PITFALLS = (
         "further connections from one host are refused",
         denies=NOT_A_QUESTION,
     ),
-    Pitfall("clientPortAddress", is_loopback, "clients on other hosts cannot fail over to it"),
+    Pitfall(
+        "clientPortAddress",
+        is_loopback,
+        "clients on other hosts cannot fail over to it",
+        is_address=True,
+    ),
 )
 _AGREEMENTS = (
     Agreement("tickTime", None, "one server times out before another sends its heartbeat"),

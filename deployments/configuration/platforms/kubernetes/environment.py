@@ -26,6 +26,8 @@ class Environment:
     pod: Pod
     variables: dict[str, Tree] = field(factory=dict)
     unread: list[Diagnostic] = field(factory=list)
+    #: The variables that come from the fields of the pod.
+    assigned: set[str] = field(factory=set)
     _added: int = 0
 
     def read(self, container: Tree) -> None:
@@ -125,4 +127,6 @@ class Environment:
         path = source.get("fieldRef", "fieldPath").text
         name = path if path == "metadata.name" else name
         value = self.pod.field(path)
+        if path:
+            self.assigned.add(name)
         return unresolved(name, source.place) if value is None else Tree(source.place, value)

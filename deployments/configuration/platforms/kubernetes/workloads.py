@@ -187,7 +187,7 @@ def _container(tree: Tree, pod: Pod, workload: Workload, unknown: list[Diagnosti
     image = tree.get("image").setting("image")
     stop = tree.get("lifecycle", "preStop", "exec", "command").elements
     return Container(
-        workload,
+        evolve(workload, assigned_variables=frozenset(environment.assigned)),
         image=mark_placeholders(
             evolve(image, missing=tuple(re.findall(r"\$[{(]?(\w+)", image.text)))
         ),
