@@ -128,7 +128,7 @@ def disagreements(
     for agreement in agreements:
         denies = agreement.denies or DENIALS[DIFFER]
         check = partial(_nodes_disagree, nodes, agreement, find)
-        yield from run(f"{agreement.name} differs between nodes", denies, check)
+        yield from run(f"nodes disagree on {agreement.name}", denies, check)
 
 
 def _nodes_disagree(

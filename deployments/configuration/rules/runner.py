@@ -96,4 +96,4 @@ def _merged(warnings: list[Unchecked]) -> Unchecked:
 
 
 def _message(problem: str, names: tuple[str, ...]) -> str:
-    return f"{problem}. Not checked: {'; '.join(names)}"
+    return f"{problem}. Rules not checked: {'; '.join(names)}"
