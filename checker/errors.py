@@ -68,6 +68,10 @@ class ModelError(SplitbrainError):
     exit_code = 75
 
 
+class ConnectionAtLoadError(ModelError):
+    """The top-level code of a lock's file has tried to reach a server."""
+
+
 class ParameterError(UsageError, ModelError):
     """A model rejects the value of a parameter. Programs may still catch it as a ModelError."""
 

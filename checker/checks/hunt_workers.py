@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, suppress
 from itertools import count
+from pathlib import Path
 from subprocess import DEVNULL, PIPE
 from time import monotonic
 from typing import Any, NamedTuple, TextIO
@@ -20,6 +21,8 @@ from splitbrain.host.exiting import exit_quickly
 from splitbrain.host.pipes import await_exits, open_pipes
 from splitbrain.host.processes import child
 from splitbrain.host.signals import interrupt_at_end_of
+from splitbrain.host.undo import restoring
+from splitbrain.loading.lock_files import guarding
 from splitbrain.loading.transfer import interpreter, pickled, prepare_process
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
@@ -103,7 +106,9 @@ class JobProcess:
 
     def __init__(self, stack: ExitStack, module: str, job: Job, *numbers: int) -> None:
         """Run `serve` of a module, until the stack ends. Raises TransferError or OSError."""
-        message = (model_files(type(job.protocol)), pickled(job), numbers, gc.get_threshold())
+        model = type(job.protocol)
+        modules = [cls.__module__ for cls in model.__mro__]
+        message = (model_files(model), modules, pickled(job), numbers, gc.get_threshold())
         command, environment = interpreter(f"import {module} as worker; worker.serve()")
         streams: dict[str, Any] = {"stdin": PIPE, "stdout": PIPE, "stderr": DEVNULL}
         process = stack.enter_context(child(command, env=environment, **streams))
@@ -126,12 +131,16 @@ class JobProcess:
         return lines
 
 
+@restoring
 def read_job() -> tuple[Job, tuple[int, ...], TextIO]:
     """In a `JobProcess`: its job, its numbers, and the stream for its lines."""
-    files, payload, numbers, gc_thresholds = pickle.load(sys.stdin.buffer)
+    files, modules, payload, numbers, gc_thresholds = pickle.load(sys.stdin.buffer)
     gc.set_threshold(*gc_thresholds)
     output = prepare_process(files)
-    return pickle.loads(payload), numbers, output
+    # Unpickling imports the model's modules.
+    with guarding(Path(files[name]) for name in modules if name in files):
+        job = pickle.loads(payload)
+    return job, numbers, output
 
 
 class Worker(JobProcess):

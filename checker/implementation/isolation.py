@@ -5,8 +5,6 @@ them. Outside the node's thread, a replacement calls the real function. `splitbr
 further substitutes to the same `Patches`.
 """
 
-import ctypes
-import gc
 import inspect
 import random
 import sys
@@ -18,12 +16,11 @@ from functools import partial
 from types import ClassMethodDescriptorType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
+from splitbrain.host.methods import set_method
 from splitbrain.host.undo import hold, on_exit, set_attribute
 
 #: The time at which every clock starts.
 START_SECONDS = 1_000_000.0
-#: The flag of a class that rejects `setattr`.
-_IMMUTABLE_TYPE = 1 << 8
 
 
 class Clock:
@@ -302,7 +299,7 @@ class Patches:
                 namespace[name] = self._replacements[id(real)]
         for (owner, name), method in self._methods.items():
             self._replaced_methods.append((owner, name, vars(owner).get(name)))
-            _set_method(owner, name, method)
+            set_method(owner, name, method)
         for attribute in self._attributes:
             setattr(attribute.owner, attribute.name, attribute.replaced)
 
@@ -313,7 +310,7 @@ class Patches:
         for attribute in self._attributes:
             setattr(attribute.owner, attribute.name, attribute.real)
         for owner, name, method in self._replaced_methods:
-            _set_method(owner, name, method)
+            set_method(owner, name, method)
         self._replaced_methods.clear()
 
     def _search_modules(self) -> None:
@@ -382,19 +379,6 @@ def _replacement_method(owner: type, name: str, substitute: Callable[..., Any]) 
         return substitute(isolation, *args, **keywords)
 
     return classmethod(method) if is_class_method else method
-
-
-def _set_method(owner: type, name: str, method: Any) -> None:
-    """Set a method, or with None restore the inherited one."""
-    if method is None:
-        if name in vars(owner):
-            delattr(owner, name)
-    elif owner.__flags__ & _IMMUTABLE_TYPE:
-        # Replacing the class instead would break pickle, and libraries that compare types.
-        gc.get_referents(vars(owner))[0][name] = method
-        ctypes.pythonapi.PyType_Modified(ctypes.py_object(owner))
-    else:
-        setattr(owner, name, method)
 
 
 _NODE_PATCHES = Patches(dict, lambda: {(threading.Thread, "start"): _refuse_thread})

@@ -4,7 +4,7 @@ import re
 from contextlib import suppress
 from pathlib import Path
 
-from splitbrain.errors import ModelError, SplitbrainError
+from splitbrain.errors import ConnectionAtLoadError, ModelError, SplitbrainError
 from splitbrain.loading.blame import located_message
 from splitbrain.loading.lint import errors_in, unreceived
 from splitbrain.loading.registry import check_class, unchecked_models
@@ -37,7 +37,8 @@ def draft_errors(name: str, first: ModelError | None) -> list[str]:
     messages = [located_message(first)] if first else []
     cause = first.__cause__ if first else None
     match = re.fullmatch(r"(.*\.py)(?::(\w+))?", name)
-    if match is None:
+    # Code that has tried to reach a server does not run again.
+    if match is None or isinstance(first, ConnectionAtLoadError):
         return messages
     path = Path(match[1])
     resumed = None

@@ -15,6 +15,7 @@ import attrs
 from splitbrain.errors import (
     STOP_AT_FIRST,
     Attempt,
+    ConnectionAtLoadError,
     ModelError,
     SplitbrainError,
     UsageError,
@@ -23,6 +24,7 @@ from splitbrain.errors import (
 )
 from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading.entry_points import EntryPoint, entry_points, find_entry_point, kebab
+from splitbrain.loading.lock_files import guarding, module_files
 from splitbrain.loading.products import models_meant
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.loading.source_import import OLD_PACKAGES, install_finder
@@ -147,11 +149,14 @@ def installed() -> tuple[Model, ...]:
     return tuple(_load(entry) for entry in entry_points().values())
 
 
+@restoring
 def _load(entry: EntryPoint) -> Model:
     if not entry.module.startswith("splitbrain."):
         install_finder()
     try:
-        return Model(kebab(entry.name), _checked(_generated(entry.load())))
+        with guarding(module_files(entry.module)):
+            cls = entry.load()
+        return Model(kebab(entry.name), _checked(_generated(cls)))
     except Exception as error:
         raise ModelError(
             f"the installed model {entry.name} ({entry.value}) cannot be loaded:"
@@ -246,13 +251,15 @@ def model_of(cls: type) -> Model:
     return Model(f"{file}:{cls.__name__}", cls)
 
 
+@restoring
 def _bug(model: Model, entry: EntryPoint, name: str) -> Model:
     """The class of this name in `bugs.py` beside an installed model. Raises UsageError."""
     module = f"{entry.module.rpartition('.')[0]}.bugs"
     from importlib import import_module
     from importlib.util import find_spec
 
-    classes = _protocols_in(import_module(module)) if find_spec(module) else []
+    with guarding([*module_files(module), *module_files(entry.module)]):
+        classes = _protocols_in(import_module(module)) if find_spec(module) else []
     for cls in classes:
         if cls.__name__ == name:
             return Model(f"{model.name}:{name}", _checked(cls))
@@ -416,7 +423,10 @@ def _module(path: Path) -> ModuleType:
     install_finder()
     add_import_folder(0, str(whole.parent))
     try:
-        exec(compile(text, str(path), "exec"), vars(module))
+        with guarding([path]):
+            exec(compile(text, str(path), "exec"), vars(module))
+    except ConnectionAtLoadError:
+        raise
     except SyntaxError as error:
         # A binary file has no line number.
         where = f"{error.filename}:{error.lineno}" if error.lineno else f"{path}:1"

@@ -14,9 +14,11 @@ from pathlib import Path
 from traceback import walk_tb
 from types import FrameType
 
-from splitbrain.errors import ModelError
+from splitbrain.errors import ConnectionAtLoadError, ModelError
 from splitbrain.host.undo import add_import_folder, restoring
 from splitbrain.loading import registry
+from splitbrain.loading.lock_files import guarding
+from splitbrain.loading.offline import Refused
 from splitbrain.spec.locations import has_location
 from splitbrain.spec.values import field_problem
 
@@ -58,16 +60,22 @@ class Resumed:
         statements = ast.parse(self._path.read_bytes()).body
         add_import_folder(0, str(self._path.resolve().parent))
         failed, *rest = [each for each in statements if (each.end_lineno or 0) >= line]
-        if self._recover(failed, error):
-            for statement in rest:
-                if not self._execute(statement):
-                    break
+        try:
+            with guarding([self._path]):
+                if self._recover(failed, error):
+                    for statement in rest:
+                        if not self._execute(statement):
+                            break
+        except ConnectionAtLoadError as refusal:
+            self.errors.append(str(refusal))
 
     def _execute(self, statement: ast.stmt) -> bool:
         """Run a statement. Returns whether loading can continue."""
         tree = ast.Module([statement], [])
         try:
             exec(compile(tree, str(self._path), "exec", self._flags), vars(self.module))
+        except Refused:
+            raise
         except (Exception, SystemExit) as error:
             return self._recover(statement, error)
         return True

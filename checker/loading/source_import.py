@@ -9,6 +9,7 @@ import sys
 from collections.abc import Sequence
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import CodeType, ModuleType
+from typing import Any
 
 #: The top-level packages of release 34e2fff.
 OLD_PACKAGES = {"checker", "models", "properties", "traces"}
@@ -30,9 +31,7 @@ class _SourceFinder:
         if name.partition(".")[0] == "splitbrain":
             return None
         # Editable installs have finders of their own, after the standard one.
-        later = sys.meta_path[sys.meta_path.index(self) + 1 :]
-        specs = (f.find_spec(name, path, target) for f in later if hasattr(f, "find_spec"))
-        spec = next(filter(None, specs), None)
+        spec = find_later_spec(self, name, path, target)
         if name.partition(".")[0] in OLD_PACKAGES:
             from splitbrain.compat.modules import alias_spec
 
@@ -40,6 +39,15 @@ class _SourceFinder:
         if spec and type(spec.loader) is SourceFileLoader and not is_library(spec.loader.path):
             spec.loader = SourceLoader(name, spec.loader.path)
         return spec
+
+
+def find_later_spec(
+    finder: Any, name: str, path: Sequence[str] | None, target: ModuleType | None
+) -> ModuleSpec | None:
+    """Ask the finders that follow this one in `sys.meta_path`."""
+    later = sys.meta_path[sys.meta_path.index(finder) + 1 :]
+    specs = (f.find_spec(name, path, target) for f in later if hasattr(f, "find_spec"))
+    return next(filter(None, specs), None)
 
 
 def is_library(file: str) -> bool:

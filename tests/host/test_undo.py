@@ -20,6 +20,7 @@ from splitbrain.implementation.coroutines import refusing_dropped_coroutines
 from splitbrain.implementation.event_loops import EventLoops
 from splitbrain.implementation.log_capture import LogBuffer, capturing_python_log
 from splitbrain.loading import registry
+from splitbrain.loading.offline import _current, offline
 from splitbrain.locks.runtime.calls import Input
 from splitbrain.locks.runtime.histories import InputTree
 from splitbrain.locks.runtime.process import Identity
@@ -40,6 +41,8 @@ def whole_state():
     state["path"] = list(sys.path)
     state["application"] = sys.modules.get("interrupted_app")
     state["warnings"] = (list(warnings.filters), warnings._showwarnmsg_impl)
+    state["guard"] = _current.origin
+    state["unraisable hook"] = sys.unraisablehook
     state["level"] = logging.root.level
     state["loop"] = (asyncio._get_running_loop(), sys.get_asyncgen_hooks())
     state["SIGINT"] = signal.getsignal(signal.SIGINT)
@@ -101,12 +104,15 @@ def assert_always_restored(action):
         noticed,
         refusing_dropped_coroutines,
         sandbox,
+        pytest.param(lambda: offline(Path("job.py")), id="offline"),
         pytest.param(lambda: capturing_python_log(LogBuffer()), id="log"),
         pytest.param(lambda: growth_limit(2**40), id="memory"),
     ],
 )
 def test_a_block_is_undone(block, monkeypatch):
     monkeypatch.setenv("PGHOST", "db.invalid")
+    # Python ignores an exception inside a collection.
+    monkeypatch.setattr("gc.collect", lambda: 0)
 
     @restoring
     def enter_and_leave():

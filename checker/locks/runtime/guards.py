@@ -17,6 +17,7 @@ from typing import Any
 
 from greenlet import getcurrent
 
+from splitbrain.host.threads import THREAD_EVENTS, audit_thread_starts
 from splitbrain.host.undo import (
     UndoScope,
     set_profile,
@@ -45,7 +46,7 @@ _REFUSED_EVENTS = {
     **dict.fromkeys(_PROCESS_EVENTS, CHILD_PROCESS),
     **dict.fromkeys(("os.kill", "os.killpg"), "sends a real signal: to stop, call os._exit"),
     **dict.fromkeys(
-        ("_thread.start_new_thread", "_thread.start_joinable_thread"),
+        THREAD_EVENTS,
         "starts a real thread: start a threading.Thread from main instead",
     ),
 }
@@ -69,6 +70,7 @@ _collection = _Collection()
 @cache
 def install_audit_hook() -> None:
     """Python cannot remove an audit hook. Outside a run, this one refuses only leftover clients."""
+    audit_thread_starts()
     # The hook outlives the globals of this module when Python exits.
     sys.addaudithook(partial(_audit, _REFUSED_EVENTS))
     gc.callbacks.append(_collection)

@@ -200,8 +200,8 @@ class InputTree:
             f"{site.prefix} {history.identity.name} is not deterministic: after the same inputs it"
             f" {self._describe(first)} in one run, and {self._describe(second)} in another. All runs"
             " share files, libraries and the modules that were imported before the check: import"
-            " the application and create locks and tokens inside main, import a module that can"
-            " run only once at the top of the file, and iterate over no set of objects"
+            " the application and create locks and tokens inside main, mock a call that can run"
+            " only once, such as a registration with a library, and iterate over no set of objects"
         )
 
     def _describe(self, observation: Observation) -> str:

@@ -14,16 +14,11 @@ from os import putenv, unsetenv
 from pathlib import Path
 from socket import AddressFamily
 
-from splitbrain.host.undo import on_exit
+from splitbrain.host.clients import LIBPQ_BARRIER
 from splitbrain.locks.runtime import guards, sockets
 from splitbrain.locks.runtime.process import Process
 from splitbrain.locks.runtime.routes import host_of
 
-#: With these, libpq fails before it opens a socket, because it cannot look up the service.
-_BARRIER = {
-    "PGSERVICE": "splitbrain allows only connect() of psycopg and psycopg2",
-    "PGSERVICEFILE": os.path.join(os.devnull, "splitbrain allows no real connection"),
-}
 #: The options that the server sees, with their variables. All others concern the way to it.
 _SESSION_OPTIONS = {
     "application_name": "PGAPPNAME",
@@ -37,17 +32,6 @@ _BRIDGE_PORT = "1"
 _CANCEL_HEADER = (16).to_bytes(4) + (80877102).to_bytes(4)
 #: An empty Unix socket accepts this much on every system.
 _CHUNK_BYTES = 4096
-
-
-def bar() -> None:
-    """Until the scope ends, libpq sees none of the user's variables, and connects only to a bridge."""
-    for name in os.environ:
-        if name.startswith("PG"):
-            on_exit(putenv, name, os.environ[name])
-            unsetenv(name)
-    for name, value in _BARRIER.items():
-        on_exit(unsetenv, name)
-        putenv(name, value)
 
 
 @cache
@@ -105,7 +89,7 @@ class Bridge:
 
     def accept(self, descriptor: int) -> None:
         """Take the connection that libpq has started. descriptor: its socket, or -1 if it failed."""
-        putenv("PGSERVICE", _BARRIER["PGSERVICE"])
+        putenv("PGSERVICE", LIBPQ_BARRIER["PGSERVICE"])
         try:
             accepted, _ = _listener(self._folder)._accept()  # type: ignore[attr-defined]
         except OSError:

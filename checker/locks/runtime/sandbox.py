@@ -7,6 +7,7 @@ import _threading_local
 import asyncio
 import atexit
 import importlib
+import inspect
 import io
 import logging.config
 import multiprocessing.process
@@ -29,6 +30,7 @@ from datetime import UTC, date, datetime, tzinfo
 from functools import partial
 from typing import Any
 
+from splitbrain.host.clients import NATIVE_CLIENTS, bar_libpq
 from splitbrain.host.signals import Timer
 from splitbrain.host.undo import (
     UndoScope,
@@ -39,11 +41,11 @@ from splitbrain.host.undo import (
     set_attribute,
 )
 from splitbrain.implementation.isolation import Patches
+from splitbrain.loading.offline import suspend_guard
 from splitbrain.locks.rules import SEPARATE_MACHINES
 from splitbrain.locks.runtime import (
     event_loop,
     guards,
-    libpq,
     logs,
     machine,
     pools,
@@ -55,14 +57,6 @@ from splitbrain.locks.runtime.garbage import garbage
 from splitbrain.locks.runtime.hashing import with_repeatable_hash
 from splitbrain.locks.runtime.process import Process
 
-#: The entry points of drivers that open their sockets in C, where no audit event shows them.
-_NATIVE_CLIENTS = {
-    "MySQLdb": ("connect",),
-    "pyodbc": ("connect",),
-    "pylibmc": ("Client",),
-    "grpc": ("insecure_channel", "secure_channel"),
-    "grpc.aio": ("insecure_channel", "secure_channel"),
-}
 _real_import = importlib._bootstrap._find_and_load  # type: ignore[attr-defined]
 _real_init_future = Future.__init__
 _real_seed = random.Random.seed
@@ -187,10 +181,12 @@ def _functions() -> dict[Any, Callable[..., Any]]:
     if hasattr(signal, "alarm"):
         refuse_alarm = partial(_refuse, "sets an alarm on the real clock: use threading.Timer")
         functions[signal.alarm] = refuse_alarm
-    for module, names in _NATIVE_CLIENTS.items():
+    for module, names in NATIVE_CLIENTS.items():
         for name in names:
             if function := getattr(sys.modules.get(module), name, None):
                 functions[function] = _refuse_connection
+                # A module may have imported it before `client_hooks` wrapped it.
+                functions[inspect.unwrap(function)] = _refuse_connection
     for real, substitute in newer.items():
         functions[real] = partial(_on_own_machine, real, substitute)
     return functions | psycopg_drivers.functions()
@@ -249,13 +245,14 @@ def sandbox() -> Iterator[None]:
     guards.install_audit_hook()
     with UndoScope():
         hold(_ONE_THREAD)
+        suspend_guard()
         # A collection would run the finalisers of one process in the middle of another's step.
         pause_garbage_collection()
         on_exit(garbage.hide)
         with Timer("wall", guards.StepWatch()) as timer, UndoScope():
             set_attribute(sys, "stdout", _Discard())
             set_attribute(sys, "stderr", _Discard())
-            libpq.bar()
+            bar_libpq()
             psycopg_drivers.wait_in_python()
             _PATCHES.apply()
             timer.start(guards.TICK_SECONDS, guards.TICK_SECONDS)

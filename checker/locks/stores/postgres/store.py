@@ -6,6 +6,8 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from splitbrain.errors import UsageError
+from splitbrain.host.undo import restoring
+from splitbrain.loading.offline import suspend_guard
 from splitbrain.locks.extra import require
 from splitbrain.locks.runtime.calls import Failure, SessionId, UnsupportedError
 from splitbrain.locks.runtime.process import Process
@@ -94,7 +96,9 @@ class Postgres(SessionStore):
         self._schema = schema
         self.port = port
 
+    @restoring
     def start(self) -> None:
+        suspend_guard()
         self.initial = Data(replayer().initial(self._schema))
 
     def socket_folder(self) -> Path:
