@@ -51,10 +51,12 @@ def with_findings(
     for group, servers in groups.items():
         network = Network(servers)
         own = found.setdefault(group, [])
-        own += (refusal for server in servers for refusal in _refusals(server))
+        for server in servers:
+            own += server.refusals
+            own += _container_listens_on_a_foreign_address(server)
         if len(servers) > 1 or not all(specs[index].single for index in checks_of(group)):
             own += (d for d in network.findings() if (d.rule, d.severity) not in explained)
-            own += _container_names(network)
+            own += _containers_share_a_name(network)
             for index, guess in (
                 (i, guess) for guess in network.guesses() for i in checks_of(group)
             ):
@@ -98,8 +100,8 @@ def _data_is_on_no_volume(system: SystemSpec, node: Node) -> Iterator[Diagnostic
     return storage.no_volume(node, system.storage(node))
 
 
-def _refusals(server: Facts) -> Iterator[Diagnostic]:
-    yield from server.refusals
+def _container_listens_on_a_foreign_address(server: Facts) -> Iterator[Diagnostic]:
+    """A server exits because it cannot bind an address that its container does not have."""
     fixed = sorted(filter(is_remote_ip, server.node.workload.aliases))
     if not fixed or not is_bridged(server.node):
         return
@@ -111,8 +113,11 @@ def _refusals(server: Facts) -> Iterator[Diagnostic]:
             yield finding("startup/foreign-address", own.place, message, fix)
 
 
-def _container_names(network: Network) -> Iterator[Diagnostic]:
-    """The services of one file may be started one by one, each on its own machine."""
+def _containers_share_a_name(network: Network) -> Iterator[Diagnostic]:
+    """Compose starts only one of them.
+
+    The services of one file may be started one by one, each on its own machine.
+    """
     owners: dict[object, object] = {}
     if network.spans_machines():
         return

@@ -38,15 +38,18 @@ class Network:
 
     def findings(self) -> Iterator[Diagnostic]:
         """Yield the reasons why servers cannot reach each other."""
-        yield from self._listed()
-        yield from self._separate_networks()
-        yield from self._duplicates()
+        yield from self._address_leads_to_no_listener()
+        yield from self._containers_share_no_network()
+        yield from self._servers_advertise_one_address()
         for server in self.servers:
             yield from _address_is_unreachable(server)
-            yield from self._loopback(server)
-            yield from self._unpublished(server)
-            yield from self._balancers(server)
-            yield from _probes(server.node, server.quorum_probes)
+            yield from self._server_is_only_on_loopback(server)
+            yield from self._peer_port_is_not_published(server)
+            yield from self._swarm_drops_idle_connections(server)
+            yield from self._service_balances_over_peers(server)
+            if server.quorum_probes:
+                yield from _liveness_probe_needs_a_quorum(server.node, server.quorum_probes)
+                yield from _readiness_probe_needs_a_quorum(server.node, server.quorum_probes)
 
     def guesses(self) -> Iterator[Guess]:
         """Doubt Compose services that publish one port, unless their peers are other machines."""
@@ -68,8 +71,11 @@ class Network:
         hosts = {peer.host for server in self.servers for peer in server.peers}
         return any(is_machine(host, self.nodes) for host in hosts)
 
-    def _listed(self) -> Iterator[Diagnostic]:
-        """A seed host that leads nowhere is an error only if no other leads to another server."""
+    def _address_leads_to_no_listener(self) -> Iterator[Diagnostic]:
+        """A listed or advertised address has the wrong host or port.
+
+        A seed host that leads nowhere is an error only if no other leads to another server.
+        """
         seeds: list[Diagnostic | None] = []
         for server in self.servers:
             yield from filter(None, (self._problem(server, own) for own in server.advertised))
@@ -190,7 +196,8 @@ class Network:
             return None
         return finding("network/pod-name", address.place, message, fix)
 
-    def _separate_networks(self) -> Iterator[Diagnostic]:
+    def _containers_share_no_network(self) -> Iterator[Diagnostic]:
+        """Containers on separate Docker networks cannot connect by name."""
         by_name = any(peer.host in self._named for s in self.servers for peer in s.peers)
         attached = [
             s.node.workload for s in self.servers if s.essential and s.node.workload.networks
@@ -202,7 +209,8 @@ class Network:
                 yield finding("network/separate-networks", other.place, message, fix)
                 return
 
-    def _duplicates(self) -> Iterator[Diagnostic]:
+    def _servers_advertise_one_address(self) -> Iterator[Diagnostic]:
+        """Only one of them is reached."""
         owners: dict[object, Facts] = {}
         for server, own in ((s, own) for s in self.servers for own in s.advertised):
             private = is_loopback(own.host) and (self.apart or server.remote)
@@ -218,7 +226,8 @@ class Network:
                 rule = "network/duplicate-address"
                 yield finding(rule, own.place, message, fix, "error" if certain else "warning")
 
-    def _loopback(self, server: Facts) -> Iterator[Diagnostic]:
+    def _server_is_only_on_loopback(self, server: Facts) -> Iterator[Diagnostic]:
+        """No other node reaches a server that listens on loopback, or advertises it."""
         if not (self.apart or server.remote):
             return
         reached = {own.purpose for own in server.listeners if not is_loopback(own.host)}
@@ -238,7 +247,8 @@ class Network:
         fix = "Use an address that they reach."
         yield finding(rule, own.place, message, fix, "error" if server.essential else "warning")
 
-    def _unpublished(self, server: Facts) -> Iterator[Diagnostic]:
+    def _peer_port_is_not_published(self, server: Facts) -> Iterator[Diagnostic]:
+        """Nodes on other machines cannot connect to the container."""
         if not (is_bridged(server.node) and (published := server.node.workload.published)):
             return
         addresses = (*server.peers, *server.advertised)
@@ -254,7 +264,8 @@ class Network:
             fix = "Publish it, or use host networking."
             yield finding("network/unpublished-port", place, message, fix, "warning")
 
-    def _balancers(self, server: Facts) -> Iterator[Diagnostic]:
+    def _swarm_drops_idle_connections(self, server: Facts) -> Iterator[Diagnostic]:
+        """Nodes lose each other behind the virtual IP of a Swarm service."""
         for peer in server.peers:
             named = self._named.get(peer.host, ())
             if any(
@@ -267,6 +278,11 @@ class Network:
                 )
                 fix = "Set endpoint_mode: dnsrr."
                 yield finding("network/idle-connections", peer.place, message, fix, "warning")
+
+    def _service_balances_over_peers(self, server: Facts) -> Iterator[Diagnostic]:
+        """A node reaches the wrong pod, or itself, through a Service's cluster IP."""
+        for peer in server.peers:
+            named = self._named.get(peer.host, ())
             # The containers of one pod have different ports.
             balanced = (s for s in named if peer.host in s.node.workload.balanced)
             pods = Counter(tuple(listener.port for listener in s.listeners) for s in balanced)
@@ -288,22 +304,22 @@ def _address_is_unreachable(server: Facts) -> Iterable[Diagnostic]:
     return ()
 
 
-def _probes(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
-    """Report probes that match this pattern, if they keep a pod's peers from starting or stop it."""
+def _liveness_probe_needs_a_quorum(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
+    """Once the quorum is lost, healthy pods are killed too."""
     probe = node.workload.liveness
-    gates = (node.workload.gate, *node.workload.sidecar_gates)
-    if (
-        needs_quorum
-        and probe
-        and not probe.text.isdecimal()
-        and re.search(needs_quorum, probe.text)
-    ):
+    if probe and not probe.text.isdecimal() and re.search(needs_quorum, probe.text):
         message = (
             "the liveness probe needs a quorum, so once that is lost, healthy pods are killed too"
         )
         fix = "Probe only the local process."
         yield finding("probe/liveness-quorum", probe.place, message, fix, "warning")
-    for gate in (g for g in gates if needs_quorum and g and re.search(needs_quorum, g.text)):
+
+
+def _readiness_probe_needs_a_quorum(node: Node, needs_quorum: str) -> Iterator[Diagnostic]:
+    """The first pod waits for peers that start or resolve only once it is ready."""
+    for gate in (node.workload.gate, *node.workload.sidecar_gates):
+        if not (gate and re.search(needs_quorum, gate.text)):
+            continue
         message = "the readiness probe needs a quorum, but pods start or resolve only once ready"
         fix = "Set podManagementPolicy: Parallel, and publishNotReadyAddresses on the Service."
         # A script with branches may pass without a quorum.

@@ -115,7 +115,7 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
             ),
             diagnostics=(
                 *voter_warnings(members, "servers"),
-                *_storage_warning(spec, given),
+                *_server_restarts_empty(spec, given),
                 *map(_promotion_warning, promoted[:1]),
                 *_latent_risks(spec, voters, given),
             ),
@@ -425,7 +425,8 @@ def _assumptions(
         yield "data_dir survives a restart"
 
 
-def _storage_warning(spec: CheckSpec, given: Values) -> Iterator[Diagnostic]:
+def _server_restarts_empty(spec: CheckSpec, given: Values) -> Iterator[Diagnostic]:
+    """A restarted server has forgotten its log and its votes."""
     if "ephemeral" in spec.parameters and "ephemeral" not in given:
         message = "a server's data_dir does not survive a restart, so it forgets its log and votes"
         fix = "Put data_dir on a persistent volume."
@@ -434,6 +435,12 @@ def _storage_warning(spec: CheckSpec, given: Values) -> Iterator[Diagnostic]:
 
 def _latent_risks(spec: CheckSpec, voters: Sequence[Node], given: Values) -> Iterator[Diagnostic]:
     """Warn about settings that cause outages with faults beyond the default scenarios."""
+    yield from _bootstrap_mode_is_left_on(spec, given)
+    yield from _stopped_servers_leave(spec, voters, given)
+
+
+def _bootstrap_mode_is_left_on(spec: CheckSpec, given: Values) -> Iterator[Diagnostic]:
+    """A server that has lost its data starts a second cluster."""
     expects = spec.parameters[EXPECT].value.split(",")
     if EXPECT not in given and expects.count("1") == 1 < len(expects):
         message = (
@@ -441,6 +448,12 @@ def _latent_risks(spec: CheckSpec, voters: Sequence[Node], given: Values) -> Ite
         )
         fix = f"Set {EXPECT} to the number of servers instead."
         yield Diagnostic(LEFT_ON, "warning", spec.location(EXPECT), message, fix)
+
+
+def _stopped_servers_leave(
+    spec: CheckSpec, voters: Sequence[Node], given: Values
+) -> Iterator[Diagnostic]:
+    """After several graceful stops, the remaining voters may have no quorum."""
     leaves = spec.parameters.get("leave_on_terminate")
     # The charts and preStop hooks make servers leave on purpose, and stop them one at a time.
     rolling = any(node.volume or (node.process and node.process.before_stop) for node in voters)

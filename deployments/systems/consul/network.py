@@ -61,7 +61,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             remote=remote,
             directories=(Directory(path, directory, path == "/consul/data"),) if path else (),
             quorum_probes=_QUORUM_PROBES if expectation(node).value > 1 else "",
-            refusals=(*_invalid_addresses(node), *_invalid_key(node)),
+            refusals=(*_address_is_invalid(node), *_gossip_key_is_invalid(node)),
         )
 
 
@@ -75,15 +75,19 @@ def _address(node: Node, name: str, port: str) -> tuple[Address, ...]:
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     """Yield further contradictions of the model's assumptions."""
     servers = servers_of(cluster)
-    yield from _join_ports(servers)
-    yield from _identities(servers)
-    yield from _host_names(servers)
-    yield from _gossip_keys(servers)
+    yield from _servers_join_on_the_wrong_port(servers)
+    for name in ("node_name", "node_id"):
+        yield from _servers_share_an_identity(servers, name)
+    yield from _servers_share_a_host_name(servers)
+    yield from _gossip_keys_differ(servers)
     yield from pitfalls.findings(servers)
 
 
-def _invalid_key(node: Node) -> Iterator[Diagnostic]:
-    """In a file that nothing starts, an invalid key may be a placeholder."""
+def _gossip_key_is_invalid(node: Node) -> Iterator[Diagnostic]:
+    """A server exits on a key of the wrong form. A secret is taken to have the right one.
+
+    In a file that nothing starts, an invalid key may be a placeholder.
+    """
     key = node.document.settings.get("encrypt")
     if key and key.text and not (key.missing or unfilled(key.text) or re.search("[${]", key.text)):
         with suppress(ValueError):
@@ -94,8 +98,11 @@ def _invalid_key(node: Node) -> Iterator[Diagnostic]:
         yield finding("startup/invalid-key", key.place, message, "Run consul keygen.", severity)
 
 
-def _invalid_addresses(node: Node) -> Iterator[Diagnostic]:
-    """Any other word than the server's own name may be a template's placeholder."""
+def _address_is_invalid(node: Node) -> Iterator[Diagnostic]:
+    """A server exits on a host name or a wildcard where it needs an IP address.
+
+    Any other word than the server's own name may be a template's placeholder.
+    """
     for name in (*ADDRESSES, "client_addr"):
         setting = node.document.settings.get(name)
         if not setting or setting.missing:
@@ -121,7 +128,8 @@ def _may_share_host(servers: Sequence[Node]) -> bool:
     return local or len(endpoints) > 1 or any(len(endpoint) > 1 for endpoint in endpoints)
 
 
-def _join_ports(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+def _servers_join_on_the_wrong_port(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """No join succeeds, because the RPC and HTTP ports do not speak gossip."""
     given = [s for node in servers for name in JOINS if (s := SCHEMA.find(node, name))]
     ports = {parse_address(item)[1] for setting in given for item in items(setting)}
     moved = any("ports.serf_lan" in node.document.settings for node in servers)
@@ -130,22 +138,18 @@ def _join_ports(servers: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding("network/wrong-port", given[0].place, message, "Omit the port, or use 8301.")
 
 
-def _identities(servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    for name in ("node_name", "node_id"):
-        values = [literal(node, name) for node in servers]
-        for node, value in zip(servers, values, strict=True):
-            if value and values.count(value) > 1:
-                message = f"several servers have the same {name}, so they refuse to join each other"
-                yield finding(
-                    "identity/duplicate-name",
-                    node.document.settings[name].place,
-                    message,
-                    "Give each its own.",
-                )
+def _servers_share_an_identity(servers: Sequence[Node], name: str) -> Iterator[Diagnostic]:
+    """Servers with the same node name or id refuse to join each other."""
+    values = [literal(node, name) for node in servers]
+    for node, value in zip(servers, values, strict=True):
+        if value and values.count(value) > 1:
+            message = f"several servers have the same {name}, so they refuse to join each other"
+            place = node.document.settings[name].place
+            yield finding("identity/duplicate-name", place, message, "Give each its own.")
 
 
-def _host_names(servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """A server without a node name takes its host name."""
+def _servers_share_a_host_name(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Servers without node names take their host names, and equal ones do not join."""
     unnamed = [n for n in servers if is_bridged(n) and not SCHEMA.find(n, "node_name")]
     names = [node.workload.hostname for node in unnamed]
     for node, name in zip(unnamed, names, strict=True):
@@ -161,7 +165,8 @@ def _host_names(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             )
 
 
-def _gossip_keys(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+def _gossip_keys_differ(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The servers cannot decrypt each other's gossip, and do not join."""
     keys = [node.document.settings.get("encrypt") for node in servers]
     known = [key for key in keys if key and _GOSSIP_KEY.fullmatch(key.text)]
     # A plain file may get its key from a flag, and a cluster may be enabling encryption.

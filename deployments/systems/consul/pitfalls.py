@@ -42,7 +42,9 @@ def findings(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from harmful(servers, _PITFALLS)
     yield from disagreements(servers, _AGREEMENTS)
     for node in servers:
-        yield from _route(node, servers)
+        yield from _port_is_published_under_another_number(node, servers)
+        yield from _server_advertises_its_bridge_address(node, servers)
+        yield from _server_has_several_private_addresses(node)
 
 
 def ports(node: Node) -> list[str]:
@@ -51,17 +53,24 @@ def ports(node: Node) -> list[str]:
     return [plain(s) if (s := by_name(node, name)) else port for name, port in defaults.items()]
 
 
-def _route(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
+def _server_advertises_its_bridge_address(
+    node: Node, servers: Sequence[Node]
+) -> Iterator[Diagnostic]:
+    """Servers on other machines cannot reach a Docker container at its own address."""
     advertised = by_name(node, "advertise_addr")
-    peers = {*joins(node), plain(advertised)}
-    yield from _renumbered(node, servers)
-    variables = node.process.environment if node.process else {}
-    chosen = (s for name in ADDRESSES if (s := by_name(node, name)) and plain(s) != "0.0.0.0")
+    peers = joins(node)
     fix = "Set advertise_addr."
     remote = is_bridged(node) and any(is_machine(host, servers) for host in peers)
     if remote and not advertised:
         message = "the server joins other machines, but advertises its container's address"
         yield finding("network/container-address", node.place, message, fix, "warning")
+
+
+def _server_has_several_private_addresses(node: Node) -> Iterator[Diagnostic]:
+    """A server exits unless it is told which address to advertise."""
+    variables = node.process.environment if node.process else {}
+    chosen = (s for name in ADDRESSES if (s := by_name(node, name)) and plain(s) != "0.0.0.0")
+    fix = "Set advertise_addr."
     interface = node.process and extra_interface(node)
     if interface and not (any(chosen) or "CONSUL_BIND_INTERFACE" in variables):
         message = (
@@ -71,8 +80,13 @@ def _route(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding("network/ambiguous-address", node.place, message, fix, "warning")
 
 
-def _renumbered(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """A server advertises its own port numbers, also with the address of its host."""
+def _port_is_published_under_another_number(
+    node: Node, servers: Sequence[Node]
+) -> Iterator[Diagnostic]:
+    """The others connect to a port of the host that does not lead to the server.
+
+    A server advertises its own port numbers, also with the address of its host.
+    """
     advertised = by_name(node, "advertise_addr")
     published = node.workload.published or ()
     host = plain(advertised)

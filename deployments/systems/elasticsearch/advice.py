@@ -25,49 +25,68 @@ _RECOVERY = ("gateway.recover_after_nodes", "gateway.recover_after_data_nodes")
 
 
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
-    """Yield the findings of a cluster that is searched. An unresolved value gives none."""
+    """Yield the findings of a cluster that is searched."""
     with suppress(InputError):
         yield from network.findings(cluster.servers)
     with suppress(InputError):
         yield from pitfalls.findings(cluster.servers)
     for node in cluster.servers:
-        yield from _settings(node, cluster.size or 0)
+        yield from harmful([node], _UNSAFE)
+        for name in _RECOVERY:
+            yield from _recovery_waits_for_absent_nodes(node, name, cluster.size or 0)
 
 
-def _settings(node: Node, size: int) -> Iterator[Diagnostic]:
-    yield from harmful([node], _UNSAFE)
-    for setting in filter(None, map(node.document.settings.get, _RECOVERY)):
-        if 1 < size < (int(setting.text[:9]) if setting.text.isdecimal() else 0):
-            message = f"{setting.name} exceeds the {size} nodes, so no index is ever recovered"
-            yield Diagnostic(
-                "elasticsearch/never-forms", "warning", setting.place, message, "Lower it."
-            )
+def _recovery_waits_for_absent_nodes(node: Node, name: str, size: int) -> Iterator[Diagnostic]:
+    """No index is ever recovered, because the gateway waits for more nodes than there are."""
+    setting = node.document.settings.get(name)
+    if not setting or size <= 1:
+        return
+    if setting.text.isdecimal() and int(setting.text[:9]) > size:
+        message = f"{setting.name} exceeds the {size} nodes, so no index is ever recovered"
+        yield Diagnostic(
+            "elasticsearch/never-forms", "warning", setting.place, message, "Lower it."
+        )
 
 
 def one_voter(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Yield the warnings for a cluster with one master-eligible node."""
     with suppress(InputError):
         for voter in filter(eligible, nodes):
-            yield from pitfalls.multicast(voter, in_cluster=len(nodes) > 1)
-            alone = standalone(voter)
-            others = {host for host, _ in hosts.seeds(voter) if not hosts.reaches(host, voter)}
-            if alone and others - {hosts.LOOPBACK}:
-                message = (
-                    f"{alone.name} is {alone.text}, so the node ignores its seed hosts and forms a"
-                    " cluster of its own"
-                )
-                rule = "elasticsearch/separate-bootstrap"
-                fix = "Remove it to join the others."
-                yield Diagnostic(rule, "warning", alone.place, message, fix)
-            if nodes[1:]:
-                message = (
-                    f"only one of the {len(nodes)} nodes is master-eligible, so all stop with it"
-                )
-                fix = "Give three nodes the master role."
-                yield Diagnostic("elasticsearch/no-quorum", "warning", voter.place, message, fix)
+            yield from pitfalls.discovery_relies_on_multicast(voter, in_cluster=len(nodes) > 1)
+            yield from _node_ignores_its_seed_hosts(voter)
+            if len(nodes) > 1:
+                yield from _all_nodes_stop_with_the_master(voter, len(nodes))
                 yield from network.findings(nodes)
     with suppress(InputError):
-        if disk := next(filter(None, map(ephemeral, filter(eligible, nodes))), None):
-            message = f"the data path is on {disk.description}, so a restart loses all indices"
-            fix = "Use a persistent volume."
-            yield Diagnostic("elasticsearch/ephemeral-storage", "warning", disk.place, message, fix)
+        yield from _only_master_restarts_empty(nodes)
+
+
+def _node_ignores_its_seed_hosts(voter: Node) -> Iterator[Diagnostic]:
+    """A node in single-node mode forms a cluster of its own beside the one that it lists."""
+    alone = standalone(voter)
+    if not alone:
+        return
+    others = {host for host, _ in hosts.seeds(voter) if not hosts.reaches(host, voter)}
+    if others - {hosts.LOOPBACK}:
+        message = (
+            f"{alone.name} is {alone.text}, so the node ignores its seed hosts and forms a"
+            " cluster of its own"
+        )
+        fix = "Remove it to join the others."
+        yield Diagnostic("elasticsearch/separate-bootstrap", "warning", alone.place, message, fix)
+
+
+def _all_nodes_stop_with_the_master(voter: Node, size: int) -> Iterator[Diagnostic]:
+    """No other node can take over from the only master-eligible one."""
+    if eligible(voter):
+        message = f"only one of the {size} nodes is master-eligible, so all stop with it"
+        fix = "Give three nodes the master role."
+        yield Diagnostic("elasticsearch/no-quorum", "warning", voter.place, message, fix)
+
+
+def _only_master_restarts_empty(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A restart loses the cluster state, and all indices with it."""
+    if disk := next(filter(None, map(ephemeral, filter(eligible, nodes))), None):
+        message = f"the data path is on {disk.description}, so a restart loses all indices"
+        fix = "Use a persistent volume."
+        yield Diagnostic("elasticsearch/ephemeral-storage", "warning", disk.place, message, fix)

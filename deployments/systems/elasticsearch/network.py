@@ -9,7 +9,7 @@ from splitbrain.configuration.facts import Address, Directory, Facts
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import amount, by_name, plain
 from splitbrain.configuration.rules.reachability import are_apart, is_loopback, is_remote_ip
-from splitbrain.configuration.settings import items
+from splitbrain.configuration.settings import Setting, items
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.elasticsearch import bootstrap, hosts, names
 from splitbrain.models.systems.elasticsearch.images import data_directory
@@ -88,24 +88,28 @@ def _addresses(node: Node, use: str, port: str) -> tuple[Address, ...]:
     if not (setting and setting.value) or setting.missing:
         return ()
     listed = ("localhost" if host.startswith("_local") else host for host in items(setting))
-    known = (host * (is_loopback(host) or is_remote_ip(host)) for host in listed)
+    known = (host if is_loopback(host) or is_remote_ip(host) else "" for host in listed)
     return tuple(Address(host, port, setting.place, setting.name) for host in known)
 
 
 def findings(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Yield further contradictions of the model's assumptions. Raises InputError."""
-    voters = [*filter(eligible, nodes)]
+    """Yield further contradictions of the model's assumptions."""
     for node in nodes:
-        yield from _default_address(node)
-        yield from _bridged(node, nodes)
-    yield from _unnamed(voters)
-    yield from _encryption(nodes)
-    yield from _same_address(nodes)
-    yield from _no_unicast(nodes)
-    yield from _unseeded(nodes)
-    yield from _master_service(nodes)
+        yield from _node_listens_on_loopback_by_default(node)
+        yield from _node_publishes_its_bridge_address(node, nodes)
+    yield from _cluster_names_differ(nodes)
+    yield from _only_some_nodes_use_tls(nodes)
+    for node in nodes:
+        yield from _security_is_on_without_tls(node, nodes)
+    for node in nodes:
+        yield from _node_publishes_address_of_another(node, nodes)
+    yield from _nodes_have_no_discovery(nodes)
+    yield from _restarted_node_has_no_seed_hosts(nodes)
+    yield from _master_service_does_not_exist(nodes)
     if not any(SCHEMA.find(node, names.PROVIDERS) for node in nodes):
-        yield from [*_http_port(voters)] or _targets(nodes)
+        yield from [
+            *_seed_hosts_have_the_http_port(nodes)
+        ] or _seed_hosts_lead_to_no_other_container(nodes)
 
 
 def _has_remote_seeds(node: Node) -> bool:
@@ -114,10 +118,13 @@ def _has_remote_seeds(node: Node) -> bool:
     return len({port for _, port in peers}) < len(peers) or any(is_remote_ip(h) for h, _ in peers)
 
 
-def _default_address(node: Node) -> Iterator[Diagnostic]:
-    """Only a warning: the address may be an option of a command that is not in the files."""
+def _node_listens_on_loopback_by_default(node: Node) -> Iterator[Diagnostic]:
+    """No other machine reaches the node.
+
+    Only a warning: the address may be an option of a command that is not in the files.
+    """
     unset = not any(map(node.document.settings.get, names.ADDRESSES))
-    if _has_remote_seeds(node) and unset and not in_container(node) and _since_2(node):
+    if unset and not in_container(node) and _since_2(node) and _has_remote_seeds(node):
         message = "network.host is not set, so the node listens only on loopback"
         yield finding(
             "network/loopback-listener", node.place, message, "Set network.host.", "warning"
@@ -128,15 +135,21 @@ def _since_2(node: Node) -> bool:
     return runs_zen2(node) or release(node) >= (2,)
 
 
-def _http_port(voters: Sequence[Node]) -> Iterator[Diagnostic]:
-    """One working seed host is enough. Before version 2, multicast also finds the nodes."""
+def _seed_hosts_have_the_http_port(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """No node discovers another.
+
+    One working seed host is enough. Before version 2, multicast also finds the nodes.
+    """
+    voters = [*filter(eligible, nodes)]
     peers = {peer for node in voters for peer in hosts.seeds(node)}
     setting = next((s for node in voters for s in SCHEMA.all(node, names.HOSTS)), None)
     unicast = all(map(_since_2, voters))
     if not (setting and peers and unicast):
         return
     http = {s.text if (s := n.document.settings.get("http.port")) else "9200" for n in voters}
-    http -= {str(hosts.own_port(node)) for node in voters}
+    transport = {str(hosts.own_port(node)) for node in voters}
+    if any(str(port) in transport for _, port in peers):
+        return
     if all(str(port) in http for _, port in peers):
         message = f"{setting.name} lists the HTTP port, on which nodes do not discover each other"
         yield finding(
@@ -147,8 +160,8 @@ def _http_port(voters: Sequence[Node]) -> Iterator[Diagnostic]:
         )
 
 
-def _targets(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Report seed hosts of which none leads from one container to another."""
+def _seed_hosts_lead_to_no_other_container(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Each container lists only itself, or names that do not resolve."""
     setting = next((s for node in nodes for s in SCHEMA.all(node, names.HOSTS)), None)
     seeds = [(node, *peer) for node in nodes for peer in hosts.seeds(node)]
     if not (setting and seeds and are_apart(nodes) and all(map(_since_2, nodes))):
@@ -178,17 +191,15 @@ def _has(node: Node, host: str) -> bool:
     return host in workload.aliases and not (_is_pod(node) and host == workload.hostname)
 
 
-def _master_service(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """The official charts look for the Service of the node group `master`, unless told otherwise."""
+def _master_service_does_not_exist(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The nodes find no master.
+
+    The official charts look for the Service of the node group `master`, unless told otherwise.
+    """
     services = {f"{node.workload.name}-headless" for node in nodes}
-    masters = any(map(eligible, nodes))
     for seed in (s for node in nodes if node.volume for s in SCHEMA.all(node, names.HOSTS)):
-        if (
-            masters
-            and seed.form == "image"
-            and seed.text.endswith("-headless")
-            and seed.text not in services
-        ):
+        is_default = seed.form == "image" and seed.text.endswith("-headless")
+        if is_default and seed.text not in services and any(map(eligible, nodes)):
             message = (
                 f"the nodes look for the Service {printable(seed.text)}, which none of these"
                 " releases creates"
@@ -197,8 +208,8 @@ def _master_service(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
             yield finding("network/unknown-peer", seed.place, message, fix, "warning")
 
 
-def _bridged(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Warn if a Docker container gives its bridge address to nodes on other machines."""
+def _node_publishes_its_bridge_address(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Nodes on other machines cannot reach a Docker container at its own address."""
     workload = node.workload
     settings = node.document.settings
     peers = {host for host, _ in hosts.seeds(node)} - {hosts.LOOPBACK}
@@ -218,24 +229,19 @@ def _bridged(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         )
 
 
-def _same_address(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Report containers that all publish the name of one of them."""
-    for node in nodes:
-        setting = next(filter(None, map(node.document.settings.get, names.ADDRESSES)), None)
-        if setting and not setting.missing and node.workload.private_network:
-            host = setting.text.lower()
-            if not _has(node, host) and any(_has(other, host) for other in nodes):
-                message = f"{setting.name} is the address of another node"
-                yield finding(
-                    "network/wrong-advertised",
-                    setting.place,
-                    message,
-                    "Use the node's own.",
-                    "warning",
-                )
+def _node_publishes_address_of_another(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The others connect to the wrong container."""
+    setting = next(filter(None, map(node.document.settings.get, names.ADDRESSES)), None)
+    if not (setting and node.workload.private_network):
+        return
+    host = setting.text.lower()
+    if not (setting.missing or _has(node, host)) and any(_has(other, host) for other in nodes):
+        message = f"{setting.name} is the address of another node"
+        fix = "Use the node's own."
+        yield finding("network/wrong-advertised", setting.place, message, fix, "warning")
 
 
-def _no_unicast(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+def _nodes_have_no_discovery(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Before version 7, nodes without seed hosts may each become the master of their own cluster."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
     if not nodes[1:] or any(runs_zen2(n) or any(SCHEMA.find(n, f) for f in finders) for n in nodes):
@@ -244,13 +250,17 @@ def _no_unicast(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     if any(n.process and n.process.image and "kubernetes" in n.process.image.text for n in nodes):
         return
     multicast = nodes[0].document.settings.get("discovery.zen.ping.multicast.enabled")
-    if multicast.text == "false" if multicast else are_apart(nodes) and _since_2(nodes[0]):
+    if multicast:
+        is_isolated = multicast.text == "false"
+    else:
+        is_isolated = are_apart(nodes) and _since_2(nodes[0])
+    if is_isolated:
         message = f"{names.HOSTS} is not set and multicast is off, so no node finds another host"
         place = (multicast or nodes[0]).place
         yield finding("network/no-seeds", place, message, "List the master-eligible nodes.")
 
 
-def _unseeded(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+def _restarted_node_has_no_seed_hosts(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Nodes that have a master stop probing, so one that restarts must find them itself."""
     finders = (names.HOSTS, names.PROVIDERS, names.TYPE)
     blind = [node for node in nodes if not any(SCHEMA.find(node, name) for name in finders)]
@@ -264,33 +274,46 @@ def _unseeded(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
             yield Diagnostic("elasticsearch/seed-hosts", "warning", node.place, message, fix)
 
 
-def _encryption(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Charts, operators and Bitnami's images configure TLS themselves."""
-    own = [n for n in nodes if not (n.volume or n.fragment or "bitnami" in data_directory(n))]
-    found = [node.document.settings.get(_TLS) for node in own]
-    if any(setting.missing for setting in found if setting):
+def _tls_settings(nodes: Sequence[Node]) -> dict[Node, Setting | None]:
+    """Charts, operators and Bitnami's images configure TLS themselves, and are left out."""
+    own = (n for n in nodes if not (n.volume or n.fragment or "bitnami" in data_directory(n)))
+    return {node: node.document.settings.get(_TLS) for node in own}
+
+
+def _only_some_nodes_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Nodes with and without TLS cannot connect to each other."""
+    settings = _tls_settings(nodes)
+    if any(s and s.missing for s in settings.values()):
         return
-    clear = [node for node, s in zip(own, found, strict=True) if not (s and s.text == "true")]
-    for node in clear:
-        security = node.document.settings.get("xpack.security.enabled")
-        if len(clear) < len(own):
+    if any(s and s.text == "true" for s in settings.values()):
+        for node, setting in settings.items():
+            if setting and (setting.missing or setting.text == "true"):
+                continue
             message = f"{_TLS} is true only on some nodes, which cannot connect to the others"
             severity: Severity = "error" if eligible(node) and node.process else "warning"
-            yield finding(
-                "security/tls-mismatch", node.place, message, "Set it on every node.", severity
-            )
-        elif security and security.text == "true" and runs_zen2(node):
-            message = f"{security.name} is true without {_TLS}, which fails a bootstrap check"
-            yield finding(
-                "security/no-certificate",
-                security.place,
-                message,
-                "Enable TLS between the nodes.",
-                "warning",
-            )
+            fix = "Set it on every node."
+            yield finding("security/tls-mismatch", node.place, message, fix, severity)
 
 
-def _unnamed(voters: Sequence[Node]) -> Iterator[Diagnostic]:
+def _security_is_on_without_tls(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The node fails a bootstrap check, and does not start."""
+    security = node.document.settings.get("xpack.security.enabled")
+    if not (security and runs_zen2(node)):
+        return
+    settings = _tls_settings(nodes)
+    if node not in settings or any(s and s.text == "true" for s in settings.values()):
+        return
+    if any(s and s.missing for s in settings.values()):
+        return
+    if security.text == "true":
+        message = f"{security.name} is true without {_TLS}, which fails a bootstrap check"
+        fix = "Enable TLS between the nodes."
+        yield finding("security/no-certificate", security.place, message, fix, "warning")
+
+
+def _cluster_names_differ(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The other nodes reject a voter that lacks their cluster name."""
+    voters = filter(eligible, nodes)
     found = {node: SCHEMA.find(node, names.CLUSTER) for node in voters if hosts.node_name(node)}
     custom = any(s and not s.missing and s.text not in _DEFAULT_NAMES for s in found.values())
     for node in (node for node, setting in found.items() if custom and not setting):

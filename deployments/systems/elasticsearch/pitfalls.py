@@ -29,6 +29,12 @@ _CHECKS = "cluster.fault_detection"
 _MULTICAST = "discovery.zen.ping.multicast"
 _SEEDS = "elasticsearch/seed-hosts"
 _DROPS = "removes a healthy node or master"
+#: The nodes that each setting counts.
+_RECOVERY_ROLES = {
+    "gateway.recover_after_nodes": None,
+    "gateway.recover_after_data_nodes": holds_data,
+    "gateway.recover_after_master_nodes": eligible,
+}
 _PITFALLS = (
     Pitfall(
         f"{_ALLOCATION}.enable {_ALLOCATION}.disable_allocation",
@@ -64,22 +70,24 @@ _PITFALLS = (
 
 
 def findings(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Yield the findings of a cluster. Raises InputError for an unresolved value."""
-    voters = [*filter(eligible, nodes)]
+    """Yield the findings of a cluster."""
     yield from harmful(nodes, _PITFALLS, _in_effect)
     yield from mixed_versions(
         nodes, 2, "a shard on a newer node gets no replica on an older one", denies=NO_COPY
     )
-    yield from _awareness(nodes)
-    yield from _roles(nodes)
-    yield from _machines(voters)
     for node in nodes:
-        yield from multicast(node, in_cluster=True)
-        yield from _recovery(node, nodes)
-        yield from _interface(node)
-        yield from _one_seed(node, voters)
-    for node in voters:
-        yield from _lone_bootstrap(node, voters)
+        yield from _data_node_lacks_awareness_attribute(node, nodes)
+    yield from _no_node_holds_data(nodes)
+    yield from _seed_host_has_the_wrong_port(nodes)
+    yield from _seed_hosts_lead_to_no_other_machine(nodes)
+    for node in nodes:
+        yield from discovery_relies_on_multicast(node, in_cluster=True)
+        for name in _RECOVERY_ROLES:
+            yield from _recovery_needs_every_node(node, name, nodes)
+        yield from _node_may_publish_the_wrong_interface(node)
+        yield from _node_has_one_seed_host(node, nodes)
+    for node in nodes:
+        yield from _node_bootstraps_alone(node, nodes)
 
 
 def _in_effect(node: Node, name: str) -> Setting | None:
@@ -87,13 +95,16 @@ def _in_effect(node: Node, name: str) -> Setting | None:
     return None if name.startswith("discovery.zen.") and runs_zen2(node) else by_name(node, name)
 
 
-def multicast(node: Node, in_cluster: bool) -> Iterator[Diagnostic]:
-    """Warn if a node that is meant to have peers relies on multicast, the default before 2.0."""
+def discovery_relies_on_multicast(node: Node, in_cluster: bool) -> Iterator[Diagnostic]:
+    """Nodes find no peers, or foreign ones, by multicast, which is the default before 2.0."""
     setting = by_name(node, f"{_MULTICAST}.enabled")
+    if SCHEMA.find(node, names.TYPE) or runs_zen2(node):
+        return
+    if hosts.seeds(node):
+        return
     enabled = plain(setting) == "true" if setting else () < release(node) < (2,)
     forwarded = any(port == "54328" for _, port in node.workload.published or ())
-    other = hosts.seeds(node) or SCHEMA.find(node, names.TYPE) or runs_zen2(node)
-    if enabled and not other and (in_cluster or forwarded or setting):
+    if enabled and (in_cluster or forwarded or setting):
         message = (
             "the nodes find each other only by multicast, which does not cross Docker's bridge or"
             " most cloud networks, and admits any node with the same cluster.name"
@@ -102,32 +113,44 @@ def multicast(node: Node, in_cluster: bool) -> Iterator[Diagnostic]:
         yield Diagnostic(_SEEDS, "warning", (setting or node).place, message, fix)
 
 
-def _awareness(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    settings = filter(None, (by_name(n, f"{_ALLOCATION}.awareness.attributes") for n in nodes))
+def _data_node_lacks_awareness_attribute(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A data node gets no shards without the attributes by which this node allocates them."""
+    setting = by_name(node, f"{_ALLOCATION}.awareness.attributes")
     # Operators and charts add attributes of their own.
-    data = [node for node in nodes if holds_data(node) and not node.volume]
-    for setting in filter(plain, settings):
-        for name in items(setting):
-            if any(
-                not (by_name(n, f"node.attr.{name}") or by_name(n, f"node.{name}")) for n in data
-            ):
-                message = f"a data node lacks the awareness attribute {name}, so it gets no shards"
-                fix = f"Set node.attr.{name} on every data node."
-                yield Diagnostic(HARMFUL, "warning", setting.place, message, fix)
+    unmanaged = [other for other in nodes if holds_data(other) and not other.volume]
+    if not (setting and unmanaged and plain(setting)):
+        return
+    for name in items(setting):
+        keys = (f"node.attr.{name}", f"node.{name}")
+        lacking = (other for other in unmanaged if other.document.settings.keys().isdisjoint(keys))
+        if any(map(holds_data, lacking)):
+            message = f"a data node lacks the awareness attribute {name}, so it gets no shards"
+            fix = f"Set node.attr.{name} on every data node."
+            yield Diagnostic(HARMFUL, "warning", setting.place, message, fix)
 
 
-def _roles(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """A Compose project is usually a whole cluster. Other formats often deploy each role apart."""
+def _no_node_holds_data(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """No shard can be allocated.
+
+    A Compose project is usually a whole cluster. Other formats often deploy each role apart.
+    """
     if nodes and all(map(is_bridged, nodes)) and not any(map(holds_data, nodes)):
         message = "none of these nodes has a data role, so no shard can be allocated"
         yield Diagnostic(HARMFUL, "warning", nodes[0].place, message, "Add data nodes.")
 
 
-def _machines(voters: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Compare the seed hosts with voters that each have an IP address of their own."""
+def _by_address(voters: Sequence[Node]) -> dict[str, Node]:
+    """Return the voters by their IP addresses, if there are several and each has its own."""
     at = {ip: node for node in voters for ip in filter(is_remote_ip, hosts.own_addresses(node))}
+    return at if len({*at.values()}) >= max(2, len(voters)) else {}
+
+
+def _seed_host_has_the_wrong_port(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A voter is not found, because it is listed only with a port on which it does not listen."""
+    voters = [*filter(eligible, nodes)]
+    at = _by_address(voters)
     setting = next((s for node in voters for s in SCHEMA.all(node, names.HOSTS)), None)
-    if not setting or len({*at.values()}) < max(2, len(voters)):
+    if not (setting and at):
         return
     seeds = {(node, *peer) for node in voters for peer in hosts.seeds(node)}
     for host, port in sorted({(host, port) for _, host, port in seeds if host in at}):
@@ -137,9 +160,19 @@ def _machines(voters: Sequence[Node]) -> Iterator[Diagnostic]:
             yield finding(
                 "network/wrong-port", setting.place, message, "List it with its port.", "warning"
             )
-    fix = "List the addresses of all master-eligible nodes."
-    if any(SCHEMA.find(node, names.PROVIDERS) for node in voters) or not seeds:
+
+
+def _seed_hosts_lead_to_no_other_machine(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Each voter lists only itself, or addresses that no voter has."""
+    voters = [*filter(eligible, nodes)]
+    at = _by_address(voters)
+    setting = next((s for node in voters for s in SCHEMA.all(node, names.HOSTS)), None)
+    if not (setting and at) or any(SCHEMA.find(node, names.PROVIDERS) for node in voters):
         return
+    seeds = {(node, *peer) for node in voters for peer in hosts.seeds(node)}
+    if not seeds:
+        return
+    fix = "List the addresses of all master-eligible nodes."
     if all(host == hosts.LOOPBACK or at.get(host) is node for node, host, _ in seeds):
         message = f"in {setting.name} each node lists only itself, so none finds another"
         yield finding("network/no-seeds", setting.place, message, fix)
@@ -148,27 +181,27 @@ def _machines(voters: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding("network/unknown-peer", setting.place, message, fix, "warning")
 
 
-def _recovery(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    sizes = {
-        "": nodes,
-        "data_": [*filter(holds_data, nodes)],
-        "master_": [*filter(eligible, nodes)],
-    }
-    if not node.count:
+def _recovery_needs_every_node(
+    node: Node, name: str, nodes: Sequence[Node]
+) -> Iterator[Diagnostic]:
+    """After a restart of the cluster, one missing node blocks every index."""
+    setting = by_name(node, name)
+    if not (setting and node.count):
         return
-    for role, members in sizes.items():
-        setting = by_name(node, f"gateway.recover_after_{role}nodes")
-        if setting and amount(plain(setting)) == len(members) > 1:
-            message = (
-                f"{setting.name} needs all {len(members)} nodes, so after a restart of the cluster"
-                " one missing node blocks every index"
-            )
-            yield Diagnostic(
-                HARMFUL, "warning", setting.place, message, "Lower it.", denies=NO_RECOVERY
-            )
+    has_role = _RECOVERY_ROLES[name]
+    size = sum(map(has_role, nodes)) if has_role else len(nodes)
+    if size > 1 and amount(plain(setting)) == size:
+        message = (
+            f"{setting.name} needs all {size} nodes, so after a restart of the cluster"
+            " one missing node blocks every index"
+        )
+        yield Diagnostic(
+            HARMFUL, "warning", setting.place, message, "Lower it.", denies=NO_RECOVERY
+        )
 
 
-def _interface(node: Node) -> Iterator[Diagnostic]:
+def _node_may_publish_the_wrong_interface(node: Node) -> Iterator[Diagnostic]:
+    """A node with several addresses may publish one that the others do not reach."""
     peers = {host for host, _ in hosts.seeds(node)} - {hosts.LOOPBACK}
     if not peers:
         return
@@ -188,7 +221,9 @@ def _interface(node: Node) -> Iterator[Diagnostic]:
         )
 
 
-def _one_seed(node: Node, voters: Sequence[Node]) -> Iterator[Diagnostic]:
+def _node_has_one_seed_host(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A restarted node cannot rejoin while its only seed host is down."""
+    voters = [*filter(eligible, nodes)]
     peers = {host for host, _ in hosts.seeds(node)}
     reached = [voter for voter in voters if any(hosts.reaches(host, voter) for host in peers)]
     setting = SCHEMA.find(node, names.HOSTS)
@@ -203,10 +238,16 @@ def _one_seed(node: Node, voters: Sequence[Node]) -> Iterator[Diagnostic]:
         )
 
 
-def _lone_bootstrap(node: Node, voters: Sequence[Node]) -> Iterator[Diagnostic]:
-    """The searches cover only nodes that restart empty. An operator removes the list itself."""
+def _node_bootstraps_alone(node: Node, nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A voter that has lost its data starts a second cluster.
+
+    The searches cover only nodes that restart empty. An operator removes the list itself.
+    """
+    voters = [*filter(eligible, nodes)]
+    if node not in voters or len(voters) < 2:
+        return
     setting = bootstrap.setting_of(node)
-    alone = voters[1:] and bootstrap.entries(node) == (hosts.node_name(node),)
+    alone = bootstrap.entries(node) == (hosts.node_name(node),)
     if setting and alone and setting.form != "operator":
         message = (
             f"{setting.name} lists only this node, so without its data it starts a second cluster"

@@ -138,35 +138,76 @@ def warnings(seats: Sequence[Seat], size: int, given: Values) -> Iterator[Diagno
     if size == len(seats):
         members = [Member(seat.host, "", seat.server.place()) for seat in seats]
         yield from voter_warnings(members, "members")
-        yield from _odd_founder(seats)
-    risky = {"unsafe-no-fsync": True}
-    if size > 1:
-        risky["strict-reconfig-check"] = False
-    else:
-        yield from _single_member(seats[0].server)
+        yield from _founder_gets_another_cluster_id(seats)
+    if size <= 1:
+        with suppress(UnknownValueError):
+            yield from _only_member_restarts_empty(seats[0].server)
+            yield from _restart_removes_added_members(seats[0].server)
     found = {}
-    for server in (seat.server for seat in reversed(seats)):
-        for name, value in risky.items():
-            read = name.replace("-", "_") not in given and server.resolved(name)
-            if read and SCHEMA.value(server.node, name, server.release).value == value:
-                found[f"etcd/{name}"] = server.place(name), f"Set {name}={str(not value).lower()}."
-        if (variable := server.shadowed()) and server.release >= (3, 4):
-            found["etcd/shadowed-variable"] = variable.place, "Remove one of them."
-        # kubeadm leaves the first static pod like this, however many members join.
-        grows = size > 1 or server.node.workload.kind == "Pod"
-        if grows and len(server.peers) == 1 and server.text("initial-cluster-state") == "new":
-            fix = (
-                "Once others have joined, list all members and set initial-cluster-state=existing."
-            )
-            found["etcd/lists-only-itself"] = server.place(), fix
-        if server.node.document.format == REPLACED:
-            found["etcd/never-restarted"] = server.node.place, "Use a StatefulSet with volumes."
-    for rule, (place, fix) in found.items():
-        yield Diagnostic(rule, "warning", place, _message(rule), fix)
+    for seat in reversed(seats):
+        for warning in _of_member(seat.server, size, given):
+            found[warning.message] = warning
+    yield from found.values()
 
 
-def _odd_founder(seats: Sequence[Seat]) -> Iterator[Diagnostic]:
-    """The others may keep a quorum without this member, and then no cell is violated."""
+def _of_member(server: Server, size: int, given: Values) -> Iterator[Diagnostic]:
+    if "unsafe_no_fsync" not in given:
+        yield from _member_does_not_fsync(server)
+    if size > 1 and "strict_reconfig_check" not in given:
+        yield from _reconfiguration_can_lose_quorum(server)
+    yield from _flag_shadows_variable(server)
+    yield from _member_lists_only_itself(server, size)
+    yield from _member_is_never_restarted(server)
+
+
+def _warning(rule_id: str, place: Place, fix: str) -> Diagnostic:
+    return Diagnostic(rule_id, "warning", place, _message(rule_id), fix)
+
+
+def _member_does_not_fsync(server: Server) -> Iterator[Diagnostic]:
+    """A power loss takes acknowledged writes."""
+    name = "unsafe-no-fsync"
+    if not server.resolved(name):
+        return
+    if SCHEMA.value(server.node, name, server.release).value:
+        yield _warning("etcd/unsafe-no-fsync", server.place(name), f"Set {name}=false.")
+
+
+def _reconfiguration_can_lose_quorum(server: Server) -> Iterator[Diagnostic]:
+    """The cluster accepts a change of its members that leaves it without a quorum."""
+    name = "strict-reconfig-check"
+    if not server.resolved(name):
+        return
+    if not SCHEMA.value(server.node, name, server.release).value:
+        yield _warning("etcd/strict-reconfig-check", server.place(name), f"Set {name}=true.")
+
+
+def _flag_shadows_variable(server: Server) -> Iterator[Diagnostic]:
+    """Since 3.4, a member exits if a setting is both a flag and a variable."""
+    if (variable := server.shadowed()) and server.release >= (3, 4):
+        yield _warning("etcd/shadowed-variable", variable.place, "Remove one of them.")
+
+
+def _member_lists_only_itself(server: Server, size: int) -> Iterator[Diagnostic]:
+    """A member that has lost its data founds a second cluster."""
+    # kubeadm leaves the first static pod like this, however many members join.
+    grows = size > 1 or server.node.workload.kind == "Pod"
+    if grows and len(server.peers) == 1 and server.text("initial-cluster-state") == "new":
+        fix = "Once others have joined, list all members and set initial-cluster-state=existing."
+        yield _warning("etcd/lists-only-itself", server.place(), fix)
+
+
+def _member_is_never_restarted(server: Server) -> Iterator[Diagnostic]:
+    """An operator that only replaces pods cannot recover a lost quorum."""
+    if server.node.document.format == REPLACED:
+        yield _warning("etcd/never-restarted", server.node.place, "Use a StatefulSet with volumes.")
+
+
+def _founder_gets_another_cluster_id(seats: Sequence[Seat]) -> Iterator[Diagnostic]:
+    """A member that starts empty is rejected.
+
+    The others may keep a quorum without this member, and then no cell is violated.
+    """
     founders = [
         seat
         for seat in seats
@@ -183,20 +224,17 @@ def _odd_founder(seats: Sequence[Seat]) -> Iterator[Diagnostic]:
         yield Diagnostic("etcd/cluster-id-mismatch", "warning", odd.server.place(), message, fix)
 
 
-def _single_member(server: Server) -> Iterator[Diagnostic]:
-    """A single member is not searched, so unknown storage does not prevent its verdict."""
-    with suppress(UnknownValueError):
-        if storage := server.ephemeral():
-            message = f"the only member has its data on {storage.description}, and restarts empty"
-            yield Diagnostic(
-                "etcd/ephemeral-storage",
-                "warning",
-                storage.place,
-                message,
-                "Use a persistent volume.",
-            )
-        if (forced := SCHEMA.value(server.node, "force-new-cluster")).value and forced.place:
-            message = "force-new-cluster removes any added member at the next restart"
-            yield Diagnostic(
-                "etcd/force-new-cluster", "warning", forced.place, message, "Remove it."
-            )
+def _only_member_restarts_empty(server: Server) -> Iterator[Diagnostic]:
+    """A restart loses all keys. A single member is not searched, so its verdict stands."""
+    if storage := server.ephemeral():
+        message = f"the only member has its data on {storage.description}, and restarts empty"
+        fix = "Use a persistent volume."
+        yield Diagnostic("etcd/ephemeral-storage", "warning", storage.place, message, fix)
+
+
+def _restart_removes_added_members(server: Server) -> Iterator[Diagnostic]:
+    """With force-new-cluster, a member forgets all that have joined it."""
+    forced = SCHEMA.value(server.node, "force-new-cluster")
+    if forced.value and forced.place:
+        message = "force-new-cluster removes any added member at the next restart"
+        yield Diagnostic("etcd/force-new-cluster", "warning", forced.place, message, "Remove it.")

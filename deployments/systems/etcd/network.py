@@ -68,10 +68,11 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     yield from pitfalls.findings(servers)
     for server in servers:
         if server.name in server.peers and server.find(_LISTEN):
-            yield from _listener(server)
+            yield from _listener_differs_from_peer_url(server)
 
 
-def _listener(server: Server) -> Iterator[Diagnostic]:
+def _listener_differs_from_peer_url(server: Server) -> Iterator[Diagnostic]:
+    """The others connect with a scheme or a port that the member does not accept."""
     own = server.peers[server.name]
     bound = server.text(_LISTEN).split(",")
     schemes = [{url.strip().partition(":")[0] for url in urls} for urls in (own, bound)]

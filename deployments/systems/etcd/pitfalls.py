@@ -38,10 +38,11 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     nodes = [server.node for server in servers if not server.node.fragment]
     yield from harmful(nodes, _PITFALLS)
     yield from disagreements(nodes, _AGREEMENTS)
-    yield from _client_ports(servers)
+    yield from _members_share_a_client_port(servers)
 
 
-def _client_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _members_share_a_client_port(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """Only one of the members on a machine starts."""
     first: dict[object, Server] = {}
     for server in filter(machine, servers):
         for setting, url in urls(server, "listen-client-urls"):

@@ -21,12 +21,18 @@ _LITERAL = re.compile(r"[a-z\d.:/_-]+")
 
 def findings(server: Server) -> Iterator[Diagnostic]:
     """Yield the reasons why a member does not start."""
-    yield from _unexpanded(server)
-    yield from _malformed(server)
-    yield from _listeners(server)
-    yield from _certificates(server)
-    if _has_stock_start(server):
-        yield from (_password if server.node.image is BITNAMI else _advertised)(server)
+    yield from _variable_is_not_expanded(server)
+    for name in (_PEERS, _CLIENTS, _ADVERTISED, "initial-advertise-peer-urls"):
+        yield from _url_is_malformed(server, name)
+    yield from _listener_has_a_host_name(server)
+    yield from _clients_and_peers_share_a_port(server)
+    yield from _peers_have_no_usable_certificate(server)
+    if not _has_stock_start(server):
+        return
+    if server.node.image is BITNAMI:
+        yield from _root_password_is_missing(server)
+    else:
+        yield from _client_urls_are_not_advertised(server)
 
 
 def urls(server: Server, name: str) -> Iterator[tuple[Setting, str]]:
@@ -37,8 +43,11 @@ def urls(server: Server, name: str) -> Iterator[tuple[Setting, str]]:
         yield from ((setting, url) for url in listed if _LITERAL.fullmatch(url))
 
 
-def _unexpanded(server: Server) -> Iterator[Diagnostic]:
-    """A reference that is not marked as unresolved reaches a container's etcd as text."""
+def _variable_is_not_expanded(server: Server) -> Iterator[Diagnostic]:
+    """A member exits on a URL that still has a variable.
+
+    A reference that is not marked as unresolved reaches a container's etcd as text.
+    """
     names = ("initial-advertise-peer-urls", _PEERS, "initial-cluster")
     if not server.node.contained:
         return
@@ -50,41 +59,39 @@ def _unexpanded(server: Server) -> Iterator[Diagnostic]:
             yield finding("startup/unexpanded-variable", setting.place, message, fix)
 
 
-def _malformed(server: Server) -> Iterator[Diagnostic]:
-    for name in (_PEERS, _CLIENTS, _ADVERTISED, "initial-advertise-peer-urls"):
-        for setting, url in urls(server, name):
-            # A single word may be a template's placeholder.
-            if re.search(r"[.:]", url) and not re.fullmatch(r"https?://[^/]*:\w*|unixs?:.*", url):
-                message = f"{url} in {name} is not SCHEME://HOST:PORT, so etcd does not start"
-                yield finding(
-                    "startup/invalid-address",
-                    setting.place,
-                    message,
-                    "Write it as in http://10.0.0.1:2380.",
-                )
+def _url_is_malformed(server: Server, name: str) -> Iterator[Diagnostic]:
+    """A member exits on a URL that lacks its scheme or its port."""
+    for setting, url in urls(server, name):
+        # A single word may be a template's placeholder.
+        if re.search(r"[.:]", url) and not re.fullmatch(r"https?://[^/]*:\w*|unixs?:.*", url):
+            message = f"{url} in {name} is not SCHEME://HOST:PORT, so etcd does not start"
+            fix = "Write it as in http://10.0.0.1:2380."
+            yield finding("startup/invalid-address", setting.place, message, fix)
 
 
-def _listeners(server: Server) -> Iterator[Diagnostic]:
-    node = server.node
-    names = {*map(host_of, server.peers.values()), *node.workload.names} - {"localhost"}
-    peers = {parse_address(url) for _, url in urls(server, _PEERS)}
+def _listener_has_a_host_name(server: Server) -> Iterator[Diagnostic]:
+    """Since 3.2, a member exits unless it listens on IP addresses."""
+    if server.release < (3, 2):
+        return
+    names = {*map(host_of, server.peers.values()), *server.node.workload.names} - {"localhost"}
     for setting, url in (*urls(server, _PEERS), *urls(server, _CLIENTS)):
-        host, port = parse_address(url)
-        named = host in names and re.search(r"[a-z]", host) and url.startswith("http")
-        if named and server.release >= (3, 2):
+        host, _ = parse_address(url)
+        if host in names and re.search(r"[a-z]", host) and url.startswith("http"):
             message = f"{setting.name} has a host name, with which etcd 3.2 and later do not start"
-            yield finding(
-                "startup/invalid-address",
-                setting.place,
-                message,
-                "Listen on an IP address, or on 0.0.0.0.",
-            )
+            fix = "Listen on an IP address, or on 0.0.0.0."
+            yield finding("startup/invalid-address", setting.place, message, fix)
+
+
+def _clients_and_peers_share_a_port(server: Server) -> Iterator[Diagnostic]:
+    """A member exits because it cannot bind its second listener."""
+    peers = {parse_address(url) for _, url in urls(server, _PEERS)}
+    for setting, url in urls(server, _CLIENTS):
+        host, port = parse_address(url)
         taken = any(p == port and (h == host or "0.0.0.0" in (h, host)) for h, p in peers)
-        if setting.name == _CLIENTS and port.isdecimal() and taken:
+        if port.isdecimal() and taken:
             message = f"clients and peers share port {port}, so etcd does not start"
-            yield finding(
-                "startup/port-conflict", setting.place, message, "Give each listener its own port."
-            )
+            fix = "Give each listener its own port."
+            yield finding("startup/port-conflict", setting.place, message, fix)
 
 
 def _has_stock_start(server: Server) -> bool:
@@ -96,8 +103,11 @@ def _has_stock_start(server: Server) -> bool:
     return bool(node.image and node.image.complete) or not process.image
 
 
-def _password(server: Server) -> Iterator[Diagnostic]:
-    """Bitnami's setup script runs unless the command names another program."""
+def _root_password_is_missing(server: Server) -> Iterator[Diagnostic]:
+    """Bitnami's image exits without a password.
+
+    Bitnami's setup script runs unless the command names another program.
+    """
     process = server.node.process
     if not process or not all(re.fullmatch(BITNAMI.scripts, word.text) for word in process.argv):
         return
@@ -110,7 +120,8 @@ def _password(server: Server) -> Iterator[Diagnostic]:
         )
 
 
-def _advertised(server: Server) -> Iterator[Diagnostic]:
+def _client_urls_are_not_advertised(server: Server) -> Iterator[Diagnostic]:
+    """A member exits if it has client listeners and advertises none."""
     settings = server.node.document.settings
     listener = settings.get(_CLIENTS)
     if listener and listener.form in (FLAG, VARIABLE) and _ADVERTISED not in settings:
@@ -118,8 +129,11 @@ def _advertised(server: Server) -> Iterator[Diagnostic]:
         yield finding("startup/listeners-disagree", listener.place, message, "Set both.")
 
 
-def _certificates(server: Server) -> Iterator[Diagnostic]:
-    """A settings file nests these options, and a chart or an operator may add them."""
+def _peers_have_no_usable_certificate(server: Server) -> Iterator[Diagnostic]:
+    """A member with https exits, or its peers reject it.
+
+    A settings file nests these options, and a chart or an operator may add them.
+    """
     node = server.node
     listener = server.find(_PEERS)
     if not (listener and "https:" in listener.text and listener.form in (FLAG, VARIABLE)):
@@ -133,7 +147,7 @@ def _certificates(server: Server) -> Iterator[Diagnostic]:
         message = "the peer listener uses https without peer-cert-file, so etcd does not start"
         fix = "Set a certificate, or peer-auto-tls."
         yield finding("security/no-certificate", listener.place, message, fix, severity)
-    elif plain(by_name(node, "peer-client-cert-auth")) == "true" and len(server.peers) > 1:
+    elif len(server.peers) > 1 and plain(by_name(node, "peer-client-cert-auth")) == "true":
         message = "peer-client-cert-auth rejects the self-signed certificates of peer-auto-tls"
         fix = "Give the members certificates of one CA."
         yield finding("security/untrusted-certificate", listener.place, message, fix, "warning")

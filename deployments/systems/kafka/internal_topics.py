@@ -19,33 +19,44 @@ _TOPICS = (
 def internal_topics(cluster: Topology, single: bool = False) -> Iterator[Diagnostic]:
     """Yield at most one finding for each topic. single: the cluster has one broker."""
     brokers = len(cluster.brokers) if cluster.complete or single else 0
-    for node in cluster.brokers[:1]:
-        # A command may name the image's stock file, which sets these.
-        defaults = cluster.complete and not (node.process and node.process.argv)
-        defaults = defaults and cluster.releases.newest >= (0, 11)
-        for name, topic in zip(INTERNAL_FACTORS, _TOPICS, strict=True):
-            users, since, isr_name, isr_default = topic
-            if cluster.releases.newest < since:
-                continue
-            factor, text, place = _number(node, name, 3 if defaults else 0)
-            minimum, isr_text, isr_place = _number(node, isr_name, isr_default if defaults else 0)
-            # Before 0.11, the offsets topic is created with as many replicas as there are brokers.
-            if 0 < brokers < factor and cluster.releases.newest >= (0, 11):
-                message = f"{text}, which needs {factor} brokers, so {users} cannot start"
-                yield _too_few(place, message, brokers)
-            elif 0 < factor < minimum and cluster.releases.oldest < (3, 7):
-                message = f"{isr_text} and {text}, so {users} cannot commit before Kafka 3.7"
-                yield _finding(place, message, "Use 3 replicas and a minimum of 2.")
-            elif factor == 1 and not single:
-                yield _finding(place, f"{text}, so one failed broker stops {users}", "Use 3.")
-            elif 1 < factor <= minimum:
-                message = f"{isr_text} and {text}, so one failed broker stops {users}"
-                yield _finding(isr_place, message, "Use 3 replicas and a minimum of 2.")
-        yield from _connect(cluster, brokers, _number(node, MIN_ISR, 1)[0])
+    if not cluster.brokers:
+        return
+    for name in INTERNAL_FACTORS:
+        yield from _internal_topic_lacks_replicas(cluster, name, brokers, single=single)
+    if cluster.fragments(CONNECT):
+        yield from _connect_topic_lacks_replicas(cluster, brokers)
 
 
-def _connect(cluster: Topology, brokers: int, minimum: int) -> Iterator[Diagnostic]:
-    """Yield one finding for each distinct replication factor of Connect's topics."""
+def _internal_topic_lacks_replicas(
+    cluster: Topology, name: str, brokers: int, *, single: bool
+) -> Iterator[Diagnostic]:
+    """Consumer groups or transactions cannot start, or stop when one broker fails."""
+    users, since, isr_name, isr_default = _TOPICS[INTERNAL_FACTORS.index(name)]
+    if cluster.releases.newest < since:
+        return
+    node = cluster.brokers[0]
+    # A command may name the image's stock file, which sets these.
+    defaults = cluster.complete and not (node.process and node.process.argv)
+    defaults = defaults and cluster.releases.newest >= (0, 11)
+    factor, text, place = _number(node, name, 3 if defaults else 0)
+    minimum, isr_text, isr_place = _number(node, isr_name, isr_default if defaults else 0)
+    # Before 0.11, the offsets topic is created with as many replicas as there are brokers.
+    if 0 < brokers < factor and cluster.releases.newest >= (0, 11):
+        message = f"{text}, which needs {factor} brokers, so {users} cannot start"
+        yield _too_few(place, message, brokers)
+    elif 0 < factor < minimum and cluster.releases.oldest < (3, 7):
+        message = f"{isr_text} and {text}, so {users} cannot commit before Kafka 3.7"
+        yield _finding(place, message, "Use 3 replicas and a minimum of 2.")
+    elif factor == 1 and not single:
+        yield _finding(place, f"{text}, so one failed broker stops {users}", "Use 3.")
+    elif 1 < factor <= minimum:
+        message = f"{isr_text} and {text}, so one failed broker stops {users}"
+        yield _finding(isr_place, message, "Use 3 replicas and a minimum of 2.")
+
+
+def _connect_topic_lacks_replicas(cluster: Topology, brokers: int) -> Iterator[Diagnostic]:
+    """Kafka Connect cannot start, or stops when one broker fails."""
+    minimum, _, _ = _number(cluster.brokers[0], MIN_ISR, 1)
     settings = [s for node in cluster.fragments(CONNECT) for s in node.document.settings.values()]
     for factor, setting in {int(s.text): s for s in reversed(settings)}.items():
         text = f"{setting.name} is {factor}"

@@ -48,19 +48,26 @@ def inter_broker(node: Node) -> str:
 
 def refusals(node: Node) -> Iterator[Diagnostic]:
     """Report the addresses with which a broker does not start."""
+    yield from _zookeeper_is_on_loopback(node)
+    yield from _chroot_hides_zookeeper_servers(node)
+    yield from _advertised_listeners_are_invalid(node)
+
+
+def _zookeeper_is_on_loopback(node: Node) -> Iterator[Diagnostic]:
+    """A broker looks for ZooKeeper in its own container, and exits."""
     connect = find(node, ZOOKEEPER)
-    text = _text(node, ZOOKEEPER)
     docker = node.workload.private_network and node.workload.platform is not Platform.KUBERNETES
-    known = node.image and node.image.complete
-    if (
-        connect
-        and docker
-        and known
-        and all(is_loopback(parse_address(a)[0]) for a in text.split(","))
-    ):
+    if not (connect and docker and node.image and node.image.complete):
+        return
+    if all(is_loopback(parse_address(a)[0]) for a in _text(node, ZOOKEEPER).split(",")):
         message = f"{ZOOKEEPER} names loopback, which is the broker's own container"
         yield finding("network/loopback-peer", connect.place, message, "Name ZooKeeper's host.")
-    if connect and re.search("/.*,", text):
+
+
+def _chroot_hides_zookeeper_servers(node: Node) -> Iterator[Diagnostic]:
+    """A broker takes all that follows the first slash for a path."""
+    connect = find(node, ZOOKEEPER)
+    if connect and re.search("/.*,", _text(node, ZOOKEEPER)):
         message = (
             f"{ZOOKEEPER} has a path after a server that is not the last, which hides the rest"
         )
@@ -71,6 +78,10 @@ def refusals(node: Node) -> Iterator[Diagnostic]:
             "Write the path once, at the end.",
             "warning",
         )
+
+
+def _advertised_listeners_are_invalid(node: Node) -> Iterator[Diagnostic]:
+    """A broker exits if it advertises a wildcard, or other listeners than it needs and binds."""
     setting = find(node, ADVERTISED)
     advertised = listeners(node, ADVERTISED)
     if not (setting and advertised):
@@ -84,9 +95,9 @@ def refusals(node: Node) -> Iterator[Diagnostic]:
         problems.append((_DISAGREE, f"lacks {name}, the inter-broker listener"))
     if own and (extra := advertised.keys() - own.keys()):
         problems.append((_DISAGREE, f"has {min(extra)}, which is not in {LISTENERS}"))
-    for rule, problem in problems:
+    for rule_id, problem in problems:
         message = f"{ADVERTISED} {problem}, so Kafka does not start"
-        yield finding(rule, setting.place, message, "Correct the listeners.")
+        yield finding(rule_id, setting.place, message, "Correct the listeners.")
 
 
 def bound(node: Node) -> Iterator[Address]:
@@ -95,7 +106,7 @@ def bound(node: Node) -> Iterator[Address]:
     names = _controller_listeners(node)
     for name, (host, port) in listeners(node, LISTENERS).items():
         if setting and (name in names or name == inter_broker(node)):
-            yield Address(host, port, setting.place, LISTENERS, CONTROLLER * (name in names))
+            yield Address(host, port, setting.place, LISTENERS, CONTROLLER if name in names else "")
 
 
 def listed_voters(node: Node) -> dict[int, Member]:
@@ -106,10 +117,10 @@ def listed_voters(node: Node) -> dict[int, Member]:
     return {}
 
 
-def voters(
+def voter_entry_names_another_server(
     node: Node, servers: Sequence[Node], controllers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
-    """Report the entries in a node's list that name another container than that controller."""
+    """A node sends its votes and fetches to a container that is not that controller."""
     fix = "List each controller with its own id, host name and listener port."
     for id, voter in listed_voters(node).items():
         entry = f"{VOTERS} has {id}@{voter.host}:{voter.port}, but that server"
@@ -122,8 +133,8 @@ def voters(
             yield finding("identity/wrong-id", voter.location, message, fix)
 
 
-def of_controller(node: Node) -> Iterator[Diagnostic]:
-    """Report what keeps the other controllers from reaching this one."""
+def controller_advertises_loopback(node: Node) -> Iterator[Diagnostic]:
+    """The other controllers connect to themselves in place of this one."""
     setting = find(node, ADVERTISED)
     names = _controller_listeners(node)
     hosts = [host for name, (host, _) in listeners(node, ADVERTISED).items() if name in names]

@@ -54,13 +54,18 @@ def facts(nodes: Cluster, given: Values) -> Iterator[Facts]:
             peers=tuple(peers),
             directories=tuple(data_directories(node)),
             quorum_probes=listeners.quorum_probes(node) if quorum else "",
-            refusals=(*listeners.refusals(node), *_coordinator(node)) if broker else (),
+            refusals=(*listeners.refusals(node), *_broker_has_no_coordinator(node))
+            if broker
+            else (),
             identity=identity,
         )
 
 
-def _coordinator(node: Node) -> Iterator[Diagnostic]:
-    """Only an image whose built-in settings are known shows that a broker has neither."""
+def _broker_has_no_coordinator(node: Node) -> Iterator[Diagnostic]:
+    """A broker exits without ZooKeeper or a controller quorum.
+
+    Only an image whose built-in settings are known shows that a broker has neither.
+    """
     if not (node.process and node.image and node.image.complete) or SCHEMA.find(node, ROLES):
         return
     connect = SCHEMA.find(node, ZOOKEEPER)
@@ -75,16 +80,21 @@ def _coordinator(node: Node) -> Iterator[Diagnostic]:
 def findings(nodes: Cluster) -> Iterator[Diagnostic]:
     """Yield further contradictions of the models' assumptions."""
     cluster = topology(nodes)
-    yield from _chart_address(cluster.brokers)
-    if cluster.kraft:
-        yield from _cluster_ids(cluster.servers)
+    yield from _pods_advertise_one_address(cluster.brokers)
+    if cluster.kraft and len(cluster.servers) > 1:
+        for name in _CLUSTER_IDS:
+            yield from _cluster_ids_differ(cluster.servers, name)
+        for node in cluster.servers:
+            yield from _node_generates_its_cluster_id(node)
     for node in cluster.servers:
-        yield from listeners.voters(node, cluster.servers, cluster.controllers)
+        yield from listeners.voter_entry_names_another_server(
+            node, cluster.servers, cluster.controllers
+        )
     if len(cluster.controllers) > 1:
         for node in cluster.controllers:
-            yield from listeners.of_controller(node)
-    yield from _formatted_alone(cluster)
-    yield from _one_host(cluster)
+            yield from listeners.controller_advertises_loopback(node)
+    yield from _controllers_are_formatted_standalone(cluster)
+    yield from _brokers_on_one_host_collide(cluster)
     yield from pitfalls.findings(cluster)
     yield from claim_roots(cluster)
 
@@ -112,8 +122,11 @@ def _replication_address(node: Node) -> Iterator[Address]:
         yield Address(host, port, setting.place, setting.name)
 
 
-def _chart_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """A chart gives every pod the same text, and ZooKeeper registers each address only once."""
+def _pods_advertise_one_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Only the first broker starts.
+
+    A chart gives every pod the same text, and ZooKeeper registers each address only once.
+    """
     pods = [node for node in brokers if node.document.format == CHART and find(node, ZOOKEEPER)]
     setting = find(pods[0], listeners.ADVERTISED) if pods[1:] else None
     if not setting or setting.missing or "$" in setting.text or unfilled(setting.text):
@@ -128,31 +141,27 @@ def _chart_address(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
         )
 
 
-def _cluster_ids(servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    for name in _CLUSTER_IDS:
-        variables = (node.process.environment.get(name) for node in servers if node.process)
-        places = {v.text: v.place for v in variables if v and v.text and not v.missing}
-        if len(places) > 1:
-            message = f"{name} differs between nodes, so they reject each other's requests"
-            yield finding(
-                "identity/cluster-differs",
-                [*places.values()][1],
-                message,
-                "Format all nodes with one id.",
-            )
-    if len(servers) <= 1:
-        return
-    for node in servers:
-        process = node.process
-        stock = process and process.image and "bitnami" in process.image.text and not process.argv
-        if stock and process and process.environment.keys().isdisjoint(_CLUSTER_IDS):
-            message = (
-                "without KAFKA_KRAFT_CLUSTER_ID, each node formats its storage with its own id"
-            )
-            yield finding("identity/cluster-differs", node.place, message, "Give all nodes one id.")
+def _cluster_ids_differ(servers: Sequence[Node], name: str) -> Iterator[Diagnostic]:
+    """Nodes that are formatted with different ids reject each other's requests."""
+    variables = [v for node in servers if node.process and (v := node.process.variable(name))]
+    places = {variable.text: variable.place for variable in variables if not variable.missing}
+    if len(places) > 1:
+        message = f"{name} differs between nodes, so they reject each other's requests"
+        fix = "Format all nodes with one id."
+        yield finding("identity/cluster-differs", [*places.values()][1], message, fix)
 
 
-def _formatted_alone(cluster: Topology) -> Iterator[Diagnostic]:
+def _node_generates_its_cluster_id(node: Node) -> Iterator[Diagnostic]:
+    """Bitnami's image makes up an id for each node, and the others reject it."""
+    process = node.process
+    stock = process and process.image and "bitnami" in process.image.text and not process.argv
+    if stock and process and process.environment.keys().isdisjoint(_CLUSTER_IDS):
+        message = "without KAFKA_KRAFT_CLUSTER_ID, each node formats its storage with its own id"
+        yield finding("identity/cluster-differs", node.place, message, "Give all nodes one id.")
+
+
+def _controllers_are_formatted_standalone(cluster: Topology) -> Iterator[Diagnostic]:
+    """Each controller leads a quorum of its own."""
     commands = cluster.fragments(STANDALONE)
     if len(cluster.controllers) > 1 and len(commands) > 1:
         message = (
@@ -162,8 +171,11 @@ def _formatted_alone(cluster: Topology) -> Iterator[Diagnostic]:
         yield finding("identity/cluster-differs", commands[1].place, message, fix)
 
 
-def _one_host(cluster: Topology) -> Iterator[Diagnostic]:
-    """Compare the files of brokers that lie in one folder and use a ZooKeeper on localhost."""
+def _brokers_on_one_host_collide(cluster: Topology) -> Iterator[Diagnostic]:
+    """Only the first broker with a port or a directory starts.
+
+    Compare the files of brokers that lie in one folder and use a ZooKeeper on localhost.
+    """
     first: dict[object, Node] = {}
     for node in cluster.brokers:
         if node.count or not is_loopback(parse_address(literal(node, ZOOKEEPER))[0]):

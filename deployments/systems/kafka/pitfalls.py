@@ -2,8 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 
+from attrs import frozen
+
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.diagnostics import Denial, Diagnostic
 from splitbrain.configuration.rules.assumptions import NOT_A_QUESTION, ONLY_DELAYS, UNAVAILABLE
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
@@ -39,6 +41,7 @@ from splitbrain.models.systems.kafka.settings import (
 )
 from splitbrain.models.systems.kafka.topology import Topology
 
+_ADVERTISE = f"Set {ADVERTISED} to an address that the other brokers reach."
 _PITFALLS = (
     Pitfall(
         "controlled.shutdown.enable",
@@ -80,20 +83,36 @@ _AGREEMENTS = (
     ),
     Agreement(INTERNAL_FACTORS[0], None, "the first broker that is asked decides the replicas"),
 )
-#: A setting with its default, the one that it must stay below, the consequence otherwise, and the
-#: cells that then cannot hold.
+
+
+@frozen
+class _Order:
+    """The setting `low` must not exceed `high`. Otherwise it has this effect."""
+
+    low: str
+    low_default: int
+    high: str
+    high_default: int
+    effect: str
+    denies: Denial
+
+
 _ORDERS = (
-    (
-        ("broker.heartbeat.interval.ms", 2000),
-        ("broker.session.timeout.ms", 9000),
-        "healthy brokers are fenced",
-        UNAVAILABLE,
+    _Order(
+        low="broker.heartbeat.interval.ms",
+        low_default=2000,
+        high="broker.session.timeout.ms",
+        high_default=9000,
+        effect="healthy brokers are fenced",
+        denies=UNAVAILABLE,
     ),
-    (
-        ("message.max.bytes", 1 << 20),
-        ("socket.request.max.bytes", (100 << 20) + 1),
-        "a large record closes the connection",
-        NOT_A_QUESTION,
+    _Order(
+        low="message.max.bytes",
+        low_default=1 << 20,
+        high="socket.request.max.bytes",
+        high_default=(100 << 20) + 1,
+        effect="a large record closes the connection",
+        denies=NOT_A_QUESTION,
     ),
 )
 
@@ -104,19 +123,27 @@ def findings(cluster: Topology) -> Iterator[Diagnostic]:
     yield from harmful(cluster.servers, _PITFALLS, find)
     yield from harmful(cluster.servers, _WITH_KRAFT if cluster.kraft else _WITH_ZOOKEEPER, find)
     yield from disagreements(brokers, _AGREEMENTS, find)
-    yield from _message_format(cluster)
-    yield from _racks(brokers)
-    yield from _zookeeper(brokers)
-    yield from _client_addresses(brokers)
+    yield from _logs_have_no_leader_epochs(cluster)
+    yield from _only_some_brokers_have_a_rack(brokers)
+    yield from _broker_lists_one_zookeeper(brokers)
+    yield from _clients_reach_the_wrong_broker(brokers)
     for node in brokers:
-        yield from _limits(node, cluster.kraft)
-        yield from _authorizer(node)
-        yield from _default_advertisement(node)
-        yield from _route(node, cluster)
+        for order in _ORDERS:
+            yield from _setting_exceeds_its_limit(node, order)
+        if not cluster.kraft:
+            yield from _broker_id_is_reserved(node)
+        yield from _authorizer_locks_out_brokers(node)
+        yield from _wildcard_is_advertised_by_default(node)
+        yield from _default_replication_listener_is_missing(node)
+        yield from _broker_advertises_loopback(node, cluster)
+        yield from _broker_advertises_a_generated_name(node, cluster)
 
 
-def _message_format(cluster: Topology) -> Iterator[Diagnostic]:
-    """The format is ignored from inter.broker.protocol.version 3.0 on, and so with KRaft."""
+def _logs_have_no_leader_epochs(cluster: Topology) -> Iterator[Diagnostic]:
+    """With an old message format, a follower can truncate acknowledged records.
+
+    The format is ignored from inter.broker.protocol.version 3.0 on, and so with KRaft.
+    """
     protocols = (release_of(plain(find(node, PROTOCOL))) for node in cluster.brokers)
     is_ignored = cluster.kraft or min((cluster.releases.oldest, *protocols)) >= (3,)
     # Before 0.11 there is no newer format, and the model has the rules of that release.
@@ -124,7 +151,8 @@ def _message_format(cluster: Topology) -> Iterator[Diagnostic]:
         yield from harmful(cluster.cluster.nodes, [_OLD_FORMAT], find)
 
 
-def _racks(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
+def _only_some_brokers_have_a_rack(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Replicas are not spread, or topics are not created."""
     racks = [find(node, RACK) for node in brokers if find(node, ZOOKEEPER)]
     if not all(racks) and (rack := next(filter(plain, racks), None)):
         message = (
@@ -133,11 +161,11 @@ def _racks(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
         yield Diagnostic(DIFFER, "warning", rack.place, message, "Set it on every broker.")
 
 
-def _zookeeper(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Warn if brokers on several machines each use one server. A name may stand for several."""
+def _broker_lists_one_zookeeper(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """No partition fails over while that server is down. A host name may stand for several."""
     addresses = (listeners(node, name) for node in brokers for name in (LISTENERS, ADVERTISED))
     machines = {host for found in addresses for host, _ in found.values() if is_remote_ip(host)}
-    if not len(machines) > 1 < len(brokers):
+    if len(machines) < 2 or len(brokers) < 2:
         return
     for node in brokers:
         setting = find(node, ZOOKEEPER)
@@ -149,56 +177,69 @@ def _zookeeper(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
             yield Diagnostic(HARMFUL, "warning", setting.place, message, "List the whole ensemble.")
 
 
-def _default_advertisement(node: Node) -> Iterator[Diagnostic]:
-    """Without advertised addresses, a broker advertises its listeners."""
+def _own_listeners(node: Node) -> dict[str, tuple[str, str]]:
+    """Return a broker's listeners, unless a chart or an older setting decides what it advertises."""
+    if node.volume or find(node, "advertised.host.name"):
+        return {}
+    return listeners(node, LISTENERS)
+
+
+def _wildcard_is_advertised_by_default(node: Node) -> Iterator[Diagnostic]:
+    """Without advertised addresses, a broker advertises its listeners, and exits on 0.0.0.0."""
     setting = find(node, LISTENERS)
-    bound = listeners(node, LISTENERS)
-    if not (setting and bound) or node.volume or find(node, "advertised.host.name"):
+    if not setting or find(node, ADVERTISED):
         return
-    if not find(node, ADVERTISED) and bound.get(inter_broker(node), ("",))[0] == "0.0.0.0":
+    host, _ = _own_listeners(node).get(inter_broker(node), ("", ""))
+    if host == "0.0.0.0":
         message = f"{ADVERTISED} is not set and would have 0.0.0.0, so Kafka does not start"
         yield finding("startup/invalid-address", setting.place, message, "Set it.", "warning")
-    chosen = find(node, "inter.broker.listener.name") or find(
-        node, "security.inter.broker.protocol"
-    )
-    if not chosen and "PLAINTEXT" not in bound:
+
+
+def _default_replication_listener_is_missing(node: Node) -> Iterator[Diagnostic]:
+    """A broker exits if it has no PLAINTEXT listener, and chooses no other for replication."""
+    if find(node, "inter.broker.listener.name") or find(node, "security.inter.broker.protocol"):
+        return
+    setting = find(node, LISTENERS)
+    bound = _own_listeners(node)
+    if setting and bound and "PLAINTEXT" not in bound:
         message = "no listener is PLAINTEXT, the default between brokers, so Kafka does not start"
-        yield finding(
-            "startup/listeners-disagree",
-            setting.place,
-            message,
-            "Set inter.broker.listener.name.",
-            "warning",
-        )
+        fix = "Set inter.broker.listener.name."
+        yield finding("startup/listeners-disagree", setting.place, message, fix, "warning")
 
 
-def _limits(node: Node, kraft: bool) -> Iterator[Diagnostic]:
-    for (low, low_default), (high, high_default), effect, denies in _ORDERS:
-        lower = find(node, low)
-        upper = find(node, high)
-        least = amount(plain(lower)) if lower else low_default
-        most = amount(plain(upper)) if upper else high_default
-        if (setting := lower or upper) and 0 < most < least:
-            message = f"{low} exceeds {high}, so {effect}"
-            yield Diagnostic(
-                HARMFUL, "warning", setting.place, message, f"Raise {high}.", denies=denies
-            )
+def _setting_exceeds_its_limit(node: Node, order: _Order) -> Iterator[Diagnostic]:
+    lower = find(node, order.low)
+    upper = find(node, order.high)
+    least = amount(plain(lower)) if lower else order.low_default
+    most = amount(plain(upper)) if upper else order.high_default
+    if (setting := lower or upper) and 0 < most < least:
+        message = f"{order.low} exceeds {order.high}, so {order.effect}"
+        fix = f"Raise {order.high}."
+        yield Diagnostic(HARMFUL, "warning", setting.place, message, fix, denies=order.denies)
+
+
+def _broker_id_is_reserved(node: Node) -> Iterator[Diagnostic]:
+    """A broker exits if its id is in the range from which ids are generated."""
+    if plain(find(node, "broker.id.generation.enable")) == "false":
+        return
     limit = find(node, "reserved.broker.max.id")
-    generates = find(node, "broker.id.generation.enable")
     highest = amount(plain(limit)) if limit else 1000
-    if not kraft and 0 < highest < (node_id(node) or 0) and plain(generates) != "false":
+    if 0 < highest < (node_id(node) or 0):
         message = "broker.id exceeds reserved.broker.max.id, so the broker does not start"
         yield finding("startup/invalid-id", node.place, message, "Raise the limit.", "warning")
 
 
-def _authorizer(node: Node) -> Iterator[Diagnostic]:
+def _authorizer_locks_out_brokers(node: Node) -> Iterator[Diagnostic]:
+    """The brokers may not replicate or elect leaders until an ACL allows it."""
     setting = find(node, "authorizer.class.name")
     allows = find(node, "allow.everyone.if.no.acl.found")
-    builtin = plain(setting).endswith(("aclauthorizer", ".standardauthorizer"))
-    closed = not allows or plain(allows) == "false"
     variables = node.process.environment if node.process else ()
     users = find(node, "super.users") or any(name.endswith("SUPER_USERS") for name in variables)
-    if setting and builtin and closed and not (node.volume or users):
+    if not setting or node.volume or users:
+        return
+    if allows and plain(allows) != "false":
+        return
+    if plain(setting).endswith(("aclauthorizer", ".standardauthorizer")):
         message = (
             "an authorizer is on without super.users, so the brokers may not replicate or elect"
             " leaders until an ACL grants them ClusterAction"
@@ -207,8 +248,11 @@ def _authorizer(node: Node) -> Iterator[Diagnostic]:
         yield Diagnostic(HARMFUL, "warning", setting.place, message, fix)
 
 
-def _client_addresses(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """The inter-broker listener is compared elsewhere."""
+def _clients_reach_the_wrong_broker(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Clients miss a broker's partitions, because it advertises a wrong address.
+
+    The inter-broker listener is compared elsewhere.
+    """
     owners: dict[tuple[str, str], Node] = {}
     for node in brokers:
         setting = find(node, ADVERTISED)
@@ -230,28 +274,37 @@ def _client_addresses(brokers: Sequence[Node]) -> Iterator[Diagnostic]:
                 yield finding("network/wrong-advertised", setting.place, message, fix, "warning")
 
 
-def _route(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
-    name = inter_broker(node)
+def _quorum_hosts(node: Node) -> set[str]:
+    entries = plain(find(node, ZOOKEEPER) or find(node, VOTERS)).split(",")
+    return {parse_address(entry.rpartition("@")[2])[0] for entry in entries}
+
+
+def _broker_advertises_loopback(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
+    """Brokers on several hosts that share this file each fetch from themselves."""
     setting = find(node, ADVERTISED) or find(node, LISTENERS)
-    advertised = (
-        listeners(node, ADVERTISED) if find(node, ADVERTISED) else listeners(node, LISTENERS)
-    )
-    host = advertised.get(name, ("", ""))[0]
-    quorum = plain(find(node, ZOOKEEPER) or find(node, VOTERS)).split(",")
-    machines = {parse_address(entry.rpartition("@")[2])[0] for entry in quorum}
-    fix = f"Set {ADVERTISED} to an address that the other brokers reach."
-    if setting and host:
-        spread = len(machines) > 1 and not any(map(is_local, machines))
-        if is_loopback(host) and spread and not node.process and len(cluster.brokers) == 1:
-            message = f"the inter-broker listener is {host}, but the quorum is on several hosts"
-            yield finding("network/loopback-advertised", setting.place, message, fix, "warning")
-    elif not (find(node, ADVERTISED) or find(node, "advertised.host.name") or node.volume):
-        generated = node.workload.kind == "Deployment" and not node.workload.hostname
-        remote = is_bridged(node) and not node.workload.hostname
-        remote = remote and any(is_machine(m, cluster.servers) for m in machines)
-        if node.image and (not setting or name in advertised) and (generated or remote):
-            message = (
-                f"{ADVERTISED} is not set, so the broker advertises its container's generated host"
-                " name, which the others cannot resolve"
-            )
-            yield finding("network/generated-name", node.place, message, fix, "warning")
+    if not setting or node.process or len(cluster.brokers) != 1:
+        return
+    host, _ = listeners(node, setting.name).get(inter_broker(node), ("", ""))
+    machines = _quorum_hosts(node)
+    if is_loopback(host) and len(machines) > 1 and not any(map(is_local, machines)):
+        message = f"the inter-broker listener is {host}, but the quorum is on several hosts"
+        yield finding("network/loopback-advertised", setting.place, message, _ADVERTISE, "warning")
+
+
+def _broker_advertises_a_generated_name(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
+    """The other brokers cannot resolve the host name that a container gets by default."""
+    if find(node, ADVERTISED) or find(node, "advertised.host.name"):
+        return
+    if node.volume or node.workload.hostname or not node.image:
+        return
+    if find(node, LISTENERS):
+        own = listeners(node, LISTENERS).get(inter_broker(node))
+        if not own or own[0]:
+            return
+    remote = is_bridged(node) and any(is_machine(h, cluster.servers) for h in _quorum_hosts(node))
+    if remote or node.workload.kind == "Deployment":
+        message = (
+            f"{ADVERTISED} is not set, so the broker advertises its container's generated host"
+            " name, which the others cannot resolve"
+        )
+        yield finding("network/generated-name", node.place, message, _ADVERTISE, "warning")

@@ -31,12 +31,28 @@ def retention(cluster: Topology) -> Iterator[Diagnostic]:
     """Yield the findings for the brokers' defaults and for each topic."""
     topics = cluster.fragments(TOPIC, TOPIC_CONFIG)
     for node in (*cluster.brokers[:1], *topics):
-        yield from _records(node)
-    for node in cluster.brokers[:1]:
-        yield from _offsets(node, _DAY if cluster.releases.newest < (2,) else 7 * _DAY)
-        if (policy := find(node, "log.cleanup.policy")) and "compact" in policy.text:
-            message = "topics are compacted by default, so only the last record of each key is kept"
-            yield _finding(policy, message, "Set cleanup.policy on the topics that need it.")
+        yield from _records_expire_early(node)
+        yield from _size_limit_deletes_records(node)
+    if cluster.brokers:
+        broker = cluster.brokers[0]
+        yield from _offsets_expire_before_records(
+            broker, _DAY if cluster.releases.newest < (2,) else 7 * _DAY
+        )
+        yield from _topics_are_compacted_by_default(broker)
+    yield from _retention_deletes_service_state(cluster)
+
+
+def _topics_are_compacted_by_default(node: Node) -> Iterator[Diagnostic]:
+    """Every topic keeps only the last record of each key."""
+    policy = find(node, "log.cleanup.policy")
+    if policy and "compact" in policy.text:
+        message = "topics are compacted by default, so only the last record of each key is kept"
+        yield _finding(policy, message, "Set cleanup.policy on the topics that need it.")
+
+
+def _retention_deletes_service_state(cluster: Topology) -> Iterator[Diagnostic]:
+    """Schema Registry or Connect loses its state, because its topic is not only compacted."""
+    topics = cluster.fragments(TOPIC, TOPIC_CONFIG)
     policies = {t.workload.name: policy for t in topics if (policy := find(t, "cleanup.policy"))}
     for topic in cluster.fragments(TOPIC):
         name = topic.workload.name
@@ -55,22 +71,29 @@ def _times(node: Node) -> list[tuple[Setting, float]]:
     ]
 
 
-def _records(node: Node) -> Iterator[Diagnostic]:
+def _records_expire_early(node: Node) -> Iterator[Diagnostic]:
+    """A consumer that is down for a while misses records."""
     times = _times(node)
-    for setting, time in times[:1]:
+    if times:
+        setting, time = times[0]
         longer = [other for other, own in times if own > time and own != 7 * _DAY]
         if time <= _HOUR or longer:
             message = f"{setting.name} deletes records after {_span(time)}, read or not"
             if longer:
                 message += f", and overrides {longer[0].name}"
             yield _finding(setting, message, "Keep records for longer than any consumer's outage.")
+
+
+def _size_limit_deletes_records(node: Node) -> Iterator[Diagnostic]:
+    """A partition drops unread records once it exceeds a small size."""
     limit = find(node, "retention.bytes") or find(node, "log.retention.bytes")
     if limit and (size := number(limit)) is not None and 0 <= size < _SEGMENT_BYTES:
         message = f"{limit.name} deletes a partition's records beyond {size} bytes, read or not"
         yield _finding(limit, message, "Raise it, or set it to -1.")
 
 
-def _offsets(node: Node, default: int) -> Iterator[Diagnostic]:
+def _offsets_expire_before_records(node: Node, default: int) -> Iterator[Diagnostic]:
+    """An idle consumer group skips or repeats records."""
     setting = find(node, _OFFSETS)
     minutes = number(setting) if setting else default // _MINUTE
     source, records = next(iter(_times(node)), (None, 7 * _DAY))

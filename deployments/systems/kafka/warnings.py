@@ -39,20 +39,34 @@ def of_brokers(cluster: Topology, defaults_checked: bool, acks_given: bool) -> I
     """Yield the findings that all topics of a cluster share."""
     yield from _of_any_size(cluster)
     yield from internal_topics(cluster)
-    yield from _differences(cluster)
+    yield from _topic_defaults_differ(cluster)
     for node in cluster.fragments(APPLICATION):
-        acks = node.document.settings[APPLICATION].text
-        message = f"this application's acks={acks} loses acknowledged records when a leader fails"
-        fix = f"Use all, or see its table with --set acks={acks}."
-        denies = SEARCHED if acks_given else LOSES_DATA
-        yield Diagnostic("kafka/acks", "warning", node.place, message, fix, denies=denies)
+        yield from _producer_does_not_wait_for_replicas(node, acks_given=acks_given)
     yield from known_bugs(cluster.releases, cluster.kraft, cluster.cluster.place)
-    for node in cluster.brokers[:1]:
-        yield from _limits(node, cluster)
-        creates = literal(node, AUTO_CREATE).lower() != "false"
-        if creates and not (defaults_checked or SCHEMA.find(node, FACTOR)):
-            message = f"{FACTOR} is not set, so automatically created topics have one replica"
-            yield Diagnostic("kafka/one-replica", "warning", node.place, message, "Set it to 3.")
+    if not cluster.brokers:
+        return
+    node = cluster.brokers[0]
+    for name in _SHORTEST:
+        yield from _broker_timeout_is_short(node, name)
+    yield from _large_record_stops_replication(node, cluster)
+    if not defaults_checked:
+        yield from _new_topics_have_one_replica(node)
+
+
+def _producer_does_not_wait_for_replicas(node: Node, *, acks_given: bool) -> Iterator[Diagnostic]:
+    """Acknowledged records are lost when a leader fails."""
+    acks = node.document.settings[APPLICATION].text
+    message = f"this application's acks={acks} loses acknowledged records when a leader fails"
+    fix = f"Use all, or see its table with --set acks={acks}."
+    denies = SEARCHED if acks_given else LOSES_DATA
+    yield Diagnostic("kafka/acks", "warning", node.place, message, fix, denies=denies)
+
+
+def _new_topics_have_one_replica(node: Node) -> Iterator[Diagnostic]:
+    """A topic that is created automatically is lost with its broker."""
+    if not SCHEMA.find(node, FACTOR) and literal(node, AUTO_CREATE).lower() != "false":
+        message = f"{FACTOR} is not set, so automatically created topics have one replica"
+        yield Diagnostic("kafka/one-replica", "warning", node.place, message, "Set it to 3.")
 
 
 def of_single_broker(cluster: Topology) -> Iterator[Diagnostic]:
@@ -61,27 +75,35 @@ def of_single_broker(cluster: Topology) -> Iterator[Diagnostic]:
     yield from internal_topics(cluster, single=True)
     yield from claim_roots(cluster)
     with suppress(InputError):
-        yield from of_storage(ephemeral(cluster.brokers))
-    with suppress(InputError):
-        yield from _too_few(cluster)
-
-
-def _too_few(cluster: Topology) -> Iterator[Diagnostic]:
-    (broker,) = cluster.brokers
+        yield from _only_broker_restarts_empty(cluster)
     effects = {FACTOR: "such topics cannot be created"}
     if cluster.releases.newest < (3, 7):
         effects[MIN_ISR] = "writes with acks=all are rejected"
     for name, effect in effects.items():
-        nodes = (*cluster.fragments(TOPIC), *image_topics(broker), broker)
-        settings = filter(None, (SCHEMA.find(node, name) for node in nodes))
-        if setting := next((s for s in settings if (number(s) or 0) > 1), None):
-            message = f"{name} is {setting.text}, but there is one broker: {effect}"
-            fix = "Add brokers, or set it to 1."
-            # Without automatic creation, applications may choose the factor of every topic.
-            manual = literal(broker, AUTO_CREATE).lower() == "false"
-            unused = manual and name == FACTOR and setting is SCHEMA.find(broker, name)
-            severity: Severity = "warning" if unused else "error"
-            yield finding("writes/too-few-replicas", setting.place, message, fix, severity)
+        with suppress(InputError):
+            yield from _topics_need_more_than_one_broker(cluster, name, effect)
+
+
+def _only_broker_restarts_empty(cluster: Topology) -> Iterator[Diagnostic]:
+    """A restart loses all records."""
+    return of_storage(ephemeral(cluster.brokers))
+
+
+def _topics_need_more_than_one_broker(
+    cluster: Topology, name: str, effect: str
+) -> Iterator[Diagnostic]:
+    """A single broker cannot create a topic, or rejects its writes."""
+    (broker,) = cluster.brokers
+    nodes = (*cluster.fragments(TOPIC), *image_topics(broker), broker)
+    settings = [setting for node in nodes if (setting := SCHEMA.find(node, name))]
+    # Without automatic creation, applications may choose the factor of every topic.
+    manual = literal(broker, AUTO_CREATE).lower() == "false"
+    unused = SCHEMA.find(broker, name) if manual and name == FACTOR else None
+    if setting := next((s for s in settings if (number(s) or 0) > 1), None):
+        message = f"{name} is {setting.text}, but there is one broker: {effect}"
+        fix = "Add brokers, or set it to 1."
+        severity: Severity = "warning" if setting is unused else "error"
+        yield finding("writes/too-few-replicas", setting.place, message, fix, severity)
 
 
 def of_storage(ephemeral: Value | None) -> Iterator[Diagnostic]:
@@ -95,33 +117,43 @@ def of_storage(ephemeral: Value | None) -> Iterator[Diagnostic]:
 
 
 def _of_any_size(cluster: Topology) -> Iterator[Diagnostic]:
-    yield from _ignored_variables(cluster)
+    yield from _image_ignores_a_variable(cluster)
     yield from generated_names(cluster)
     yield from retention(cluster)
 
 
-def _limits(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
-    rule = "kafka/replication-limits"
-    for name, least in _SHORTEST.items():
-        if (setting := find(node, name)) and 0 < (number(setting) or 0) < least:
-            message = f"{name} is {setting.text}, so a short pause removes a broker from the ISR"
-            yield Diagnostic(rule, "warning", setting.place, message, "Use the default.")
+def _broker_timeout_is_short(node: Node, name: str) -> Iterator[Diagnostic]:
+    """A short pause removes a broker from the ISR."""
+    setting = find(node, name)
+    if setting and 0 < (number(setting) or 0) < _SHORTEST[name]:
+        message = f"{name} is {setting.text}, so a short pause removes a broker from the ISR"
+        fix = "Use the default."
+        yield Diagnostic("kafka/replication-limits", "warning", setting.place, message, fix)
+
+
+def _large_record_stops_replication(node: Node, cluster: Topology) -> Iterator[Diagnostic]:
+    """In old releases, a follower cannot fetch a record that exceeds its fetch size."""
     largest = find(node, "message.max.bytes")
     fetch = find(node, "replica.fetch.max.bytes")
+    if not largest or cluster.releases.oldest >= (0, 10):
+        return
     limit = number(fetch) if fetch else 1 << 20
-    if largest and limit and limit < (number(largest) or 0) and cluster.releases.oldest < (0, 10):
+    if limit and limit < (number(largest) or 0):
         message = (
             "message.max.bytes exceeds replica.fetch.max.bytes, so before Kafka 0.10.1 a large"
             " record stops replication"
         )
-        yield Diagnostic(rule, "warning", largest.place, message, "Raise the fetch size too.")
+        fix = "Raise the fetch size too."
+        yield Diagnostic("kafka/replication-limits", "warning", largest.place, message, fix)
 
 
-def _ignored_variables(cluster: Topology) -> Iterator[Diagnostic]:
+def _image_ignores_a_variable(cluster: Topology) -> Iterator[Diagnostic]:
+    """Topics do not get the replicas or the guarantees that the variable asks for."""
     ignored = {
         name: variable.place
         for node in reversed(cluster.servers)
-        for name, variable in (node.process.environment.items() if node.process else ())
+        if node.process
+        for name, variable in node.process.environment.items()
         if property_name(name) in TOPIC_SETTINGS.values() and literal(node, name) != variable.text
     }
     for name, place in ignored.items():
@@ -134,7 +166,8 @@ def _ignored_variables(cluster: Topology) -> Iterator[Diagnostic]:
         )
 
 
-def _differences(cluster: Topology) -> Iterator[Diagnostic]:
+def _topic_defaults_differ(cluster: Topology) -> Iterator[Diagnostic]:
+    """The guarantees of a topic depend on which node creates or leads it."""
     for name, default in ((FACTOR, "1"), (MIN_ISR, "1"), (UNCLEAN, "false")):
         controllers_decide = name == MIN_ISR and cluster.releases.newest >= (4, 1)
         nodes = cluster.servers if controllers_decide else cluster.brokers

@@ -212,6 +212,12 @@ def _warnings(
             for m, host in zip(members, machines, strict=True)
         ]
     )
+    yield from _member_restarts_empty(ephemeral)
+    yield from _set_has_several_arbiters(members)
+
+
+def _member_restarts_empty(ephemeral: Value | None) -> Iterator[Diagnostic]:
+    """After a restart, a second fault can lose acknowledged writes."""
     if ephemeral and ephemeral.place:
         message = (
             "a member that restarts has lost its data and its vote, so a second fault can"
@@ -224,12 +230,17 @@ def _warnings(
             message,
             "Put dbPath on a persistent volume.",
         )
-    for arbiter in [member for member in members if member.arbiter][1:2]:
+
+
+def _set_has_several_arbiters(members: Sequence[Member]) -> Iterator[Diagnostic]:
+    """Since 5.3, MongoDB rejects such a configuration by default."""
+    arbiters = [member for member in members if member.arbiter]
+    if len(arbiters) > 1:
         message = "since 5.3 MongoDB rejects a second arbiter unless allowMultipleArbiters is set"
         yield Diagnostic(
             "mongodb/multiple-arbiters",
             "warning",
-            arbiter.place,
+            arbiters[1].place,
             message,
             "Use data-bearing members.",
         )

@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from itertools import chain, islice
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, InputError
@@ -22,6 +21,8 @@ from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet, replica_s
 from splitbrain.models.systems.mongodb.settings import ENGINE, PATH, SCHEMA, last, port
 from splitbrain.models.systems.mongodb.shell import RECONFIG, Script
 
+_ADVERTISED = "MONGODB_ADVERTISED_HOSTNAME"
+_BIND = "net.bindIp bind_ip net.bindIpAll bind_ip_all"
 _RENAMED = (
     "the member is listed under its container's generated name or address, so a new container with"
     " the same data is not in the replica set"
@@ -42,13 +43,17 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
                 node,
                 tuple(_listeners(node)),
                 peers=tuple(
-                    Address(m.host * (GAP not in m.host), m.port, m.place, "the replica set")
+                    Address("" if GAP in m.host else m.host, m.port, m.place, "the replica set")
                     for m in listed
                 ),
                 remote=remote and not any(is_loopback(member.host) for member in listed),
                 directories=tuple(_directories(node)),
                 # Since 5.0, also a set of one member needs its key file to start.
-                refusals=tuple(_authentication(node) if listed or _release(node) >= (5,) else ()),
+                refusals=tuple(
+                    _authorization_lacks_a_key_file(node)
+                    if listed or _release(node) >= (5,)
+                    else ()
+                ),
                 group=name,
             )
 
@@ -58,7 +63,7 @@ def _release(node: Node) -> Release:
 
 
 def _listeners(node: Node) -> Iterator[Address]:
-    bind = last(node, "net.bindIp bind_ip net.bindIpAll bind_ip_all")
+    bind = last(node, _BIND)
     process = node.process
     direct = process and process.overrides_entrypoint and process.program == "mongod"
     if bind:
@@ -82,6 +87,16 @@ def _directories(node: Node) -> Iterator[Directory]:
 
 def own_names(found: ReplicaSet) -> Iterator[Diagnostic]:
     """Warn about the first member that lists itself under a name that does not last or resolve."""
+    yield from _set_is_initiated_with_a_generated_name(found)
+    warnings: list[Diagnostic] = []
+    for node in found.servers:
+        warnings += _member_advertises_a_generated_name(node)
+        warnings += _member_cannot_resolve_its_own_name(node)
+    yield from warnings[:1]
+
+
+def _set_is_initiated_with_a_generated_name(found: ReplicaSet) -> Iterator[Diagnostic]:
+    """A new container with the same data is not in the replica set."""
     origin = found.origin
     servers = found.servers
     final = isinstance(origin, Script) and RECONFIG not in origin.commands
@@ -98,37 +113,30 @@ def own_names(found: ReplicaSet) -> Iterator[Diagnostic]:
                 "warning",
                 denies=NO_REJOIN,
             )
-    yield from islice(chain.from_iterable(map(_advertised, servers)), 1)
 
 
-def _advertised(node: Node) -> Iterator[Diagnostic]:
-    """Bitnami's image lists a member under this variable, or else under its host name or address."""
-    if not (node.process and (role := mode(node))):
+def _member_advertises_a_generated_name(node: Node) -> Iterator[Diagnostic]:
+    """A new container is not in the set: by default, Bitnami's image lists its name or address."""
+    if not (node.process and (role := mode(node))) or node.process.variable(_ADVERTISED):
         return
-    variable = "MONGODB_ADVERTISED_HOSTNAME"
+    if not any(map(is_remote_ip, node.workload.aliases)) and _is_renamed(node):
+        fix = f"Set {_ADVERTISED}."
+        yield finding("network/generated-name", role.place, _RENAMED, fix, "warning", NO_REJOIN)
+
+
+def _member_cannot_resolve_its_own_name(node: Node) -> Iterator[Diagnostic]:
+    """On Docker's default network, a member does not find itself under its container's name."""
     workload = node.workload
-    if not (setting := node.process.variable(variable)):
-        if _is_renamed(node) and not any(map(is_remote_ip, workload.aliases)):
-            yield finding(
-                "network/generated-name",
-                role.place,
-                _RENAMED,
-                f"Set {variable}.",
-                "warning",
-                denies=NO_REJOIN,
-            )
-    elif workload.default_bridge and plain(setting) == workload.name.lower() != workload.hostname:
+    if not (node.process and mode(node) and workload.default_bridge):
+        return
+    setting = node.process.variable(_ADVERTISED)
+    if setting and plain(setting) == workload.name.lower() != workload.hostname:
         message = (
-            f"{variable} is the container's name, which does not resolve on Docker's default"
+            f"{_ADVERTISED} is the container's name, which does not resolve on Docker's default"
             " network, so the member does not find itself"
         )
-        yield finding(
-            "network/default-bridge",
-            setting.place,
-            message,
-            "Give it that name with --hostname.",
-            "warning",
-        )
+        fix = "Give it that name with --hostname."
+        yield finding("network/default-bridge", setting.place, message, fix, "warning")
 
 
 def _is_renamed(node: Node) -> bool:
@@ -141,11 +149,13 @@ def _is_renamed(node: Node) -> bool:
         return False
 
 
-def _authentication(node: Node) -> Iterator[Diagnostic]:
+def _authorization_lacks_a_key_file(node: Node) -> Iterator[Diagnostic]:
+    """The members cannot authenticate, and reject each other."""
     auth = last(node, "security.authorization auth noauth")
     internal = last(node, "security.keyFile keyFile security.clusterAuthMode clusterAuthMode")
-    enabled = auth and auth.name != "noauth" and auth.text in ("enabled", "true")
-    if auth and enabled and not internal and node.image is not BITNAMI:
+    if not auth or auth.name == "noauth" or internal or node.image is BITNAMI:
+        return
+    if auth.text in ("enabled", "true"):
         message = "authorization is enabled without a key file, so the members reject each other"
         yield finding(
             "security/no-key", auth.place, message, "Set security.keyFile on every member."

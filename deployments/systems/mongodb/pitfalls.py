@@ -39,13 +39,15 @@ def findings(found: ReplicaSet) -> list[Diagnostic]:
             "an older member is cut off once the feature version is raised",
             denies=NOT_A_SCENARIO,
         ),
-        *_election_timeout(found),
-        *_security(nodes),
+        *_election_timeout_is_short(found),
+        *_only_some_members_have_a_key_file(nodes),
+        *_only_some_members_use_tls(nodes),
     ]
     return [*{finding.message: finding for finding in reversed(all_found)}.values()][::-1]
 
 
-def _election_timeout(found: ReplicaSet) -> Iterator[Diagnostic]:
+def _election_timeout_is_short(found: ReplicaSet) -> Iterator[Diagnostic]:
+    """A short pause starts an election, which can roll back writes."""
     timeout = found.config.get("settings").get("electionTimeoutMillis")
     if isinstance(timeout.data, int | float) and timeout.data <= 2000:
         message = (
@@ -62,10 +64,14 @@ def _election_timeout(found: ReplicaSet) -> Iterator[Diagnostic]:
         )
 
 
-def _security(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Members with a key file or with required TLS reject those without."""
-    started = all(node.process and node.image is OFFICIAL for node in nodes)
-    severity: Severity = "error" if started else "warning"
+def _severity(nodes: Sequence[Node]) -> Severity:
+    """Only with the official image do the files show all of a member's options."""
+    return "error" if all(node.process and node.image is OFFICIAL for node in nodes) else "warning"
+
+
+def _only_some_members_have_a_key_file(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Members with a key file reject those without."""
+    severity = _severity(nodes)
     keys = [last(node, "security.keyFile keyFile") for node in nodes]
     moving = any(
         last(node, "security.transitionToAuth transitionToAuth")
@@ -77,6 +83,11 @@ def _security(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding(
             "security/key-mismatch", key.place, message, "Give all members the same one.", severity
         )
+
+
+def _only_some_members_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Members that require TLS reject those that connect without it."""
+    severity = _severity(nodes)
     modes = [last(node, "net.tls.mode net.ssl.mode tlsMode sslMode") for node in nodes]
     strict = next((mode for mode in modes if plain(mode).startswith("require")), None)
     if strict and any(not mode or plain(mode).startswith(("disabled", "allow")) for mode in modes):

@@ -19,6 +19,14 @@ ENGINE = "storage.engine"
 JOURNAL = "storage.journal.enabled"
 ROLE = "sharding.clusterRole"
 
+
+def _cluster_role(setting: Setting) -> str:
+    """The role is the value of `clusterRole`, or the name of a switch that is on."""
+    if setting.name == ROLE:
+        return setting.text
+    return setting.name if boolean(setting) else ""
+
+
 SCHEMA = Schema(
     [
         SettingSpec(SET, aliases=("replSet", "replication.replSet"), partial=True),
@@ -33,7 +41,7 @@ SCHEMA = Schema(
         ),
         SettingSpec(
             ROLE,
-            lambda s: s.text if s.name == ROLE else s.name * boolean(s),
+            _cluster_role,
             "",
             aliases=("configsvr", "shardsvr"),
         ),

@@ -1,7 +1,6 @@
 """Warnings, explanations and fixes for ZooKeeper."""
 
 from collections.abc import Iterator
-from itertools import islice
 
 from attrs import evolve
 
@@ -59,24 +58,23 @@ def voters(ensemble: Ensemble) -> list[Member]:
 def causes(ensemble: Ensemble, ephemeral: bool) -> dict[str, Diagnostic]:
     """Return the misconfigurations that can explain a violation, by the parameter that they set."""
     found = {
-        "server_lists": next(_different_lists(ensemble), None),
-        "myids": next(_wrong_ids(ensemble), None),
-        "ephemeral": next(_ephemeral(ensemble), None) if ephemeral else None,
+        "server_lists": next(_server_lists_differ(ensemble), None),
+        "myids": next(_listed_server_cannot_join(ensemble), None),
+        "ephemeral": next(_only_server_restarts_empty(ensemble), None) if ephemeral else None,
     }
     return {parameter: cause for parameter, cause in found.items() if cause}
 
 
 def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
     """Yield the warnings that do not depend on a search."""
-    for line in (line for s in ensemble.servers for line in islice(overridden_servers(s.node), 1)):
-        message = f"{line.name} is listed again with another address, and only the last line counts"
-        yield Diagnostic("zookeeper/myid", "warning", line.place, message, "Number each server.")
+    for server in ensemble.servers:
+        yield from _server_number_is_repeated(server)
     if len(ensemble.positions) == 1:
-        yield from _ephemeral(ensemble)
-        yield from _stray(ensemble.servers[0])
+        yield from _only_server_restarts_empty(ensemble)
+        yield from _intended_member_runs_standalone(ensemble.servers[0])
         return
-    yield from _different_lists(ensemble)
-    yield from _wrong_ids(ensemble)
+    yield from _server_lists_differ(ensemble)
+    yield from _listed_server_cannot_join(ensemble)
     yield from voter_warnings(voters(ensemble))
     yield from _weights(ensemble)
     yield from versions.warnings(ensemble.servers)
@@ -86,19 +84,29 @@ def warnings(ensemble: Ensemble) -> Iterator[Diagnostic]:
             "zookeeper/observers", "note", ensemble.entries[observers[0]].place, message
         )
     for server in ensemble.servers:
-        if (
-            server.myid is None
-            and (default := server.settings.get(MYID))
-            and default.form == "image"
-        ):
-            message = (
-                "no server id is set, so the image uses 1 unless the data volume has a myid file"
-            )
-            fix = "Set ZOO_MY_ID (Bitnami: ZOO_SERVER_ID)."
-            yield Diagnostic("zookeeper/myid", "warning", default.place, message, fix)
+        yield from _server_may_have_the_wrong_id(server)
 
 
-def _stray(server: Server) -> Iterator[Diagnostic]:
+def _server_number_is_repeated(server: Server) -> Iterator[Diagnostic]:
+    """A server is missing from the ensemble, because a later line replaces its own."""
+    if line := next(iter(overridden_servers(server.node)), None):
+        message = f"{line.name} is listed again with another address, and only the last line counts"
+        yield Diagnostic("zookeeper/myid", "warning", line.place, message, "Number each server.")
+
+
+def _server_may_have_the_wrong_id(server: Server) -> Iterator[Diagnostic]:
+    """A server cannot join with the id of another, such as the image's default."""
+    setting = server.settings.get(MYID)
+    if server.myid or not setting:
+        return
+    if setting.form == "image":
+        message = "no server id is set, so the image uses 1 unless the data volume has a myid file"
+        fix = "Set ZOO_MY_ID (Bitnami: ZOO_SERVER_ID)."
+        yield Diagnostic("zookeeper/myid", "warning", setting.place, message, fix)
+
+
+def _intended_member_runs_standalone(server: Server) -> Iterator[Diagnostic]:
+    """A server that lists no other accepts writes on its own."""
     if server.myid and (server.id or 0) > 1 and len(server.listed.entries) < 2:
         message = (
             f"myid {server.id} suggests an ensemble, but this server lists no other, so it runs"
@@ -108,7 +116,8 @@ def _stray(server: Server) -> Iterator[Diagnostic]:
         yield Diagnostic("zookeeper/standalone", "warning", server.myid.place, message, fix)
 
 
-def _different_lists(ensemble: Ensemble) -> Iterator[Diagnostic]:
+def _server_lists_differ(ensemble: Ensemble) -> Iterator[Diagnostic]:
+    """The servers disagree on what a quorum is."""
     servers = {ensemble.rule(id): ensemble.candidates(id)[0] for id in ensemble.positions}
     if len(servers) > 1:
         first, second, *_ = sorted(servers.values(), key=lambda server: len(server.listed.voters))
@@ -118,7 +127,8 @@ def _different_lists(ensemble: Ensemble) -> Iterator[Diagnostic]:
         yield Diagnostic(rule, "warning", first.place, message, fix, (second.place,))
 
 
-def _wrong_ids(ensemble: Ensemble) -> Iterator[Diagnostic]:
+def _listed_server_cannot_join(ensemble: Ensemble) -> Iterator[Diagnostic]:
+    """A listed server has another id, or is not deployed."""
     for id, position in ensemble.positions.items():
         entry = ensemble.entries[id]
         server = ensemble.identified.get(id)
@@ -138,7 +148,8 @@ def _wrong_ids(ensemble: Ensemble) -> Iterator[Diagnostic]:
             yield Diagnostic("zookeeper/missing-server", "warning", entry.place, message, fix)
 
 
-def _ephemeral(ensemble: Ensemble) -> Iterator[Diagnostic]:
+def _only_server_restarts_empty(ensemble: Ensemble) -> Iterator[Diagnostic]:
+    """A restart loses all data."""
     for server in ensemble.servers:
         if found := server.ephemeral():
             name, storage = found

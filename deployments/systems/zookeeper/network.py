@@ -45,7 +45,8 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
         if own:
             bound = id in local and server.text("quorumListenOnAllIPs").lower() != "true"
             ports = str(own.port), pitfalls.election_port(server, id)
-            listeners += (Address(own.host * bound, p, own.place, f"server.{id}") for p in ports)
+            host = own.host if bound else ""
+            listeners += (Address(host, p, own.place, f"server.{id}") for p in ports)
         image = server.node.process and server.node.process.image
         confluent = bool(image and "cp-zookeeper" in image.text)
         yield Facts(
@@ -66,7 +67,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
                 if (path := server.text(name))
             ),
             quorum_probes=r"zkServer\S* status|\bMode\b|zkCli" if entries else "",
-            refusals=tuple(_client_port(server)),
+            refusals=tuple(_server_has_no_client_port(server)),
         )
 
 
@@ -78,53 +79,68 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     """Yield further contradictions of the model's assumptions."""
     servers = _servers(cluster)
     for server in (server for server in servers if not server.standalone):
-        yield from _wildcard(server, are_apart(cluster.servers))
-        yield from _foreign_address(server)
-    yield from _collisions(servers)
-    yield from _ports(servers)
+        yield from _server_announces_a_wildcard(server, are_apart(cluster.servers))
+        yield from _server_cannot_bind_its_address(server)
+    for server in servers:
+        yield from _servers_share_a_quorum_port(server)
+        yield from _quorum_port_is_the_client_port(server)
+        for name in ("dataDir", "clientPort"):
+            yield from _servers_on_one_host_collide(server, name, servers)
+    yield from _lists_have_different_quorum_ports(servers)
     yield from pitfalls.findings(servers)
 
 
-def _collisions(servers: Sequence[Server]) -> Iterator[Diagnostic]:
-    """Report ports and directories that are used twice on one host."""
-    rule = "zookeeper/may-not-start"
+def _servers_share_a_quorum_port(server: Server) -> Iterator[Diagnostic]:
+    """Two lines of a list lead to one socket."""
+    entries = server.listed.entries.values()
+    addresses = [(entry.host, entry.port) for entry in entries if entry.host != "0.0.0.0"]
+    if len(set(addresses)) < len(addresses) and "$" not in str(addresses):
+        message = "two servers have the same host and quorum port"
+        yield finding("startup/port-conflict", server.place, message, "Give each its own.")
+
+
+def _quorum_port_is_the_client_port(server: Server) -> Iterator[Diagnostic]:
+    """An elected leader cannot bind the port for its followers."""
+    entries = server.listed.entries
+    if len(entries) < 2:
+        return
+    own = [entry for id, entry in entries.items() if server.id in (None, id)]
+    if all(str(entry.port) == server.text("clientPort") for entry in own):
+        message = "server.N has the client port as its quorum port, which the leader cannot bind"
+        yield finding("startup/port-conflict", server.place, message, "Use HOST:2888:3888.")
+
+
+def _shares_its_host(server: Server) -> bool:
+    """Whether it is a plain file of an ensemble that runs on one machine."""
+    hosts = [entry.host for entry in server.listed.entries.values()]
+    return len(hosts) > 1 and not server.node.count and all(map(is_loopback, hosts))
+
+
+def _servers_on_one_host_collide(
+    server: Server, name: str, servers: Sequence[Server]
+) -> Iterator[Diagnostic]:
+    """A server does not start, because an earlier one has its directory or its client port."""
+    value = server.text(name)
+    if not (value and len(servers) > 1 and _shares_its_host(server)):
+        return
+    if name == "dataDir" and not re.match(r"/|\w:", value):
+        return
+    first = next(s for s in servers if s.text(name) == value and _shares_its_host(s))
+    if first is server:
+        return
+    message = f"several servers on one host have the same {name}"
+    place = server.settings[name].place
     fix = "Give each its own."
-    first: dict[tuple[str, str], Server] = {}
     sockets = {(s.text("clientPortAddress"), s.text("clientPort")) for s in servers}
-    for server in servers:
-        entries = [*server.listed.entries.values()]
-        addresses = [(entry.host, entry.port) for entry in entries if entry.host != "0.0.0.0"]
-        if len(set(addresses)) < len(addresses) and "$" not in str(addresses):
-            message = "two servers have the same host and quorum port"
-            yield finding("startup/port-conflict", server.place, message, fix)
-        own = [e for id, e in server.listed.entries.items() if server.id in (None, id)]
-        if len(entries) > 1 and all(str(e.port) == server.text("clientPort") for e in own):
-            message = (
-                "server.N has the client port as its quorum port, which the leader cannot bind"
-            )
-            yield finding("startup/port-conflict", server.place, message, "Use HOST:2888:3888.")
-        local = (
-            len(entries) > 1 and not server.node.count and all(is_loopback(e.host) for e in entries)
-        )
-        if not local:
-            continue
-        for name in ("dataDir", "clientPort"):
-            relative = name == "dataDir" and not re.match(r"/|\w:", server.text(name))
-            if (
-                server.text(name)
-                and not relative
-                and first.setdefault((name, server.text(name)), server) is not server
-            ):
-                message = f"several servers on one host have the same {name}"
-                place = server.settings[name].place
-                # A surplus file may be a copy that is never started.
-                if name == "clientPort" and len(sockets) < len(entries) <= len(servers):
-                    yield finding("startup/port-conflict", place, message, fix)
-                else:
-                    yield Diagnostic(rule, "warning", place, message, fix)
+    # A surplus file may be a copy that is never started.
+    if name == "clientPort" and len(sockets) < len(server.listed.entries) <= len(servers):
+        yield finding("startup/port-conflict", place, message, fix)
+    else:
+        yield Diagnostic("zookeeper/may-not-start", "warning", place, message, fix)
 
 
-def _ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _lists_have_different_quorum_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """Some servers cannot follow a leader, because they connect to the wrong port."""
     first: dict[tuple[int, str], Entry] = {}
     for id, entry in (item for server in servers for item in server.listed.entries.items()):
         if (
@@ -141,7 +157,7 @@ def _ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
             )
 
 
-def _foreign_address(server: Server) -> Iterator[Diagnostic]:
+def _server_cannot_bind_its_address(server: Server) -> Iterator[Diagnostic]:
     """A server binds to the address in its own line, which a bridged container does not have."""
     own = server.listed.entries.get(server.id or -1)
     workload = server.node.workload
@@ -172,8 +188,8 @@ def _foreign_address(server: Server) -> Iterator[Diagnostic]:
         )
 
 
-def _client_port(server: Server) -> Iterator[Diagnostic]:
-    """The official image has not written clientPort since 3.5."""
+def _server_has_no_client_port(server: Server) -> Iterator[Diagnostic]:
+    """No client can connect: the official image has not written clientPort since 3.5."""
     entries = server.listed.entries.values()
     ports = [
         *(e.client_port for e in entries),
@@ -192,8 +208,8 @@ def _client_port(server: Server) -> Iterator[Diagnostic]:
         )
 
 
-def _wildcard(server: Server, apart: bool) -> Iterator[Diagnostic]:
-    """Since 3.5, a server tells the others the address in its own line."""
+def _server_announces_a_wildcard(server: Server, apart: bool) -> Iterator[Diagnostic]:
+    """The others cannot connect: since 3.5, a server tells them the address in its own line."""
     entries = server.listed.entries.values()
     own = next((entry for entry in entries if entry.host == "0.0.0.0"), None)
     if not (own and (apart or sum(entry.port == own.port for entry in entries) > 1)):

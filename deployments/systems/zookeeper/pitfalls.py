@@ -66,13 +66,12 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     if has_tls and not any(server.text("portUnification").lower() == "true" for server in servers):
         tls = Agreement("sslQuorum", "false", "they cannot connect to each other")
         yield from disagreements(nodes, [tls], _find)
-    yield from _election_ports(servers)
-    yield from _wildcards(servers)
+    yield from _election_port_is_wrong(servers)
+    yield from _peer_is_listed_as_a_wildcard(servers)
     for server in (server for server in servers if not server.standalone):
-        yield from _own_service(server)
-        yield from _probe(server)
-        if (version := server.node.workload.version) and server.release < (3, 4, 7):
-            yield from _cached_addresses(server, version)
+        yield from _server_cannot_bind_its_service_address(server)
+        yield from _probe_sends_a_forbidden_command(server)
+        yield from _peers_are_resolved_only_once(server)
 
 
 def election_port(server: Server, id: int | None) -> str:
@@ -80,7 +79,8 @@ def election_port(server: Server, id: int | None) -> str:
     return "".join(re.findall(r":\s*(\d+)", re.split("[;|]", server.text(f"server.{id}"))[0])[-1:])
 
 
-def _election_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+def _election_port_is_wrong(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """Votes do not arrive at a port that has another use, or that differs between the lists."""
     listed: dict[tuple[int, str], str] = {}
     for server in (server for server in servers if not server.standalone):
         owners: dict[tuple[str, str], int] = {}
@@ -103,8 +103,11 @@ def _election_ports(servers: Sequence[Server]) -> Iterator[Diagnostic]:
                 yield finding(rule, entry.place, message, "Give it one port of its own.", "warning")
 
 
-def _wildcards(servers: Sequence[Server]) -> Iterator[Diagnostic]:
-    """Only a server's own line may have 0.0.0.0. Servers with one port are on different hosts."""
+def _peer_is_listed_as_a_wildcard(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """A server connects to itself in place of a peer.
+
+    Only a server's own line may have 0.0.0.0. Servers with one port are on different hosts.
+    """
     owners: dict[int, Server] = {}
     for server in servers:
         entries = server.listed.entries
@@ -119,7 +122,8 @@ def _wildcards(servers: Sequence[Server]) -> Iterator[Diagnostic]:
                 yield finding("network/wildcard-peer", entry.place, message, fix, "warning")
 
 
-def _own_service(server: Server) -> Iterator[Diagnostic]:
+def _server_cannot_bind_its_service_address(server: Server) -> Iterator[Diagnostic]:
+    """A pod does not have the cluster IP of its Service, so it opens no port for its peers."""
     own = server.listed.entries.get(server.id or -1)
     workload = server.node.workload
     bound = server.text("quorumListenOnAllIPs").lower() == "true"
@@ -130,13 +134,15 @@ def _own_service(server: Server) -> Iterator[Diagnostic]:
         )
 
 
-def _probe(server: Server) -> Iterator[Diagnostic]:
-    """Since 3.5.3, only srvr is answered by default."""
+def _probe_sends_a_forbidden_command(server: Server) -> Iterator[Diagnostic]:
+    """No pod becomes ready: since 3.5.3, only srvr is answered by default."""
     gate = server.node.workload.gate
     allowed = _find(server.node, "4lw.commands.whitelist")
     word = gate and re.search(r"\becho \W?(ruok|mntr|stat)\b", gate.text)
+    if not (gate and word):
+        return
     known = plain(allowed) if allowed else server.node.image and (3, 5, 3) <= server.release < EVER
-    if gate and word and known and not re.search(rf"\*|{word[1]}", plain(allowed)):
+    if known and not re.search(rf"\*|{word[1]}", plain(allowed)):
         message = (
             f"the readiness probe sends {word[1]}, which is not in 4lw.commands.whitelist, and pods"
             " start or resolve only once ready"
@@ -146,8 +152,11 @@ def _probe(server: Server) -> Iterator[Diagnostic]:
         )
 
 
-def _cached_addresses(server: Server, version: Setting) -> Iterator[Diagnostic]:
-    if server.node.workload.platform is Platform.KUBERNETES:
+def _peers_are_resolved_only_once(server: Server) -> Iterator[Diagnostic]:
+    """A pod with a new address cannot rejoin."""
+    version = server.node.workload.version
+    is_pod = server.node.workload.platform is Platform.KUBERNETES
+    if version and is_pod and server.release < (3, 4, 7):
         message = (
             "before 3.4.7, a server resolves its peers once (ZOOKEEPER-1506), so a pod with a new"
             " address cannot rejoin"

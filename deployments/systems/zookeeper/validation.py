@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from splitbrain.configuration.container import MAX_REPLICAS
 from splitbrain.configuration.diagnostics import Diagnostic, InputError, UnknownValueError
-from splitbrain.configuration.settings import unfilled
+from splitbrain.configuration.settings import Setting, unfilled
 from splitbrain.models.systems.zookeeper.inputs import MEMBERSHIP
 from splitbrain.models.systems.zookeeper.members import number, refused
 from splitbrain.models.systems.zookeeper.servers import Server, ignored_list
@@ -16,6 +16,8 @@ clientPortListenBacklog connectToLearnerMasterLimit"""
 #: Older versions read anything but `true` as false.
 _BOOLEANS = """quorumListenOnAllIPs syncEnabled sslQuorum portUnification localSessionsEnabled
 localSessionsUpgradingEnabled multiAddress.enabled quorum.auth.enableSasl"""
+_MAY_NOT_START = "zookeeper/may-not-start"
+_SPACED_NUMBER = re.compile(r"\d\s+(?:[:;]|$)|[:;]\s+\d")
 _WORDS = {
     "standaloneEnabled": ("true", "false"),
     "reconfigEnabled": ("true", "false"),
@@ -50,11 +52,18 @@ def validate(server: Server) -> list[Diagnostic]:
     if integers.get("electionAlg", 3) != 3:
         message = "electionAlg is not 3: 3.6 and later do not start, and only 3 is modelled"
         raise InputError(known["electionAlg"].place, message, "Remove the line.")
-    return [*_doubts(server), *_ignored_variable(server), *_short_timeouts(server, integers)]
+    return [
+        *_doubts(server),
+        *_ignored_variable(server),
+        *_quorum_timeout_is_short(server, integers),
+    ]
 
 
-def _short_timeouts(server: Server, integers: dict[str, int]) -> Iterator[Diagnostic]:
-    """The limits are those of the official image, the shortest in common use."""
+def _quorum_timeout_is_short(server: Server, integers: dict[str, int]) -> Iterator[Diagnostic]:
+    """A slow disk or a pause breaks the quorum.
+
+    The limits are those of the official image, the shortest in common use.
+    """
     if server.standalone:
         return
     for name, least in (("initLimit", 10000), ("syncLimit", 4000)):
@@ -146,28 +155,52 @@ def _check_list(server: Server) -> None:
 
 
 def _doubts(server: Server) -> Iterator[Diagnostic]:
-    rule = "zookeeper/may-not-start"
+    yield from _data_directory_is_not_set(server)
+    yield from _intended_observer_votes(server)
+    for name, line in server.settings.items():
+        if name in _BOOLEANS.split():
+            yield from _switch_is_no_boolean(server, name)
+        if name.startswith(MEMBERSHIP):
+            if _SPACED_NUMBER.search(str(line.value)) and server.release >= (3, 5):
+                raise refused(line.place, f"{name} has white space around a number", "Remove it.")
+            yield from _number_has_white_space(name, line)
+            yield from _server_has_several_addresses(server, name)
+
+
+def _data_directory_is_not_set(server: Server) -> Iterator[Diagnostic]:
+    """A server exits without dataDir."""
     if _is_whole_file(server) and "dataDir" not in server.settings:
         message = "dataDir is not set, so ZooKeeper does not start unless something adds it"
-        yield Diagnostic(rule, "warning", server.node.place, message, "Set dataDir.")
+        yield Diagnostic(_MAY_NOT_START, "warning", server.node.place, message, "Set dataDir.")
+
+
+def _intended_observer_votes(server: Server) -> Iterator[Diagnostic]:
+    """The quorum is larger than intended, because the list overrides peerType."""
     own = server.listed.entries.get(server.id or -1)
     if own and own.votes and server.text("peerType").lower() == "observer":
         message = f"peerType is observer, but server.{server.id} lacks :observer, so it votes"
         yield Diagnostic("zookeeper/observers", "warning", own.place, message, "Add :observer.")
-    for name, line in server.settings.items():
-        if name in _BOOLEANS.split() and server.text(name).lower() not in ("true", "false"):
-            message = f"{name} is neither true nor false, which current versions reject"
-            yield Diagnostic(rule, "warning", line.place, message)
-        if not name.startswith(MEMBERSHIP):
-            continue
-        if re.search(r"\d\s+(?:[:;]|$)|[:;]\s+\d", str(line.value)):
-            message = (
-                f"white space around a number in {name}: ZooKeeper 3.5 and later may not start"
-            )
-            if server.release >= (3, 5):
-                raise refused(line.place, f"{name} has white space around a number", "Remove it.")
-            yield Diagnostic(rule, "warning", line.place, message, "Remove it.")
-        if "|" in line.text and server.text("multiAddress.enabled").lower() != "true":
-            message = f"{name} has several addresses, which ZooKeeper rejects by default"
-            fix = "Start it with -Dzookeeper.multiAddress.enabled=true."
-            yield Diagnostic(rule, "warning", line.place, message, fix)
+
+
+def _switch_is_no_boolean(server: Server, name: str) -> Iterator[Diagnostic]:
+    """Current versions exit on a switch that is neither true nor false."""
+    line = server.settings[name]
+    if server.text(name).lower() not in ("true", "false"):
+        message = f"{name} is neither true nor false, which current versions reject"
+        yield Diagnostic(_MAY_NOT_START, "warning", line.place, message)
+
+
+def _number_has_white_space(name: str, line: Setting) -> Iterator[Diagnostic]:
+    """Since 3.5, a server may exit on such a line of its list."""
+    if _SPACED_NUMBER.search(str(line.value)):
+        message = f"white space around a number in {name}: ZooKeeper 3.5 and later may not start"
+        yield Diagnostic(_MAY_NOT_START, "warning", line.place, message, "Remove it.")
+
+
+def _server_has_several_addresses(server: Server, name: str) -> Iterator[Diagnostic]:
+    """A server exits on a line with several addresses, unless they are enabled."""
+    line = server.settings[name]
+    if "|" in line.text and server.text("multiAddress.enabled").lower() != "true":
+        message = f"{name} has several addresses, which ZooKeeper rejects by default"
+        fix = "Start it with -Dzookeeper.multiAddress.enabled=true."
+        yield Diagnostic(_MAY_NOT_START, "warning", line.place, message, fix)
