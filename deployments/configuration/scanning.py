@@ -69,7 +69,8 @@ def _in_lower_case(pattern: str) -> re.Pattern[str]:
 def _alternatives(pattern: str) -> list[tuple[list[bytes], str, re.Pattern[str]]]:
     """Split a pattern at `|`. Each part comes with words and a text that all its matches have."""
     alternatives = []
-    for literals, part in [("", pattern)] if _INDIVISIBLE.search(pattern) else _split(pattern):
+    parts = [("", pattern)] if _INDIVISIBLE.search(pattern) else _split(pattern)
+    for literals, part in parts:
         words = sorted(re.findall(b"[a-z]+", literals.encode()), key=len, reverse=True)
         # `re` skips ahead to a literal only if the pattern begins with it.
         part = re.sub(r"^\\b([A-Za-z]+)(?![?*+{])", r"\1(?<=\\b\1)", part)

@@ -226,7 +226,9 @@ class Secrets:
     def _patterns(self, text: str) -> Iterator[str]:
         lower = text.lower()
         yield from (f"(?i){re.escape(part)}" for part in self._fragments if part in lower)
-        for value in (value for value, folded in self._values.items() if folded in lower):
+        for value, folded in self._values.items():
+            if folded not in lower:
+                continue
             if _DISTINCTIVE.fullmatch(value):
                 yield f"(?i){re.escape(value)}"
             else:

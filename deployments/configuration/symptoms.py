@@ -70,7 +70,11 @@ def roles_shown(observations: Iterable[Observation]) -> str:
     terms = members[0].terms
     others = len({member.id for member in members}) - leaders
     counts = ((leaders, terms.leader), (others, ("other " if leaders else "") + terms.member))
-    return " and ".join(f"{number} {noun}{'s' * (number > 1)}" for number, noun in counts if number)
+    phrases = []
+    for number, noun in counts:
+        if number:
+            phrases.append(f"{number} {noun}s" if number > 1 else f"{number} {noun}")
+    return " and ".join(phrases)
 
 
 def _several_leaders(members: Sequence[Member]) -> Iterator[Fact]:
@@ -94,7 +98,9 @@ def _several_leaders(members: Sequence[Member]) -> Iterator[Fact]:
 
 def _disputed_leader(members: Sequence[Member]) -> Iterator[Fact]:
     leaders = [leader.id for leader in _having(members, Role.LEADER)]
-    for other in [m for m in members if [m.id] == leaders and m.role is not Role.LEADER][:1]:
+    doubters = [m for m in members if [m.id] == leaders and m.role is not Role.LEADER]
+    if doubters:
+        other = doubters[0]
         problem = f"the replies disagree on whether {other.name} is a working {other.terms.leader}"
         yield contradiction(other.place, problem, other.subject)
 
@@ -146,9 +152,10 @@ def _terms(members: Sequence[Member]) -> Iterator[Fact]:
 
 
 def _behind(members: Sequence[Member]) -> Iterator[Fact]:
-    for member in (member for member in _having(members, Role.FOLLOWER) if member.lag):
-        problem = f"{member.name} is too far behind to be elected: {member.lag}"
-        yield _notice(BEHIND, "warning", member, problem, "Repair its replication.")
+    for member in _having(members, Role.FOLLOWER):
+        if member.lag:
+            problem = f"{member.name} is too far behind to be elected: {member.lag}"
+            yield _notice(BEHIND, "warning", member, problem, "Repair its replication.")
 
 
 def _disagreements(views: Sequence[View]) -> Iterator[Fact]:

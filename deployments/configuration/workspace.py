@@ -122,7 +122,8 @@ class Workspace:
         if isinstance(self.generated.get(Path(path)), Source):
             return Path(path)
         for start in range(len(parts)):
-            for folder in folders if len(parts) - start > 1 else folders[:1]:
+            searched = folders if len(parts) - start > 1 else folders[:1]
+            for folder in searched:
                 candidate = folder.joinpath(*parts[start:])
                 with suppress(InputError):
                     if self.find(candidate, reference) or candidate in self.generated:
@@ -199,7 +200,8 @@ class Siblings:
             return None
         file = Path(self.place.file)
         parts = Path(path.replace("\\", "/")).parts
-        for start in range(1, len(parts)) if ospath.isabs(path) else (0,):
+        starts = range(1, len(parts)) if ospath.isabs(path) else (0,)
+        for start in starts:
             found = self.workspace.find(file.parent.joinpath(*parts[start:]), self.place)
             if found and not (start and found == file):
                 return found

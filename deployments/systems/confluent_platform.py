@@ -28,8 +28,11 @@ def replicas(resource: Resource) -> Setting:
     for value in filter(None, (*remote, spec.get("controllerQuorumVoters"))):
         message = "this cluster may have further servers in other Kubernetes clusters"
         raise UnknownValueError(value.place, message, fix)
-    for value in (value for name, value in annotations if "pod-overlay" in name):
-        raise UnknownValueError(value.place, "a pod overlay may change settings and storage", fix)
+    for name, value in annotations:
+        if "pod-overlay" in name:
+            raise UnknownValueError(
+                value.place, "a pod overlay may change settings and storage", fix
+            )
     return spec.get("replicas").setting("spec.replicas")
 
 
@@ -37,7 +40,8 @@ def overrides(resource: Resource) -> list[Setting]:
     """Return the lines that replace generated settings. Raises InputError."""
     lines = resource.tree.get("spec", "configOverrides", "server")
     settings = []
-    for line in lines.elements or filter(None, [lines] if lines.text or lines.entries else []):
+    malformed = [lines] if lines.text or lines.entries else []
+    for line in lines.elements or filter(None, malformed):
         name, equals, value = line.text.partition("=")
         if not (equals and lines.elements) or "\n" in line.text.strip():
             raise InputError(line.place, "configOverrides.server should be a list of NAME=VALUE")

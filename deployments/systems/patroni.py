@@ -127,7 +127,8 @@ def _value(setting: Setting) -> int | bool | str:
 
 def _doubts(sources: Sequence[Mapping[str, Setting]]) -> Iterator[str]:
     for name, harmless in _OMITTED.items():
-        for setting in (settings[name] for settings in sources if name in settings):
+        occurrences = [settings[name] for settings in sources if name in settings]
+        for setting in occurrences:
             if setting.text and setting.text.lower() not in harmless:
                 yield f"{name} ({setting.place}) changes the failover, and is not modelled"
 

@@ -158,13 +158,13 @@ class Assembler:
     def _is_wrapper(self, system: SystemSpec, process: Process) -> bool:
         """Whether a script's input chooses among settings files, which are checked on their own."""
         with suppress(ConfigurationError):
-            if not system.launch:
-                for path in system.command_line(process).files[:1]:
-                    pattern = re.sub(r"\$\{\d\}", "*", basename(path.text))
-                    chosen = "*" in pattern or (path.missing and not process.files.read(path.text))
-                    if chosen and not (process.unknown or system.command_line(process).settings):
-                        names = fnmatch.filter(self.workspace.by_name, f"{pattern}*")
-                        return any(fnmatch.filter(names, usual) for usual in system.files)
+            if not system.launch and (paths := system.command_line(process).files):
+                path = paths[0]
+                pattern = re.sub(r"\$\{\d\}", "*", basename(path.text))
+                chosen = "*" in pattern or (path.missing and not process.files.read(path.text))
+                if chosen and not (process.unknown or system.command_line(process).settings):
+                    names = fnmatch.filter(self.workspace.by_name, f"{pattern}*")
+                    return any(fnmatch.filter(names, usual) for usual in system.files)
         return False
 
     def _server(self, system: SystemSpec, process: Process) -> list[tuple[SystemSpec, Node]]:
@@ -263,7 +263,9 @@ def _settings(
         document = overlay(document, image.settings(process, provided))
     elif provided and process.image and not image:
         specs = ((k, v, system.schema.spec(k)) for k, v in process.environment.items() if "." in k)
-        for key, variable in [(k, v) for k, v, spec in specs if spec and not spec.ignored][:1]:
+        deciding = [(k, v) for k, v, spec in specs if spec and not spec.ignored]
+        if deciding:
+            key, variable = deciding[0]
             message = f"{key} applies only if the unknown image {process.image.text} passes it on"
             problems.append(unknown(variable.place, message, "Set it in the settings file."))
     return evolve(overlay(document, command.settings), workload=workload)

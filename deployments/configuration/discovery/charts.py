@@ -63,7 +63,9 @@ def resembles_values(source: Source, system: SystemSpec) -> bool:
 
 def _read_values(source: Source, roots: Sequence[Tree], systems: Sequence[SystemSpec]) -> Found:
     found = Found()
-    for root in (root for root in roots if not root.get("spring")):
+    for root in roots:
+        if root.get("spring"):
+            continue
         image = root.get("image", "repository") or root.get("image", "name")
         for system in systems:
             nodes = _nodes(system, root) or [

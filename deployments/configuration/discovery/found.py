@@ -43,8 +43,11 @@ class Found:
         reported |= {problem for problem in self.problems if problem.location.file in scripts}
         reported |= {*self._releases_of_reported_charts()}
         distinct: dict[object, Diagnostic] = {}
-        for problem in (problem for problem in self.problems if problem not in reported):
-            distinct.setdefault((problem.location.file, problem.system or problem.message), problem)
+        for problem in self.problems:
+            if problem not in reported:
+                distinct.setdefault(
+                    (problem.location.file, problem.system or problem.message), problem
+                )
         self.problems = list(distinct.values())
 
     def _releases_of_reported_charts(self) -> Iterator[Diagnostic]:

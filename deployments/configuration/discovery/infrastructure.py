@@ -98,8 +98,12 @@ def _evaluate(
     # The scripts get no check of their own, so a server that was not reached must be reported here.
     absent = {*discovery.systems} - {system for system, node in found.nodes if not node.fragment}
     doubts = {problem: text for host in hosts for problem, text in host.doubts.items()}
-    for system in (system for system in discovery.systems if system in absent):
-        for problem in [p for p, text in doubts.items() if _may_deploy(system, text)][:1]:
+    for system in discovery.systems:
+        if system not in absent:
+            continue
+        relevant = [p for p, text in doubts.items() if _may_deploy(system, text)]
+        if relevant:
+            problem = relevant[0]
             message = f"this deployment of {system.title} is not evaluated: {problem.message}"
             found.problems.append(provisioning.not_read(problem.location, system, message))
     texts = (text for host in hosts for text in machines.written(host.state))

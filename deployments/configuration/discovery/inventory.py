@@ -226,7 +226,9 @@ class Inventory:
 
     def mentions(self) -> Iterator[Diagnostic]:
         """Yield for each text that names a system why it would have no row."""
-        for source in (source for source in self.sources if not source.file.endswith(PROSE)):
+        for source in self.sources:
+            if source.file.endswith(PROSE):
+                continue
             if titles := " and ".join(s.title for s in self.systems if mentions(s, source)):
                 idle = f"it mentions {titles}, but was not found to run or configure a server"
                 used = "it was read only as a part of the files that refer to it"
@@ -333,7 +335,8 @@ class Inventory:
     def _unrecognised(self, folder: Path, system: SystemSpec, discovery: Discovery) -> None:
         """Read the files of a named folder as settings, because their extension is the system's."""
         extension = Path(system.files[0]).suffix
-        for path in sorted(folder.glob("*.y*ml" if extension == ".yml" else f"*{extension}")):
+        pattern = "*.y*ml" if extension == ".yml" else f"*{extension}"
+        for path in sorted(folder.glob(pattern)):
             source = self._file(path, discovery.workspace)
             if source and not is_deployment(source):
                 self.secrets.scan(source.text)

@@ -193,7 +193,9 @@ def _started(host: Machine) -> Deployment:
     workload = host.workload
     state = host.state
     texts = list(written(host.state))
-    for text in (text for text in texts if re.search(r"/init\.d/|^/etc/init/", text.name)):
+    for text in texts:
+        if not re.search(r"/init\.d/|^/etc/init/", text.name):
+            continue
         start = evolve(state, script=text.name, arguments=("start",), unknown=())
         lines = from_source(text) if "/init.d/" in text.name else upstart.script(from_source(text))
         state = Interpreter(host.programs).script(lines, start)
@@ -258,16 +260,19 @@ def _configured(host: Machine, problems: Problems, started: Found, discovery: Di
     texts = [text for text in texts if not _is_unpacked(text, host)]
     projects = filter(compose.is_compose, written(host.state) if started.nodes else ())
     variables = {f"{os.path.dirname(project.name)}/.env" for project in projects}
-    for text in (text for text in texts if text.name not in variables or _is_spoiled(text, host)):
+    for text in texts:
+        if text.name in variables and not _is_spoiled(text, host):
+            continue
         systems = [
             s for s in discovery.systems if s.mentioned(f"{text.file} {text.name} {text.text}")
         ]
         try:
             files.read(text.name)
         except InputError as error:
-            for system in (system for system in systems if concerns(system, text)):
-                problems[error.diagnostic] = system.title
-                found.problems.append(error.diagnostic)
+            for system in systems:
+                if concerns(system, text):
+                    problems[error.diagnostic] = system.title
+                    found.problems.append(error.diagnostic)
             continue
         if scripts.is_script(text):
             # A script that no task runs may be what starts the server, with any flags.

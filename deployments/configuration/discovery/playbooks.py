@@ -103,7 +103,9 @@ def _unused_roles(
     code = re.sub(r"(?m)^\s*#.*", "", "\n".join(texts))
     names = set(re.findall(r"[\w.-]+", code))
     for folder in sorted({role.parent for role in used}):
-        for role in (r for r in project.children(folder) if r not in used and r.name not in names):
+        for role in project.children(folder):
+            if role in used or role.name in names:
+                continue
             with suppress(InputError, LimitError):
                 files = [project.read(path) for path in project.walk(role)]
                 text = " ".join(f"{source.file} {source.text}" for source in files)
@@ -175,7 +177,9 @@ def _runs(playbooks: Sequence[Source], discovery: Discovery) -> Iterator[Run]:
         for name in _IMPORT.findall(source.text)
     }
     generated = cache(partial(generated_inventories, discovery.workspace))
-    for source in (s for s in playbooks if ospath.normpath(s.file) not in imported):
+    for source in playbooks:
+        if ospath.normpath(source.file) in imported:
+            continue
         if _is_scaffold(Path(source.file)):
             continue
         project = Project(discovery.workspace, source.place(), Budget())

@@ -189,7 +189,9 @@ def _undecided_system(
     if nodes:
         return next((system for system, node in nodes if _is_open(node)), None)
     for source in (source for mount in container.mounts for source in mount.files.values()):
-        for system in (system for system in systems if source.basename == system.files[0]):
+        for system in systems:
+            if source.basename != system.files[0]:
+                continue
             with suppress(ConfigurationError):
                 if system.recognise(source):
                     return system

@@ -138,7 +138,9 @@ def unread(
         folders |= {ospath.normpath(os.path.dirname(source.file)) for source in charts}
         on_hosts = tuple(node for node in nodes if not (node.image or node.volume))
         configured = _provides(own, {*Cluster(on_hosts).files, *failed})
-        for source in (source for source in own if source.file not in reported):
+        for source in own:
+            if source.file in reported:
+                continue
             with reading(source.place()):
                 for sign in _signs(system, source, formats[source], folders):
                     weak = sign.format in (_SCRIPT, _VARIABLES)
@@ -182,8 +184,11 @@ def _signs(system: SystemSpec, source: Source, format: str, read: set[str]) -> I
     )
     if not ((named or alias.search(code)) and system.may_be_cluster(f"{source.basename} {code}")):
         return
-    for pattern in (_WORKLOAD,) if format == _VARIABLES else (_WORKLOAD, _INSTALLATION):
-        for match in (m for m in pattern.finditer(code) if not _REMOVED.match(code, m.end())):
+    patterns = (_WORKLOAD,) if format == _VARIABLES else (_WORKLOAD, _INSTALLATION)
+    for pattern in patterns:
+        for match in pattern.finditer(code):
+            if _REMOVED.match(code, match.end()):
+                continue
             if re.match(rf'resource\s+"{system.title.lower()}_', match[0]):
                 continue  # A resource of the system's own provider, which is a client.
             words = alias.sub(system.title.lower(), match[match.lastindex or 0])

@@ -83,7 +83,10 @@ def script_filter(
     }
     editors = {s for s, words in editing.items() if words & edited}
     # A script near a settings file may reach it through its folder or a pattern.
-    for path in (Path(s.file) for s in used if not (is_command_file(s) or is_deployment(s))):
+    for used_file in used:
+        if is_command_file(used_file) or is_deployment(used_file):
+            continue
+        path = Path(used_file.file)
         signs = {path.parent.name, f"*{path.suffix}"}
         above = {*path.parents}
         editors |= {

@@ -54,7 +54,9 @@ from splitbrain.host.ospath import Path
 
 def is_loaded(source: Source, found: Found) -> bool:
     """Whether a server that was already found reads this written file, or its directory."""
-    for node in (node for _, node in found.nodes if source.name.startswith("/")):
+    for _, node in found.nodes:
+        if not source.name.startswith("/"):
+            continue
         if node.process:
             named = {word.text.rpartition("=")[2].rstrip("/") for word in node.process.argv}
             places = {setting.place for setting in node.document.settings.values()}
@@ -271,7 +273,9 @@ class Resolver:
 
     def _not_started(self, workload: Workload) -> Iterator[tuple[SystemSpec, Node]]:
         """Report a container whose start script has a server's command, but does not reach it."""
-        for script in (source for source in self.commands if source.file in self.workspace.used):
+        for script in self.commands:
+            if script.file not in self.workspace.used:
+                continue
             for system in self._mentioned(script):
                 if system.is_started_by(script.text) and system.may_be_cluster(script.text):
                     message = (
@@ -287,10 +291,11 @@ class Resolver:
             with reading(resource.workload.place):
                 for release in helm.of_resource(resource):
                     found.add(charts.read_release(release, self.systems, self.workspace))
-            for system in (system for system in self.systems if resource.kind not in system.kinds):
-                found.problems += list(
-                    provisioning.unknown_operator(resource, system)
-                ) or _embedded_server(resource, system)
+            for system in self.systems:
+                if resource.kind not in system.kinds:
+                    found.problems += list(
+                        provisioning.unknown_operator(resource, system)
+                    ) or _embedded_server(resource, system)
         return found
 
     def _resources(self, resources: Sequence[Resource]) -> Iterator[tuple[SystemSpec, Node]]:
@@ -299,7 +304,9 @@ class Resolver:
             scopes[resource.workload.scope].append(resource)
         for resource in resources:
             workload = resource.workload
-            for system in (system for system in self.systems if resource.kind in system.kinds):
+            for system in self.systems:
+                if resource.kind not in system.kinds:
+                    continue
                 try:
                     with reading(workload.place):
                         nodes = list(system.resource(resource, scopes[workload.scope]))

@@ -77,12 +77,15 @@ class Discovery(Resolver):
         self.merge = merge
         self.found = Found()
         self.pending = {s.file: s for s in sources}
-        for platform in (p for p in self.platforms if texts is not None or not p.searches):
+        for platform in self.platforms:
+            if texts is None and platform.searches:
+                continue
             offered = (texts or ()) if platform.searches else self.pending.values()
             own = [*filter(platform.claims, offered)]
             result = platform.read(own, self)
             self.found.add(result)
-            for file in (*result.covered, *(source.file for source in own if not platform.shares)):
+            claimed = [] if platform.shares else [source.file for source in own]
+            for file in (*result.covered, *claimed):
                 self.pending.pop(file, None)
         return self.found
 

@@ -117,7 +117,7 @@ class Walk:
             for name in sorted({*folders, *names} - {".git", SETTINGS_FILE}):
                 path = Path(here, name)
                 is_folder = name in subfolders
-                entry = f"{absolute}/{name}{'/' * is_folder}"
+                entry = f"{absolute}/{name}/" if is_folder else f"{absolute}/{name}"
                 if chart and chart.is_standard(path):
                     continue
                 reason = next((why for why, rules in exclusions if _is_ignored(entry, rules)), "")
@@ -205,9 +205,9 @@ def _unsearched_folder(
     if path.is_symlink():
         inside = Path(ospath.realpath(path)).is_relative_to(ospath.realpath(root))
         return "" if inside else "a link to a folder elsewhere"
-    return "build output or a vendored release" * _is_derived(
-        ospath.join(".", path.parent), path.name, markers
-    )
+    if _is_derived(ospath.join(".", path.parent), path.name, markers):
+        return "build output or a vendored release"
+    return ""
 
 
 def _is_derived(parent: str, name: str, markers: Sequence[str]) -> bool:
@@ -325,8 +325,9 @@ def is_git_ignored(folder: Path, root: Path) -> bool:
     """Whether the `.gitignore` files in `root` and below may keep a folder's settings out of Git."""
     absolute = Path(ospath.abspath(folder))
     rules = _GitRules()
-    for parent in (p for p in reversed(absolute.parents) if p.is_relative_to(root.resolve())):
-        rules = rules.enter(str(parent))
+    for parent in reversed(absolute.parents):
+        if parent.is_relative_to(root.resolve()):
+            rules = rules.enter(str(parent))
     return any(_is_ignored(f"{absolute}/{name}", rules.ignores) for name in ("", "a.json", "a.hcl"))
 
 

@@ -301,7 +301,8 @@ class _Analysis(Statements):
         self.locals = {}
         self.scope = function.scope.new_child(self.locals)
         try:
-            for n, parameter in enumerate([single] if single else children(listed)):
+            declared = [single] if single else children(listed)
+            for n, parameter in enumerate(declared):
                 name, default = fields(parameter, "left right")
                 value = Value(place, Unknown.INPUT if arguments is None else [*arguments]).get(
                     str(n)

@@ -137,7 +137,12 @@ def array_query(items: list[Value], name: str, arguments: Sequence[Value]) -> An
     if any(argument.doubt for argument in arguments):
         return None
     if name == "concat":
-        added = [item for a in arguments for item in (a.data if type(a.data) is list else [a])]
+        added = []
+        for argument in arguments:
+            if type(argument.data) is list:
+                added += argument.data
+            else:
+                added.append(argument)
         return items + added if len(items) + len(added) <= MAX_LENGTH else None
     if name == "slice" and all(index in range(MAX_LENGTH) for index in data):
         return items[int(data[0]) : int(data[1]) if data[1:] else None]

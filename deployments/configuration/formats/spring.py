@@ -66,7 +66,8 @@ class Part:
     def activations(self) -> Iterator[tuple[str, ...]]:
         """Yield the sets of profiles that it is written for."""
         own = (self.profile,) if self.profile else ()
-        for alternative in re.split("[,|]", self.condition.text if self.condition else ""):
+        condition = self.condition.text if self.condition else ""
+        for alternative in re.split("[,|]", condition):
             if names := (*own, *re.findall(r"(?<![!\w.\-])[\w.\-]+", alternative)):
                 yield tuple(dict.fromkeys(names))
 
@@ -192,7 +193,8 @@ class Application:
         """Return a value that another in its file replaces, although they have the same profiles."""
         key = canonical(name)
         first: dict[object, Setting] = {}
-        for part in (part for layer in self.layers for part in layer if part.applies(profiles)):
+        active = (part for layer in self.layers for part in layer if part.applies(profiles))
+        for part in active:
             own = (s for s in (*part.repeated, *part.settings.values()) if canonical(s.name) == key)
             for setting in own:
                 where = setting.place.file, part.condition.text if part.condition else ""

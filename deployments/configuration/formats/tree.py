@@ -109,9 +109,10 @@ class Tree:
         if self.whole_file:
             return Source(file, self.text, name=name)
         lines = range(1, self.text.count("\n") + 2) if self.literal else (0,)
+        unresolved_lines = self.text.split("\n") if self.missing else ()
         missing = {
             number: variables
-            for number, text in enumerate(self.text.split("\n") if self.missing else (), 1)
+            for number, text in enumerate(unresolved_lines, 1)
             if (variables := self.missing_in(text))
         }
         places = tuple(Place(file, line + n) for n in lines)

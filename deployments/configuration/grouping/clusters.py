@@ -57,7 +57,9 @@ def group(system: SystemSpec, nodes: Sequence[Node]) -> list[Cluster]:
     groups = system.grouping(others, partial(_by_evidence, system))
     clusters = [cluster_of(system, members) for members in groups]
     adrift: dict[str, list[Node]] = defaultdict(list)
-    for reply in (node for node in nodes if isinstance(node, Reply)):
+    for reply in nodes:
+        if not isinstance(reply, Reply):
+            continue
         owners = _owners(system, reply, clusters)
         for at in owners:
             clusters[at] = evolve(clusters[at], replies=(*clusters[at].replies, reply))
@@ -220,7 +222,9 @@ def _absorb_unknown(groups: list[_Group]) -> list[_Group]:
 
     def areas(group: _Group) -> set[Hashable]:
         found: set[Hashable] = set()
-        for member in (member for member in group if member.scope):
+        for member in group:
+            if not member.scope:
+                continue
             found.add((member.scope, member.node.place.file))
             if (process := member.node.process) and process.image:
                 found.add((member.scope, member.folder, member.variant, process.image.text))
@@ -244,7 +248,9 @@ def _attach_fragments(groups: list[_Group], nearby: bool) -> list[_Group]:
             by_area[area].append(group)
     links: dict[int, list[Hashable]] = defaultdict(list)
     attached = []
-    for loose in (group for group in groups if all(member.node.fragment for member in group)):
+    for loose in groups:
+        if not all(member.node.fragment for member in loose):
+            continue
         first = loose[0]
         targets = _targets(loose, by_area, nearby)
         for group in targets:

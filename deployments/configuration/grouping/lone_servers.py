@@ -26,12 +26,16 @@ def guesses(
 ) -> Iterator[tuple[Cluster, Guess]]:
     """Yield the servers of one deployment that are numbered alike, or that a file lists together."""
     deployments = defaultdict(list)
-    for cluster in (cluster for cluster in singles if cluster.servers):
+    for cluster in singles:
+        if not cluster.servers:
+            continue
         workload = cluster.servers[0].workload
         member = membership(system, cluster.servers[0])
         if workload.scope and workload.name and not member.alone:
             deployments[_HOST.sub(r"\1", workload.scope), member.cluster].append(cluster)
-    for clusters in (clusters for clusters in deployments.values() if clusters[1:]):
+    for clusters in deployments.values():
+        if not clusters[1:]:
+            continue
         for members, evidence in (*_numbered(clusters), *_listed(clusters, files)):
             guess = Guess(
                 f"{len(members)} servers are separate although {evidence}", "members/separate"
@@ -45,8 +49,9 @@ def _numbered(clusters: Sequence[Cluster]) -> Iterator[tuple[list[Cluster], str]
     for cluster in clusters:
         workload = cluster.servers[0].workload
         alike[re.sub(r"\d+", "", workload.name), workload.release].append(cluster)
-    for members in (members for members in alike.values() if len(members) > 2):
-        yield members, "they are numbered like the members of a cluster"
+    for members in alike.values():
+        if len(members) > 2:
+            yield members, "they are numbered like the members of a cluster"
 
 
 def _listed(
@@ -54,7 +59,9 @@ def _listed(
 ) -> Iterator[tuple[list[Cluster], str]]:
     """Find the first list of addresses, below the deployment's folder, that names several."""
     folder = ospath.commonpath([Path(c.place.file).absolute().parent for c in clusters])
-    for path in (path for path in files if path.absolute().is_relative_to(folder)):
+    for path in files:
+        if not path.absolute().is_relative_to(folder):
+            continue
         for number, line in enumerate(lower_text(path).split("\n"), 1):
             if _MONITORING.search(line):
                 continue

@@ -123,7 +123,8 @@ class _Stack:
                         "cloudformation/condition",
                     ),
                 )
-            for number in range(1 if size is None else size):
+            instances = 1 if size is None else size
+            for number in range(instances):
                 own = f"{key}[{number}]" if size and size > 1 else key
                 yield Workload(place, Platform.CLOUDFORMATION, own, replicas=count, notes=notes)
 

@@ -58,18 +58,17 @@ class Release:
 
     def values(self, workspace: Workspace) -> Tree:
         """Return the merged values. Raises InputError if they are not all known."""
-        for layer in (layer for layer in self.layers if re.search(r"\$|\{\{", layer.text)):
-            raise UnknownValueError(layer.place, "its values file is chosen at run time")
-        layers = [
-            tree
-            for layer in self.layers
-            for tree in (
-                load(read_reference(layer, command_folder(layer), workspace))
-                if layer.text
-                else [layer]
-            )
-        ]
-        for tree in self.unapplied:
+        for layer in self.layers:
+            if re.search(r"\$|\{\{", layer.text):
+                raise UnknownValueError(layer.place, "its values file is chosen at run time")
+        layers: list[Tree] = []
+        for layer in self.layers:
+            if layer.text:
+                layers += load(read_reference(layer, command_folder(layer), workspace))
+            else:
+                layers.append(layer)
+        if self.unapplied:
+            tree = self.unapplied[0]
             raise UnknownValueError(tree.place, "some of its values or patches are not applied")
         return reduce(_merge, filter(None, layers), Tree(self.chart.place, {}))
 

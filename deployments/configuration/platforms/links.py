@@ -287,8 +287,9 @@ def with_shared_builds(containers: Sequence[Container]) -> Iterator[Container]:
     """Give each container the build that produces its image in the same project."""
     builds = {(c.workload.scope, c.image.text): c.build for c in containers if c.image and c.build}
     unnamed = defaultdict(list)
-    for container in (c for c in containers if c.build and not c.image):
-        unnamed[container.workload.scope].append(container)
+    for container in containers:
+        if container.build and not container.image:
+            unnamed[container.workload.scope].append(container)
     for container in containers:
         image = container.image.text if container.image else ""
         scope = container.workload.scope

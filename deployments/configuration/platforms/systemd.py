@@ -299,7 +299,8 @@ def _environment_file(setting: Setting, state: State) -> None:
     if not file and path.startswith("-") and is_known(path) and "*" not in path:
         return
     # A whole assignment under an undecided condition makes only its variable unknown.
-    undecided = [line.text for line in (file.lines if file else ()) if line.conditions]
+    file_lines = file.lines if file else ()
+    undecided = [line.text for line in file_lines if line.conditions]
     if not file or file.defect or not all(map(_ASSIGNMENT.fullmatch, undecided)):
         message = "this EnvironmentFile is not among the checked files, and may set any variable"
         state.unknown_environment += (unknown(setting.place, message, "Put it beside the unit."),)

@@ -56,7 +56,10 @@ class Network:
         if self.spans_machines():
             return
         owners: dict[object, Workload] = {}
-        for workload in (n.workload for n in self.nodes if n.workload.platform is Platform.COMPOSE):
+        for node in self.nodes:
+            workload = node.workload
+            if workload.platform is not Platform.COMPOSE:
+                continue
             if workload.virtual_ip:
                 continue
             for port, _ in sorted(workload.published or ()):

@@ -38,7 +38,8 @@ class Spelling:
         variables = dict.fromkeys(filter(None, map(self._variables.get, _NAME.findall(text))))
         if not (added := [name for name in variables if name not in text]):
             return text
-        return f"{text.removesuffix('.')} ({', '.join(added)}){'.' * text.endswith('.')}"
+        full_stop = "." if text.endswith(".") else ""
+        return f"{text.removesuffix('.')} ({', '.join(added)}){full_stop}"
 
     def of(self, diagnostic: Diagnostic) -> Diagnostic:
         """Apply it to a finding."""

@@ -59,7 +59,9 @@ def unmodelled(cluster: Cluster, schema: Schema) -> tuple[Unmodelled, ...]:
 
 def _settings(cluster: Cluster, schema: Schema) -> Iterator[tuple[Node, Setting, Setting]]:
     """Yield each setting, also as it may be shown. A fragment has names of its own."""
-    for node in (node for node in cluster.nodes if not node.fragment):
+    for node in cluster.nodes:
+        if node.fragment:
+            continue
         hidden = after_empty_secret(node.document.settings.values())
         for setting in node.document.settings.values():
             hide = setting.name in hidden and not schema.spec(setting.name)

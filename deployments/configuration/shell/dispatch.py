@@ -119,7 +119,8 @@ class Dispatcher:
 
     def script(self, path: str, state: State, *, search: bool = True) -> Text | None:
         """Return a provided shell script. A bare name is looked up in PATH if `search`."""
-        for candidate in _located(path, state) if search else [path]:
+        candidates = _located(path, state) if search else [path]
+        for candidate in candidates:
             file = state.files.get(candidate) or state.files.stock(candidate, state.place)
             if file and not file.problem and not file.directory:
                 first = flatten(file.lines[:1])
@@ -267,8 +268,9 @@ class Dispatcher:
         elif call.name == "mount" and re.search(
             r"(?:-t|--types)[ =]?(?:tmp|ram)fs", " ".join(words)
         ):
-            for path in (word for word in call.arguments if "/" in word or not is_known(word)):
-                mount_memory(state, path, call.place)
+            for path in call.arguments:
+                if "/" in path or not is_known(path):
+                    mount_memory(state, path, call.place)
         elif packages.installs(words):
             packages.install(words, state, self.programs, call.place)
         elif not (external.SILENT.fullmatch(call.name) or archives.interpret(call, self.programs)):

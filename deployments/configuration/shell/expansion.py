@@ -46,7 +46,8 @@ _BRACES = re.compile(r"\{(?:(\d{1,9})\.\.(\d{1,9})(?:\.\.([1-9]\d{0,8}))?|([^{},
 def _braces(parts: Parts) -> Iterator[Parts]:
     for index, part in enumerate(parts):
         if isinstance(part, Literal) and not part.quoted and (match := _BRACES.search(part.text)):
-            for choice in match[4].split(",") if match[4] else _numbers(*match.groups("1")[:3]):
+            choices = match[4].split(",") if match[4] else _numbers(*match.groups("1")[:3])
+            for choice in choices:
                 text = part.text[: match.start()] + choice + part.text[match.end() :]
                 yield from _braces((*parts[:index], Literal(text, False), *parts[index + 1 :]))
             return
@@ -71,13 +72,16 @@ def glob(pattern: str, files: FileSystem) -> list[str]:
         if not re.search(r"(?<!\\)[*?[]", component):
             paths = [posixpath.join(path, re.sub(r"\\(.)", r"\1", component)) for path in paths]
             continue
-        paths = [
-            posixpath.join(path, name)
-            for path in paths
-            for name in files.list(path or ".")
-            or (() if files.get(path) else files.provided.copied(path))
-            if (name[0] != "." or component[0] == ".") and patterns.matches_glob(component, name)
-        ]
+        matches = []
+        for path in paths:
+            entries = files.list(path or ".")
+            if not entries and not files.get(path):
+                entries = files.provided.copied(path)
+            for name in entries:
+                is_hidden = name[0] == "." and component[0] != "."
+                if not is_hidden and patterns.matches_glob(component, name):
+                    matches.append(posixpath.join(path, name))
+        paths = matches
         limit(len(paths), MAX_WORDS)
     if pattern.endswith("/"):
         return [
@@ -338,7 +342,8 @@ class Expander:
             raise UndecidableError
         limit(len(known(value)), 10_000)
         cuts = range(len(value) + 1)
-        for cut in cuts if operator in ("#", "%%") else reversed(cuts):
+        ordered_cuts = cuts if operator in ("#", "%%") else reversed(cuts)
+        for cut in ordered_cuts:
             removed, kept = (value[:cut], value[cut:])[:: 1 if operator[0] == "#" else -1]
             if patterns.matches_glob(pattern, removed):
                 return kept

@@ -148,7 +148,8 @@ class FileSystem:
             path = posixpath.join(self.directory, path)
         for _ in range(8):
             path = posixpath.normpath(re.sub("^/+", "/", path))
-            for prefix in (*([path] if follow else []), *ancestors(path)):
+            itself = [path] if follow else []
+            for prefix in (*itself, *ancestors(path)):
                 if (file := self.changes.get(prefix)) and file.link:
                     path = file.link + path[len(prefix) :]
                     break

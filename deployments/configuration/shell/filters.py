@@ -192,9 +192,10 @@ def _cut(call: Call) -> None:
         inside = all(int(s[-1]) <= whole if s[-1] else int(s[0]) <= whole + 1 for s in spans)
         if not (is_known(text) or (whole and inside)):
             raise UndecidableError(text + "\n")
+        columns = text.split(delimiter) if delimiter else text
         kept = [
             item
-            for at, item in enumerate(text.split(delimiter) if delimiter else text, 1)
+            for at, item in enumerate(columns, 1)
             if any(int(span[0] or 1) <= at <= int(span[-1] or at) for span in spans)
         ]
         return (delimiter.join(kept) if delimiter in text else text) + "\n"

@@ -104,11 +104,13 @@ class Interpreter:
 
     def _each(self, body: Block, states: States) -> States:
         for node in body:
-            states = [
-                end
-                for state in compact(states)
-                for end in ([state] if state.flow else self._node(node, state))
-            ]
+            ends = []
+            for state in compact(states):
+                if state.flow:
+                    ends.append(state)
+                else:
+                    ends += self._node(node, state)
+            states = ends
         return states
 
     def _node(self, node: Node, state: State) -> States:
@@ -257,7 +259,8 @@ class Interpreter:
         result = []
         size = 0
         state.options |= {"document"}
-        for word in [redirect.target] if redirect.operator == "<<<" else redirect.lines:
+        words = [redirect.target] if redirect.operator == "<<<" else redirect.lines
+        for word in words:
             text = expander.string(word.parts) + "\n"
             limit(size := size + len(text))
             result += [*split_lines(text, word.places)]
@@ -331,7 +334,8 @@ class Interpreter:
         everything = syntax.Word((syntax.Parameter("@", True),), "$@", (node.place,))
         items = []
         countable = True
-        for word in [everything] if node.words is None else node.words:
+        words = [everything] if node.words is None else node.words
+        for word in words:
             fields = self._expander(state).fields([word])
             items += fields
             single = all(part.quoted for part in word.parts) and "@" not in word.raw
@@ -381,9 +385,8 @@ def _partition(states: Iterable[State], node: Node, expected: bool) -> tuple[Sta
     taken: States = []
     skipped: States = []
     for state in compact(states, by_status=True):
-        for success, branch in (
-            [(not expected, state)] if state.flow else state.outcomes(node.place)
-        ):
+        outcomes = [(not expected, state)] if state.flow else state.outcomes(node.place)
+        for success, branch in outcomes:
             (taken if success == expected else skipped).append(branch)
     return taken, skipped
 

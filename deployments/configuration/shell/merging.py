@@ -32,11 +32,13 @@ def compact(states: Iterable[State], *, by_status: bool = False) -> list[State]:
             group[index] = join([group[index], state])
         else:
             group.append(state)
-    return [
-        state
-        for group in groups.values()
-        for state in (group if len(group) <= MAX_PATHS else [join(group)])
-    ]
+    kept = []
+    for group in groups.values():
+        if len(group) <= MAX_PATHS:
+            kept += group
+        else:
+            kept.append(join(group))
+    return kept
 
 
 def join(states: Sequence[State], loop: Place | None = None) -> State:

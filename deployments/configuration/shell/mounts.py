@@ -145,7 +145,8 @@ class Provided:
         layers = () if mount and (mount.path or mount.files) else self.layers
         inner = (below(other.target, path) for other in self.mounts + layers)
         listings = [[name.partition("/")[0]] for name in inner if name]
-        for layer in reversed((*layers, mount) if mount else layers):
+        stack = (*layers, mount) if mount else layers
+        for layer in reversed(stack):
             relative = below(path, layer.target)
             entry = None if relative is None else self._in_mount(layer, relative)
             if isinstance(entry, Source):

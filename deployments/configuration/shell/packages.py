@@ -33,7 +33,8 @@ def install(names: Iterable[str], state: State, programs: Programs, place: Place
     """Create the files of these packages. As with a package manager, an existing file is kept."""
     for name in names:
         file = _FILE.fullmatch(name)
-        for path, text in programs.release_files(file[1] if file else name).items():
+        package = file[1] if file else name
+        for path, text in programs.release_files(package).items():
             if path.startswith("/") and not state.files.get(path):
                 state.files = state.files.put(path, File(split_lines(text, (place,))), place)
 

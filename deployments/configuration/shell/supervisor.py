@@ -62,7 +62,9 @@ def _programs(call: Call, path: str, main: bool = False) -> Iterator[Line]:
     ):
         raise ValueError(path)
     inherited = parser.get("supervisord", "environment", fallback="")
-    for name in (name for name in parser if name.startswith("program:")):
+    for name in parser:
+        if not name.startswith("program:"):
+            continue
         program = parser[name]
         first = program.getint("numprocs_start", 0)
         count = program.getint("numprocs", 1)

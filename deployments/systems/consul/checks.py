@@ -104,6 +104,7 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     counted = len(voters) == size.value > 1 and all(node.count for node in voters)
     by_command = any(node.fragment == JOIN for node in cluster.nodes)
     apart = not (live or by_command or are_joined(servers, size.value))
+    named_voters = voters if counted else ()
     return [
         evolve(
             spec,
@@ -121,7 +122,7 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
             ),
             hosts=tuple(
                 literal(node, "node_name") or node.workload.hostname or node.workload.name
-                for node in (voters if counted else ())
+                for node in named_voters
             ),
         )
     ]
@@ -185,8 +186,9 @@ def _listed_voters(cluster: Cluster) -> list[Setting]:
     lists = [node for node in cluster.nodes if node.fragment == PEERS]
     lists = lists or [node for node in cluster.nodes if node.fragment == MEMBERS]
     peers = lists[0].document.settings if lists else {}
-    for other in (node for node in lists if node.document.settings.keys() != peers.keys()):
-        raise InputError(other.place, f"these voters differ from those at {lists[0].place}")
+    for other in lists:
+        if other.document.settings.keys() != peers.keys():
+            raise InputError(other.place, f"these voters differ from those at {lists[0].place}")
     return [*peers.values()]
 
 

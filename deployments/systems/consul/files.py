@@ -141,7 +141,9 @@ def plain_nodes(source: Source, files: Files) -> list[Node]:
     if not isinstance(files, Siblings) and os.path.dirname(source.name).endswith(".d"):
         loaded = directory(files, os.path.dirname(source.name)).values()  # on a provisioned host
         own = merged(source.file, (setting for file in loaded for setting in read(file)))
-        for file in (file for file in loaded if "client" in file.basename and is_server(own)):
+        for file in loaded:
+            if "client" not in file.basename or not is_server(own):
+                continue
             if (one := merged(file.file, read(file))).settings.get("server") and not is_server(one):
                 message = "this host has a client's and a server's file, and may load only one"
                 raise UnknownValueError(file.place(), message, "Install only the file of its role.")
@@ -190,7 +192,9 @@ def _neighbours(source: Source, files: Files) -> Iterator[tuple[str, Document]]:
     if not isinstance(files, Siblings):
         return
     private = evolve(files, workspace=evolve(files.workspace, used=set()))
-    for name in (name for name in private.list(".") if name.endswith(EXTENSIONS)):
+    for name in private.list("."):
+        if not name.endswith(EXTENSIONS):
+            continue
         other = None
         try:
             other = private.read(name)

@@ -75,7 +75,9 @@ def _without_sidecars(nodes: Sequence[Node]) -> Sequence[Node]:
     scopes = {node.workload.scope for node in nodes if node.count and is_server(node.document)}
     guesses = defaultdict(list)
     sidecars = set()
-    for node in (n for n in nodes if n.unknown and n.count and n.workload.scope in scopes):
+    for node in nodes:
+        if not node.unknown or not node.count or node.workload.scope not in scopes:
+            continue
         client = joins(node) and not (is_server(node.document) or "consul" in node.workload.name)
         if client and all(problem.cause is Cause.UNREAD_CODE for problem in node.unknown):
             sidecars.add(node)
@@ -208,9 +210,10 @@ def _machine(node: Node) -> object:
 def _by_datacenter(group: list[Node]) -> list[list[Node]]:
     """Separate sets of servers whose datacenters are different unresolved variables."""
     parts = defaultdict(list)
-    for node in (node for node in group if not node.fragment):
-        setting = node.document.settings.get("datacenter")
-        parts[setting.text if setting and setting.missing else ""].append(node)
+    for node in group:
+        if not node.fragment:
+            setting = node.document.settings.get("datacenter")
+            parts[setting.text if setting and setting.missing else ""].append(node)
     if "" in parts or len(parts) < 2 or min(map(len, parts.values())) < 2:
         return [group]
     return list(parts.values())
@@ -226,7 +229,9 @@ def _without_lone_agents(group: list[Node]) -> list[list[Node]]:
 def _with_remote_members(groups: list[list[Node]]) -> list[list[Node]]:
     """Add pods that cannot bootstrap to the only cluster whose qualified name they join."""
     owners = defaultdict(list)
-    for group in (group for group in groups if any(_expectations(group))):
+    for group in groups:
+        if not any(_expectations(group)):
+            continue
         for name in {name for node in group for name in node.workload.names if "." in name}:
             owners[name, variant_of(group[0].place.file)].append(group)
     kept = []

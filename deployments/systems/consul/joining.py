@@ -61,7 +61,7 @@ def _reach(host: str, servers: Sequence[Node]) -> int:
     if all(node.workload.private_network for node in servers):
         return 0
     if is_local(host):
-        return len(servers) * (not are_addressed(servers) and not _are_machines(servers))
+        return 0 if are_addressed(servers) or _are_machines(servers) else len(servers)
     if is_remote_ip(host):
         return not all(any(map(is_remote_ip, addresses(node))) for node in servers)
     return len(servers)

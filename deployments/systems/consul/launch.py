@@ -259,14 +259,17 @@ def _settings(process: Process, flags: Sequence[Setting], written: _BuiltIn) -> 
     format = last["config_format"].text if "config_format" in last else ""
     if "-dev" in last and switch(last["-dev"]):
         yield evolve(last["-dev"], name="server")
-    for path in (flag for flag in flags if flag.name in _PATHS):
+    for path in flags:
+        if path.name not in _PATHS:
+            continue
         for source in _sources(process, path, bool(format), written):
             if not (format or source.name.endswith(EXTENSIONS)):
                 yield evolve(path, name=OTHER_EXTENSION)
             yield from read(source, format)
     yield from (flag for flag in flags if flag.name not in (*_PATHS, "config_format", "hcl"))
-    for fragment in (flag for flag in flags if flag.name == "hcl"):
-        yield from read(inline(fragment, "flags.hcl"))
+    for fragment in flags:
+        if fragment.name == "hcl":
+            yield from read(inline(fragment, "flags.hcl"))
 
 
 def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> Iterator[Setting]:
@@ -276,7 +279,9 @@ def _absent(process: Process, flags: Sequence[Setting], built_in: _BuiltIn) -> I
     # A playbook's host has no workspace, because it starts without files.
     given = files.provided if isinstance(files, FileSystem) else None
     new = given and (given.guest or not given.host or given.workspace.root is None)
-    for path in (flag for flag in flags if flag.name in _PATHS):
+    for path in flags:
+        if path.name not in _PATHS:
+            continue
         created = new and isinstance(files, FileSystem) and files.get(path.text)
         if path.missing or not (
             normpath(path.text) in built_in
@@ -305,7 +310,8 @@ def _left_empty(process: Process, flags: Sequence[Setting]) -> Iterator[Guess]:
     """Something else may fill a directory that gets no settings on a host that is not new."""
     files = process.files
     if isinstance(files, FileSystem) and files.provided.host and not files.provided.guest:
-        for path in (flag.text for flag in flags if flag.name == "config_dir"):
+        config_dirs = [flag.text for flag in flags if flag.name == "config_dir"]
+        for path in config_dirs:
             inside = (files.get(f"{path}/{name}") for name in files.list(path))
             if not any(file and file.lines for file in (files.get(path), *inside)):
                 yield Guess(f"nothing else puts settings into {path}", "files/empty-folder")

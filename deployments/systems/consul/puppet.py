@@ -21,8 +21,11 @@ def agent(declaration: Resource, scope: Sequence[Resource]) -> list[Node]:
     """Return the server that the class runs, if it is one. Raises InputError."""
     tree = declaration.tree
     hashes = tree.get("config_defaults"), tree.get("config_hash")
-    for part in (part for part in (tree, *hashes) if part.text):
-        raise UnknownValueError(part.place, "these settings of Consul are only known at run time")
+    for part in (tree, *hashes):
+        if part.text:
+            raise UnknownValueError(
+                part.place, "these settings of Consul are only known at run time"
+            )
     options = tree.get("extra_options").setting("extra_options")
     words = [evolve(options, value=word) for word in options.text.split()]
     settings = (*(s for part in hashes for s in _settings(part, "")), *parse_flags(words))

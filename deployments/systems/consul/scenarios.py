@@ -223,7 +223,8 @@ def _rollouts(values: Values, servers: list[int | None]) -> Iterator[Search]:
             frozenset((n == leader, servers[n - 1]) for n in pair): pair
             for pair in combinations(numbers, 2)
         }
-        for rolled in [tuple(numbers)] if plain else pairs.values():
+        rolled_sets = [tuple(numbers)] if plain else pairs.values()
+        for rolled in rolled_sets:
             faults = rollout(values) | ({} if plain else {"rollouts": one_each(rolled)})
             if wiped := lost.intersection(rolled):
                 faults |= {"lost_disks": one_each(wiped), "requests": 1}

@@ -64,7 +64,9 @@ def membership(node: Node) -> Membership:
 def servers_of(cluster: Cluster) -> list[Node]:
     """Return the servers. Raises InputError if Consul would refuse to start one."""
     servers: list[Node] = []
-    for node in (node for node in cluster.servers if is_server(node.document)):
+    for node in cluster.servers:
+        if not is_server(node.document):
+            continue
         _validate(node)
         if node.count or all(node.document != other.document for other in servers):
             servers.append(node)
@@ -84,9 +86,10 @@ def _validate(node: Node) -> None:
         "'bootstrap_expect > 0' and 'bootstrap = true' are mutually exclusive": several
         and bootstrap.value,
     }
-    for message in (message for message, applies in refusals.items() if applies):
-        place = expect.place or bootstrap.place or node.place
-        raise InputError(place, f"Consul refuses to start: {message}")
+    for message, applies in refusals.items():
+        if applies:
+            place = expect.place or bootstrap.place or node.place
+            raise InputError(place, f"Consul refuses to start: {message}")
     path = node.document.settings.get(OTHER_EXTENSION)
     if path and not (node.workload.version and node.workload.release < (1,)):
         raise InputError(path.place, f"{path.text} must end in .hcl or .json since Consul 1.0")

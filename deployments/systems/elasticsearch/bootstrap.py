@@ -80,7 +80,9 @@ def match(voters: Sequence[Node], size: int) -> Bootstrap:
             numbered[entry] = found[0] if len(found) == 1 else 0
     ambiguous = {entry for entry, number in numbered.items() if not number}
     assumed = []
-    for entry in (entry for entry in wanted if entry not in numbered):
+    for entry in wanted:
+        if entry in numbered:
+            continue
         free = (number for number in range(1, size + 1) if number not in numbered.values())
         numbered[entry] = next(
             (n for n in free if n > len(voters) or _may_be(entry, voters[n - 1])), 0

@@ -197,7 +197,8 @@ def _master_service_does_not_exist(nodes: Sequence[Node]) -> Iterator[Diagnostic
     The official charts look for the Service of the node group `master`, unless told otherwise.
     """
     services = {f"{node.workload.name}-headless" for node in nodes}
-    for seed in (s for node in nodes if node.volume for s in SCHEMA.all(node, names.HOSTS)):
+    chart_seeds = [s for node in nodes if node.volume for s in SCHEMA.all(node, names.HOSTS)]
+    for seed in chart_seeds:
         is_default = seed.form == "image" and seed.text.endswith("-headless")
         if is_default and seed.text not in services and any(map(eligible, nodes)):
             message = (
@@ -316,6 +317,7 @@ def _cluster_names_differ(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     voters = filter(eligible, nodes)
     found = {node: SCHEMA.find(node, names.CLUSTER) for node in voters if hosts.node_name(node)}
     custom = any(s and not s.missing and s.text not in _DEFAULT_NAMES for s in found.values())
-    for node in (node for node, setting in found.items() if custom and not setting):
-        message = f"this node lacks the {names.CLUSTER} of the others, so they reject it"
-        yield finding("identity/cluster-differs", node.place, message, "Set it on every node.")
+    for node, setting in found.items():
+        if custom and not setting:
+            message = f"this node lacks the {names.CLUSTER} of the others, so they reject it"
+            yield finding("identity/cluster-differs", node.place, message, "Set it on every node.")

@@ -125,9 +125,8 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
 def _rows(real: Layout, values: Values, reduce: bool) -> Iterator[Search | NotSearched]:
     small, note = (real.reduced(0), _note(real)) if reduce else (real, "")
     founded = any(values["discovery"] or len(own) == 1 for own in real.founders.values())
-    rows = [
-        row for row in (*FAULTS, *(["host-down"] if values["hosts"] else [])) if row != "startup"
-    ]
+    host_rows = ["host-down"] if values["hosts"] else []
+    rows = [row for row in (*FAULTS, *host_rows) if row != "startup"]
     if not (founded or values["formed"]) or len(real.voting_only) == real.size:
         reason = "the cluster never forms"
         yield Search("startup", FORMS, {}, small.parameters(), note)
@@ -171,7 +170,8 @@ def _bootstrapping(row: str, layout: Layout, values: Values, note: str) -> Itera
 def _formed(row: str, real: Layout, values: Values, reduce: bool) -> Iterator[Search]:
     """Yield the searches that start with a master."""
     note = _note(real) if reduce else ""
-    for host in values["hosts"].split("/") if row == "host-down" else ("",):
+    failing_hosts = values["hosts"].split("/") if row == "host-down" else ("",)
+    for host in failing_hosts:
         down = numbers(host, real.size)
         lost = (
             real.size // 2

@@ -88,7 +88,8 @@ def scenarios(values: Values) -> Iterator[Search | NotSearched]:
     """Yield the searches of every row."""
     listed = [int(text) for text in values["minimums"].split(",") if text]
     quorums = sorted(listed or [values["minimum_master_nodes"]] * values["nodes"])
-    for scenario in (*FAULTS, *(["host-down"] if values["voters_per_host"] else []), TWO_DOWN):
+    host_rows = ["host-down"] if values["voters_per_host"] else []
+    for scenario in (*FAULTS, *host_rows, TWO_DOWN):
         if scenario == TWO_DOWN and len(quorums) < FIVE_VOTERS:
             yield too_few_for_two_down(len(quorums), "master-eligible nodes")
         elif quorums[0] <= len(quorums) > 1:

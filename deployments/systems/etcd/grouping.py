@@ -74,19 +74,24 @@ def _without_helpers(nodes: Sequence[Node]) -> list[Node]:
     guesses = defaultdict(list)
     helpers = set()
     for helper in filter(_is_client, nodes):
-        for server in (n for n in servers if n.workload.scope == helper.workload.scope):
-            guesses[server].append(
-                Guess(f"{helper.workload.name} ({helper.place}) is only a client", "members/client")
-            )
-            helpers.add(helper)
+        for server in servers:
+            if server.workload.scope == helper.workload.scope:
+                guesses[server].append(
+                    Guess(
+                        f"{helper.workload.name} ({helper.place}) is only a client",
+                        "members/client",
+                    )
+                )
+                helpers.add(helper)
     return [n.assuming(*guesses[n]) if n in guesses else n for n in nodes if n not in helpers]
 
 
 def _without_idle_units(nodes: Sequence[Node]) -> list[Node]:
     """Guess that a unit runs only on the machines that get settings for it, if some do."""
     units = defaultdict(list)
-    for node in (n for n in nodes if n.workload.machine and not n.unknown):
-        units[node.workload.scope, node.workload.place].append(node)
+    for node in nodes:
+        if node.workload.machine and not node.unknown:
+            units[node.workload.scope, node.workload.place].append(node)
     idle: set[Node] = set()
     guesses: dict[Node, Guess] = {}
     for group in units.values():
@@ -284,7 +289,8 @@ def _unless_mixed(group: list[Node], groups: Sequence[list[Node]]) -> list[Node]
             return group
         folders = {Path(file).parent for file in files}
         ours = {address for node in group for address in membership(node).names}
-        for other in (n for g in groups if g is not group for n in g if not n.fragment):
+        outsiders = (n for g in groups if g is not group for n in g if not n.fragment)
+        for other in outsiders:
             if Path(other.place.file).parent in folders and ours & membership(other).names:
                 message = "several files define this member, and its peers have different lists"
                 problem = unknown(other.place, message, "Name the files to `check etcd --config`.")

@@ -39,7 +39,9 @@ def with_founders(groups: list[list[Node]]) -> list[list[Node]]:
                 for address in member.names:
                     alone[address].append(group)
             present = {address for node in group for address in membership(node).names}
-            for node in (n for n in group if joins(SCHEMA.find(n, "initial-cluster-state"))):
+            for node in group:
+                if not joins(SCHEMA.find(node, "initial-cluster-state")):
+                    continue
                 joiners += [(address, node, group) for address in membership(node).peers - present]
     for address, founders in alone.items():
         grown = [(node, group) for wanted, node, group in joiners if wanted == address]

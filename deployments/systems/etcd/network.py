@@ -26,11 +26,12 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             _addresses(server, name, (url for _, url in refusals.urls(server, name)))
             for name in (_LISTEN, "listen-client-urls", "initial-advertise-peer-urls")
         )
+        announced = advertised if own else ()
         yield Facts(
             server.node,
             listeners,
             bound,
-            tuple({(a.host, a.port): a for a in (*(advertised if own else ()), *own)}.values()),
+            tuple({(a.host, a.port): a for a in (*announced, *own)}.values()),
             _addresses(server, "initial-cluster", urls),
             machine=pitfalls.machine(server),
             directories=tuple(_directories(server)),

@@ -35,9 +35,10 @@ class _Pods:
 
 
 def _reject(tree: Tree, names: Iterable[str]) -> None:
-    for name in (name for name in names if tree.get(name).data):
-        message = f"{name} can change the members or their storage, and is not applied"
-        raise UnknownValueError(tree.get(name).place, message, _FIX)
+    for name in names:
+        if tree.get(name).data:
+            message = f"{name} can change the members or their storage, and is not applied"
+            raise UnknownValueError(tree.get(name).place, message, _FIX)
 
 
 def _require_only(spec: Tree, known: str) -> None:

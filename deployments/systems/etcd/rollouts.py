@@ -25,7 +25,9 @@ _NO_CHART_HOOK = (
 
 def stop_hook(nodes: Sequence[Node]) -> Iterator[tuple[str, Value]]:
     """Yield the fact `remove_on_stop`, unless no member has such a hook."""
-    for node in (node for node in nodes if not node.fragment):
+    for node in nodes:
+        if node.fragment:
+            continue
         switch = SCHEMA.find(node, NO_HOOK)
         if switch and not switch.missing and SCHEMA.value(node, NO_HOOK).value:
             continue

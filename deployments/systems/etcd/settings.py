@@ -138,7 +138,8 @@ def parse(source: Source, environ: Mapping[str, str], files: Files) -> Document:
 
 def _configuration_file(source: Source) -> Document:
     settings = {}
-    for root in load(source)[:1]:
+    if roots := load(source):
+        root = roots[0]
         if root and not isinstance(root.data, dict):
             raise InputError(
                 root.place, "etcd's configuration file must be a mapping of flag names"

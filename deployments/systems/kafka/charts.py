@@ -152,8 +152,9 @@ def _pools(values: Tree, workload: Workload) -> Iterator[Node]:
     kraft = values.flag("kraft", "enabled", default=True)
     controller = values.get("controller")
     only = controller.flag("controllerOnly")
+    controller_roles = "controller" if only else "broker,controller"
     for pool, count, roles in (
-        (controller, "3", "controller" if only else "broker,controller"),
+        (controller, "3", controller_roles),
         (values.get("broker"), "0", "broker"),
     ):
         for part in (values, pool):

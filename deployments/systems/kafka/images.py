@@ -137,7 +137,9 @@ def _reject_edited_scripts(process: Process) -> None:
 
 def _stock_file(process: Process, arguments: Sequence[Setting]) -> Iterator[Setting]:
     """Yield the settings of the release's own file that a command names."""
-    for word in (word for word in arguments if word.text in _STOCK_FILES):
+    for word in arguments:
+        if word.text not in _STOCK_FILES:
+            continue
         path = "/opt/kafka/" + word.text[word.text.index("config/") :]
         if not (text := in_opt(process.workload.release).stock.get(path)):
             raise UnknownValueError(word.place, f"this release has no {word.text}")

@@ -51,7 +51,9 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     groups = shared([node for node in nodes if node.fragment not in (*_OF_CLIENTS, DOWNLOAD)])
     groups = join_hosts(groups, membership)
     clusters = [group for group in groups if not all(node.fragment for node in group)]
-    for node in (node for node in nodes if node.fragment in _OF_CLIENTS):
+    for node in nodes:
+        if node.fragment not in _OF_CLIENTS:
+            continue
         beside = [g for g in clusters if any(n.place.file == node.place.file for n in g)]
         if len(targets := beside or nearest([node], clusters)) == 1:
             targets[0].append(node)

@@ -151,8 +151,9 @@ def _of_applications(
     minimum = "min_insync_replicas"
     unset = factor == 3 and defaults[minimum].origin.kind == "default"
     chosen = {"nodes": factor, **({minimum: 2} if unset else {})}
+    with_minimum = f" and {MIN_ISR}=2" if unset else ""
     text = (
-        f"applications create their topics with {factor} replicas{f' and {MIN_ISR}=2' * unset}"
+        f"applications create their topics with {factor} replicas{with_minimum}"
         f" ({AUTO_CREATE} is false; --set {TOPIC_REPLICAS}=...)"
     )
     guess = Guess(text, "client/topic-settings")

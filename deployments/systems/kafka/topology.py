@@ -188,7 +188,9 @@ def _remote_zookeepers(node: Node) -> set[str]:
 
 def ephemeral(nodes: Sequence[Node], metadata: bool = False) -> Value:
     """Return whether some node restarts without its partitions, or without its metadata log."""
-    for node in (node for node in nodes if node.volume or node.contained):
+    for node in nodes:
+        if not node.volume and not node.contained:
+            continue
         for directory in directories(node, metadata):
             if (found := node.storage(directory)).kind == "ephemeral":
                 return derived(True, f"the log is on {found.description}", found.place)
@@ -197,7 +199,10 @@ def ephemeral(nodes: Sequence[Node], metadata: bool = False) -> Value:
 
 def directories(node: Node, metadata: bool = False) -> list[str]:
     """Return the directories of a server's partitions, or of its metadata log."""
-    for name in (METADATA_DIR, LOG_DIRS, LOG_DIR)[0 if metadata else 1 :]:
+    names = [LOG_DIRS, LOG_DIR]
+    if metadata:
+        names.insert(0, METADATA_DIR)
+    for name in names:
         setting = SCHEMA.find(node, name)
         if setting and setting.missing and re.fullmatch(r"/[^$,]+/[^/,]+", setting.text):
             # An unresolved last component, such as the pod's name, stays on the same volume.

@@ -41,8 +41,9 @@ def _config(arguments: Tree) -> dict[str, Any]:
         for number, entry in enumerate(entries)
     ]
     if (index := arguments.get("arbiter_at_index")).text:
-        for member in members[integer(index.setting("arbiter_at_index")) :][:1]:
-            member["arbiterOnly"] = True
+        from_arbiter = members[integer(index.setting("arbiter_at_index")) :]
+        if from_arbiter:
+            from_arbiter[0]["arbiterOnly"] = True
     protocol = arguments.get("protocol_version")
     return {
         "_id": _plain(arguments.get("replica_set")) or "rs0",
@@ -56,4 +57,4 @@ def _plain(tree: Tree) -> Any:
         return {key: _plain(value) for key, value in tree.entries.items() if key != "tags"}
     if re.fullmatch(r"(?i)true|false|[0-9]+(?:\.[0-9]+)?", tree.text):
         return scalar(tree.text.lower())
-    return GAP * bool(tree.missing) + tree.text
+    return GAP + tree.text if tree.missing else tree.text

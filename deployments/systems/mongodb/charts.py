@@ -127,6 +127,7 @@ def _require_defaults(tree: Tree) -> None:
 
 
 def _nodes(pods: Pods, **fields: Any) -> Iterator[Node]:
-    for member in pods.members[:1]:
+    if pods.members:
+        member = pods.members[0]
         member["priority"] = 5
     return pods.nodes(release_of(pods.version) >= (5,) and "majority", **fields)

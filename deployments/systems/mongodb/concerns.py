@@ -110,7 +110,8 @@ def concerns(found: ReplicaSet) -> Iterator[js.Value]:
         unset = config.get("settings").get("getLastErrorDefaults")
     defaults = [concern if concern.data else unset for concern in found.concerns] or [unset]
     for client in found.clients or [js.Value(config.place, {})]:
-        for default in [client] if "w" in client.entries else defaults:
+        applicable = [client] if "w" in client.entries else defaults
+        for default in applicable:
             yield js.Value(
                 client.place, known(default, "the write concern").entries | client.entries
             )

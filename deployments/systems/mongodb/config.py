@@ -124,7 +124,9 @@ def _member(entry: Value, release: Release) -> Member:
         raise UnknownValueError(entry.place, "members with several votes are not modelled")
     arbiter = flag(entry, "arbiterOnly")
     votes = int(number(entry, "votes", 1, high=1))
-    priority = number(entry, "priority", 1, high=1000) * (not arbiter)
+    priority = number(entry, "priority", 1, high=1000)
+    if arbiter:
+        priority = 0
     delayed = number(entry, delay, 0, high=366 * 86400) > 0
     tags = entry.get("tags").entries.values()
     if arbiter and (tags or not votes):
@@ -142,8 +144,9 @@ def _member(entry: Value, release: Release) -> Member:
     }
     if priority and not votes and release < (3, 2):
         raise UnknownValueError(entry.place, "an electable member without a vote is not modelled")
-    for reason in (reason for reason, true in passive.items() if true and priority):
-        raise rejected(entry.place, f"priority must be 0 for a member that is {reason}")
+    for reason, true in passive.items():
+        if true and priority:
+            raise rejected(entry.place, f"priority must be 0 for a member that is {reason}")
     return Member(
         entry.place,
         *address(host.text),
@@ -180,8 +183,9 @@ def _option_problems(
     if not number(config, "protocolVersion", 1, high=1) and release >= (4,):
         yield config.get("protocolVersion").place, "protocolVersion 0 was removed in 4.0"
     if flag(config, "configsvr"):
-        for member in (member for member in members if member.arbiter or member.delayed):
-            yield member.place, "a config server cannot be an arbiter or delayed"
+        for member in members:
+            if member.arbiter or member.delayed:
+                yield member.place, "a config server cannot be an arbiter or delayed"
         if not flag(config, JOURNAL_DEFAULT, True):
             yield config.place, f"config servers need {JOURNAL_DEFAULT}"
     settings = config.get("settings")
@@ -213,4 +217,4 @@ def roles(members: Sequence[Member]) -> str:
             return DELAYED if member.votes else DELAYED_NONVOTING
         return str(ranks.index(member.priority)) if member.votes else NONVOTING
 
-    return ",".join(role(member) + NO_INDEXES * member.unindexed for member in members)
+    return ",".join(role(member) + (NO_INDEXES if member.unindexed else "") for member in members)

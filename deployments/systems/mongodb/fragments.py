@@ -120,11 +120,12 @@ def _require_unconditional(source: Source) -> None:
         if line.strip()
     }
     common = set.intersection(*conditions.values())
-    for number in (number for number, own in conditions.items() if own - common):
-        raise UnknownValueError(
-            source.place(number),
-            "this line is written under a condition that is decided at run time",
-        )
+    for number, own in conditions.items():
+        if own - common:
+            raise UnknownValueError(
+                source.place(number),
+                "this line is written under a condition that is decided at run time",
+            )
 
 
 def read_output(paste: Paste) -> Sequence[Node] | None:

@@ -138,7 +138,9 @@ def _reject_misnamed(groups: list[Group]) -> None:
 def _attach_changes(groups: Sequence[Group], donors: Sequence[Group]) -> list[Group]:
     """Add loose scripts that only change a set to the nearest set above them, and return them."""
     used = []
-    for group in (g for g in groups if _scripts(g) and not _servers(g) and g not in donors):
+    for group in groups:
+        if not _scripts(group) or _servers(group) or group in donors:
+            continue
         above = (d for d in donors if folder(group).is_relative_to(folder(d)))
         near = nearest(group, (d for d in above if _agree(_name(group), _name(d))))
         if len({*map(_name, near)}) == 1:
@@ -163,7 +165,9 @@ def _adopt_scripts(groups: list[Group]) -> None:
             group += dict.fromkeys(node for donor in found for node in donor if node.fragment)
             used += [donor for donor in found if not _servers(donor)]
     orphans = [donor for donor in donors if not _servers(donor) and donor not in used]
-    for group in (group for group in waiting if _name(group) and not _is_initiated(group)):
+    for group in waiting:
+        if not _name(group) or _is_initiated(group):
+            continue
         for donor in nearest(group, (d for d in orphans if len(_members(group, _scripts(d))) > 1)):
             script = _scripts(donor)[0]
             error = rejected(script.place, "_id differs from the replica set name of its servers")
@@ -177,7 +181,9 @@ def _adopt_quoted(groups: list[Group], nodes: Sequence[Node]) -> None:
     read = {s.place.file for s in _scripts(nodes) if not s.quoted}
     sets = [(group, _name(group)) for group in groups if _has_set(group)]
     offers: dict[int, list[Group]] = defaultdict(list)
-    for script in (s for s in _scripts(nodes) if s.quoted and s.place.file not in read):
+    for script in _scripts(nodes):
+        if not script.quoted or script.place.file in read:
+            continue
         for group in _addressees(script, [group for group, _ in sets]):
             offers[id(group)].append([script])
         known = nearest([script], (group for group, name in sets if _agree(name, script.name)))

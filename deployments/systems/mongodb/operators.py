@@ -82,8 +82,9 @@ def _percona(spec: Tree, tree: Tree, pods: Pods) -> Iterator[Node]:
         priority=2,
     )
     for pod, override in tree.get("replsetOverrides").entries.items():
-        for member in (m for m in pods.members if pod.endswith(m["host"])):
-            member.update(_votes(override))
+        for member in pods.members:
+            if pod.endswith(member["host"]):
+                member.update(_votes(override))
     extras: dict[str, Any] = {
         "arbiter": {"arbiterOnly": True},
         "hidden": {"priority": 0},

@@ -31,11 +31,12 @@ class Pods:
         """ephemeral: the value that makes the storage ephemeral. options: part of mongod.conf."""
         place = self.workload.place
         settings = {SET: Setting(SET, self.name, place)}
-        for tree in (
+        trees = (
             load(options.source("mongod.conf"))
             if options and options.text
             else filter(None, [options])
-        ):
+        )
+        for tree in trees:
             for key in (ENGINE, JOURNAL):
                 if value := tree.get(key) or tree.get(*key.split(".")):
                     settings[key] = value.setting(key)

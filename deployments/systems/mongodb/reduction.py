@@ -91,7 +91,8 @@ def signature(instance: Instance, row: str, catch_up: bool, terms: bool) -> set[
     # In the other rows, the unreachable members return before availability is asked.
     lasting = row.endswith("-down") or "partition" in row or row == DISK_STALL
     found = set()
-    for away in instance.subsets(instance.marked if row == "host-down" else everyone, unreachable):
+    may_fail = instance.marked if row == "host-down" else everyone
+    for away in instance.subsets(may_fail, unreachable):
         rest = everyone - away
         present = rest if lasting else everyone
         other_side = "partition" in row and instance.serves(away)
@@ -186,7 +187,8 @@ def _instances(size: int, real: Instance) -> Iterator[Instance]:
     if real.layout.unindexed:
         roles.append(f"0{NO_INDEXES}")
     for others in combinations_with_replacement(roles, size - 1):
-        for first in ("1", "2") if "1" in others else ("1",):
+        first_roles = ("1", "2") if "1" in others else ("1",)
+        for first in first_roles:
             for w in (MAJORITY, *map(str, range(1, size + 2))):
                 layout = topology(size, ",".join((first, *others)), w, real.layout.chaining)
                 yield from (Instance(layout, some) for some in marked)

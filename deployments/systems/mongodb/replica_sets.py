@@ -150,7 +150,8 @@ def _assemble(cluster: Cluster) -> Iterator[ReplicaSet]:
     clients = described(cluster, URI)
     merged = _meant_as_one(session.sets, servers, clients)
     packages = [node.content for node in described(cluster, PACKAGE)]
-    for found in [merged] if merged else [*session.earlier, *session.sets]:
+    initiated = [merged] if merged else [*session.earlier, *session.sets]
+    for found in initiated:
         hosts = {*hosts_of(found.config)}
         own = [c.content for c in clients if _may_connect(c, hosts)]
         yield ReplicaSet(

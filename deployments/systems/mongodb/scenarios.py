@@ -176,7 +176,8 @@ def searches(row: str, instance: Instance, values: Values, note: str = "") -> It
     }
     # The reference of protocol version 0 is a replica set with version 1.
     model = "mongodb" if terms and "catch_up" not in values else ""
-    for primary in (0,) if row == "startup" else instance.primaries():
+    primaries = (0,) if row == "startup" else instance.primaries()
+    for primary in primaries:
         start = {**parameters, "primary": primary}
         yield Search(row, properties, {**faults, "requests": 1}, start, note, model=model)
 

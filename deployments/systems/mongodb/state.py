@@ -60,7 +60,7 @@ def status_facts(status: Value, delayed: Collection[str]) -> Iterator[Observatio
         role = Role.LEADER if state == "PRIMARY" else Role.FOLLOWER if newest else Role.LEADERLESS
         if unreachable or state not in ("PRIMARY", "SECONDARY", "ARBITER"):
             problem = "is not reachable" if unreachable else f"has the state {printable(state)}"
-            yield Down(member.place, host, problem, _ROLE, name, INSPECT * (not unreachable))
+            yield Down(member.place, host, problem, _ROLE, name, "" if unreachable else INSPECT)
         if role is Role.LEADER:
             yield Claim(member.place, "the primary", host, name)
         is_late = 0 < time < newest - _MAX_LAG_SECONDS and not (unreachable or host in delayed)

@@ -186,7 +186,10 @@ def tool(process: Process) -> Iterator[Node]:
     """Reject an mqadmin command that changes a deciding setting of a running server."""
     words = [word.text for word in process.argv]
     if {"updateBrokerConfig", "updateControllerConfig"} & set(words):
-        for name in (word for word in words if word in PARAMETERS.values()):
-            message = f"mqadmin changes {name} at run time"
-            raise UnknownValueError(process.argv[0].place, message, "Set it in the server's file.")
+        for name in words:
+            if name in PARAMETERS.values():
+                message = f"mqadmin changes {name} at run time"
+                raise UnknownValueError(
+                    process.argv[0].place, message, "Set it in the server's file."
+                )
     yield from ()

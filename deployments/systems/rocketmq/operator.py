@@ -49,7 +49,8 @@ def resource(resource: Resource, scope: Sequence[Resource]) -> Iterator[Node]:
         mode = spec.get("storageMode")
         tag = evolve(image, data=split_reference(image.text)[1])
         is_broker = resource.kind == "Broker"
-        for document in _brokers(spec, name, scope) if is_broker else _controllers(spec, name):
+        documents = _brokers(spec, name, scope) if is_broker else _controllers(spec, name)
+        for document in documents:
             yield pod(resource.workload, document, tag, mode.place, mode.text != "EmptyDir")
 
 

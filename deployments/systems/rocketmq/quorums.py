@@ -49,7 +49,8 @@ def _peers(server: Server, name: str) -> Peers:
     """Parse `id-host:port;...`, or jRaft's `host:port,...`."""
     place = server.value(name).place or server.node.place
     peers = {}
-    for entry in server[name].rstrip(";").split("," if name == JRAFT_PEERS else ";"):
+    separator = "," if name == JRAFT_PEERS else ";"
+    for entry in server[name].rstrip(";").split(separator):
         id, _, address = (entry, "", entry) if name == JRAFT_PEERS else entry.partition("-")
         host, port = parse_address(address)
         if not (host and port.isdigit()) or id in peers:

@@ -50,8 +50,9 @@ def _without_idle_files(nodes: Sequence[Node]) -> list[Node]:
     listed |= {host.partition(".")[0] for host in listed}
     idle = {
         node
-        for node in (machines if listed else ())
-        if not (node.process or node.volume or node.unknown or membership(node).peers)
+        for node in machines
+        if listed
+        and not (node.process or node.volume or node.unknown or membership(node).peers)
         and "zookeeper.properties" in node.document.file
         and listed.isdisjoint(node.workload.names)
     }
@@ -72,7 +73,8 @@ def _join_local(groups: list[list[Node]]) -> list[list[Node]]:
         file = group[0].place.file
         lines = values(group, "server.")
         earlier = folders.setdefault((os.path.dirname(file), variant_of(file)), [])
-        for other in earlier if len(lines) > 1 else ():
+        candidates = earlier if len(lines) > 1 else ()
+        for other in candidates:
             ports = values(other, "clientPort") & values(group, "clientPort")
             listed = values(other, "server.")
             # More files than members describe alternatives.
@@ -99,7 +101,9 @@ def _with_unlisted(groups: list[list[Node]]) -> list[list[Node]]:
         if len(files) > 1 and (stem := min(files)[0]) == max(files)[0]:
             listed = {(stem, name) for node in group for name in node.document.settings}
             lacking |= dict.fromkeys(listed - files, group)
-    for group in (group for group in groups if len(group) == 1 and not group[0].image):
+    for group in groups:
+        if len(group) != 1 or group[0].image:
+            continue
         alone = not any(name.startswith("server.") for name in group[0].document.settings)
         if alone and (ensemble := lacking.pop(numbered(group[0]), None)):
             ensemble.append(group.pop())
@@ -115,7 +119,9 @@ def grouping(nodes: Sequence[Node], shared: Grouping) -> list[list[Node]]:
     by_file: dict[str, list[list[Node]]] = {}
     for group in groups:
         by_file.setdefault(group[0].place.file, []).append(group)
-    for client in (node for node in nodes if node.fragment == CLIENT):
+    for client in nodes:
+        if client.fragment != CLIENT:
+            continue
         first: dict[str, list[Node]] = {}
         for group in by_file.get(client.place.file, ()):
             if named := [node for node in group if _is_named(node, client)]:

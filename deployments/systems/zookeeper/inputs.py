@@ -104,9 +104,10 @@ def command_line(process: Process) -> CommandLine:
     image = process.image.text if process.image else ""
     from_kafka = process.program.startswith("zookeeper") or "cp-zookeeper" in image
     own = _PULSAR_OPTIONS if process.program.startswith("pulsar") else _OWN_OPTIONS
+    option_variables = _KAFKA_OPTIONS if from_kafka else own
     properties = (
         option if option.name == ANY_PROPERTY else evolve(option, name=f"-D{option.name}")
-        for option in system_properties(process, _KAFKA_OPTIONS if from_kafka else own)
+        for option in system_properties(process, option_variables)
     )
     file = _configuration_file(process)
     settings = tuple(option for option in properties if SCHEMA.spec(option.name))

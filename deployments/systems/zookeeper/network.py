@@ -78,9 +78,10 @@ def _address(entry: Entry, id: int | None) -> Address:
 def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     """Yield further contradictions of the model's assumptions."""
     servers = _servers(cluster)
-    for server in (server for server in servers if not server.standalone):
-        yield from _server_announces_a_wildcard(server, are_apart(cluster.servers))
-        yield from _server_cannot_bind_its_address(server)
+    for server in servers:
+        if not server.standalone:
+            yield from _server_announces_a_wildcard(server, are_apart(cluster.servers))
+            yield from _server_cannot_bind_its_address(server)
     for server in servers:
         yield from _servers_share_a_quorum_port(server)
         yield from _quorum_port_is_the_client_port(server)

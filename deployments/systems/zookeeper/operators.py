@@ -109,9 +109,10 @@ def _confluent(resource: Resource) -> Iterator[Node]:
             raise UnknownValueError(value.place, "this may change forceSync")
     replicas = platform.replicas(resource)
     added = platform.overrides(resource)
-    for setting in (setting for setting in added if setting.name.startswith(_MANAGED)):
-        message = f"{setting.name} replaces the value that the operator generates"
-        raise UnknownValueError(setting.place, message, "Check the properties of its pods.")
+    for setting in added:
+        if setting.name.startswith(_MANAGED):
+            message = f"{setting.name} replaces the value that the operator generates"
+            raise UnknownValueError(setting.place, message, "Check the properties of its pods.")
     volume = Storage("persistent", "a persistent volume claim", workload.place)
     yield from _pods(evolve(workload, version=None), replicas, "/mnt/data/data", added, volume)
 

@@ -68,7 +68,9 @@ def findings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
         yield from disagreements(nodes, [tls], _find)
     yield from _election_port_is_wrong(servers)
     yield from _peer_is_listed_as_a_wildcard(servers)
-    for server in (server for server in servers if not server.standalone):
+    for server in servers:
+        if server.standalone:
+            continue
         yield from _server_cannot_bind_its_service_address(server)
         yield from _probe_sends_a_forbidden_command(server)
         yield from _peers_are_resolved_only_once(server)
@@ -82,7 +84,9 @@ def election_port(server: Server, id: int | None) -> str:
 def _election_port_is_wrong(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Votes do not arrive at a port that has another use, or that differs between the lists."""
     listed: dict[tuple[int, str], str] = {}
-    for server in (server for server in servers if not server.standalone):
+    for server in servers:
+        if server.standalone:
+            continue
         owners: dict[tuple[str, str], int] = {}
         for id, entry in server.listed.entries.items():
             port = election_port(server, id)

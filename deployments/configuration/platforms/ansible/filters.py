@@ -142,7 +142,10 @@ def _strip(function: Function, text: str, characters: str | None = None) -> str:
 
 
 def _format(text: str, *values: Any) -> str:
-    limit(max(map(int, re.findall(r"%\D?(\d{1,9})", text)), default=0) + 100 * ("*" in text), 99)
+    width = max(map(int, re.findall(r"%\D?(\d{1,9})", text)), default=0)
+    if "*" in text:
+        width += 100  # An argument gives the width, which may exceed the limit.
+    limit(width, 99)
     plain = set(re.findall("%(.)", known(text))) <= {"s", "%"}
     return text % (tuple(map(to_text, values)) if plain else certain(values))
 

@@ -151,9 +151,10 @@ def inventories(project: Project) -> list[Inventory]:
         if found := list(_readable(others, project)):
             real = default + [i for i in found if not _SAMPLE.fullmatch(i.path.name)]
             return real or [evolve(sample, is_example=True) for sample in found]
+    example_folders = () if default else project.folders()
     examples = (
         file
-        for folder in (() if default else project.folders())
+        for folder in example_folders
         for path in project.children(folder)
         if _EXAMPLES.fullmatch(path.name)
         for file in _files(path, project)

@@ -106,7 +106,9 @@ def _record_releases(call: Call) -> None:
     if removes:
         return
     for key in ("url", "src", "deb", "name", "pkg", "cmd", FREE):
-        for text in (text for text in as_list(call.arguments.get(key)) if isinstance(text, str)):
+        for text in as_list(call.arguments.get(key)):
+            if not isinstance(text, str):
+                continue
             pattern = _PINNED if packages.MANAGERS.fullmatch(call.module) else _ARCHIVE
             for name, version in pattern.findall(text):
                 first = call.scope.host.versions.setdefault(name, Setting(key, version, call.place))

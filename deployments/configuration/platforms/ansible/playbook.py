@@ -255,7 +255,8 @@ class Run:
                 self._include(task, scopes)
             elif task.module not in _SILENT:
                 once = to_bool(native(tree.get("run_once")))
-                for scope in scopes[:1] if once else scopes:
+                runners = scopes[:1] if once else scopes
+                for scope in runners:
                     receivers = scopes if once else [scope]
                     results = self._iterate(task, scope, receivers)
                     fields |= {receiver.host: results for receiver in receivers}

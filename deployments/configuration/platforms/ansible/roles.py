@@ -22,7 +22,9 @@ def _enclosing(name: str, scope: Scope) -> list[Path]:
     """A role's examples call it by the name under which it is installed, not by its folder's."""
     project = scope.project
     short = re.split(r"[-./_]", name)[-1].lower()
-    for folder in (f for f in project.folders() if f.resolve().name.lower().endswith(short)):
+    for folder in project.folders():
+        if not folder.resolve().name.lower().endswith(short):
+            continue
         if all(project.named(folder / part / "main") for part in ("tasks", "meta")):
             project.notes[
                 Guess(

@@ -94,7 +94,8 @@ def is_opaque(value: Any) -> bool:
 def _parts(value: Any) -> Iterator[Any]:
     yield value
     if isinstance(value, dict | list | tuple):
-        for element in value.items() if isinstance(value, dict) else value:
+        elements = value.items() if isinstance(value, dict) else value
+        for element in elements:
             yield from _parts(element)
 
 

@@ -116,7 +116,8 @@ class _Selection:
         errors: list[Diagnostic] = []
         if (files := context.lookup("COMPOSE_FILE")) and files.text:
             separator = context.lookup("COMPOSE_PATH_SEPARATOR")
-            for name in files.text.split(separator.text or ":" if separator else ":"):
+            delimiter = separator.text or ":" if separator else ":"
+            for name in files.text.split(delimiter):
                 with collecting(errors):
                     sources.append(read_reference(evolve(files, data=name), folder, self.workspace))
         if not sources:
@@ -198,7 +199,8 @@ def _explicit(base: Project, needed: set[str], workspace: Workspace) -> Sequence
 
 def _affinity(base: Project, fragment: Path) -> tuple[int, bool]:
     files = [*map(path_of, base.sources)]
-    shared = max(len(file.stem) * fragment.name.startswith(file.stem) for file in files)
+    prefixes = [file.stem for file in files if fragment.name.startswith(file.stem)]
+    shared = max(map(len, prefixes), default=0)
     return shared, files[0].name in DEFAULTS
 
 

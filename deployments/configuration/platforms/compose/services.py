@@ -322,10 +322,12 @@ def _split(command: Tree) -> Iterator[Tree]:
         word = _PIECE.sub(_unquote, match[1])
         if word[:1].isdigit() and text.startswith(">", match.end()):
             return
-        line += text.count("\n", position, match.start(1)) * command.literal
+        if command.literal:
+            line += text.count("\n", position, match.start(1))
         missing = (*command.missing_in(word), *([PLACEHOLDER] if word.endswith("{{") else []))
         yield Tree(evolve(command.place, line=line), word, missing=missing)
-        line += match[1].count("\n") * command.literal
+        if command.literal:
+            line += match[1].count("\n")
         position = match.end()
     if text[position:].lstrip().startswith(("'", '"', "\\")):
         raise InputError(command.place, "the command has an unterminated quote or escape")

@@ -106,9 +106,11 @@ class Index:
         positions = self._objects.get((kind, name))
         if positions is None:
             return
-        for region in list(self._regions(origin))[0 if self._flat else skip :]:
+        first = 0 if self._flat else skip
+        for region in list(self._regions(origin))[first:]:
             # An object without a namespace goes wherever its files are applied.
-            for namespace in (origin.namespace, "" if origin.namespace else "default"):
+            fallback = "" if origin.namespace else "default"
+            for namespace in (origin.namespace, fallback):
                 if found := positions.get((namespace, f"{region}/*")) or positions.get(
                     (namespace, region)
                 ):
@@ -124,7 +126,8 @@ class Index:
         labels = [(_LABEL, f"{key}={value}") for key, value in selector.items()]
         # A Service selects pods in its whole folder, unless that is too large to be one set.
         for skip in (1, 0):
-            for key in [("StatefulSet", name)] if name else labels:
+            keys = [("StatefulSet", name)] if name else labels
+            for key in keys:
                 for found in self._candidates(*key, item, skip):
                     if len(found) > MAX_TARGETS:
                         break

@@ -80,7 +80,8 @@ def host_names(item: Object) -> set[str]:
 def owners(item: Object, index: Index) -> list[Object]:
     """Return the nearest resources that a part, such as a topic or a node pool, names."""
     part = index.parts.get(item.kind)
-    names = (item.tree.get(*path).text for path in (part.paths if part else ()))
+    paths = part.paths if part else ()
+    names = (item.tree.get(*path).text for path in paths)
     if not (part and (name := next(filter(None, names), ""))):
         return []
     found = index.nearest(part.owner, name, item) or (

@@ -64,7 +64,9 @@ def containers_of(
     absent = services and not (governing.missing or index.named("Service", governing.text))
     probed = partial(with_probes, item=item, services=services, pods=len(counts))
     # A construct that was not applied may raise a count of zero.
-    for ordinal, count in enumerate(counts or ([None] if unknown else []), start):
+    if not counts and not unknown:
+        return
+    for ordinal, count in enumerate(counts or [None], start):
         numbered = item.kind == "StatefulSet" and count and not count.missing
         pod = Pod(item, index, ordinal if numbered else None)
         aliases = frozenset(alias.lower() for alias in pod.aliases(namespaces))

@@ -132,8 +132,11 @@ class Instance:
     def blocks(self, kind: str) -> Iterator[tuple[Place, Any]]:
         """Yield the arguments of its inner blocks of a type, also if dynamic or given as a list."""
         if (node := self.block.attributes.get(kind)) and (given := self.argument(kind)):
-            yield from ((node.place, x) for x in (given if isinstance(given, list) else [given]))
-        for inner in (inner for inner in self.block.blocks if inner.labels[-1] == kind):
+            listed = given if isinstance(given, list) else [given]
+            yield from ((node.place, x) for x in listed)
+        for inner in self.block.blocks:
+            if inner.labels[-1] != kind:
+                continue
             scopes = [self.names]
             if inner.labels[0] == "dynamic":
                 name = (

@@ -51,11 +51,13 @@ def _format_list(template: str, *values: Any) -> list[str]:
 
 
 def _flatten(value: Any) -> list[Any]:
-    return [
-        x
-        for item in collection(value)
-        for x in (_flatten(item) if isinstance(item, list) else [certain(item)])
-    ]
+    items = []
+    for item in collection(value):
+        if isinstance(item, list):
+            items += _flatten(item)
+        else:
+            items.append(certain(item))
+    return items
 
 
 def _range(*bounds: int) -> list[int]:

@@ -109,7 +109,8 @@ def machines(
         machine.suspects += suspects.values()
         for place, message in site.unapplied.items():
             machine.distrust(place, message)
-    for machine in (m for key, group in site.machines.items() if _is_machine(key) for m in group):
+    created = (m for key, group in site.machines.items() if _is_machine(key) for m in group)
+    for machine in created:
         for place in site.strays:
             machine.distrust(place, "it is not known to which machine this provisioner connects")
     return found
@@ -317,7 +318,9 @@ def _provision(machine: Machine, instance: Instance, step: Body, site: _Site) ->
             whole = not given["source"].endswith("/") and os.path.isdir(path)
             target = f"{target}/{path.name}" if whole else target
             machine.upload(path, target, place)
-            for file in (file for file in site.resources if file.kind in LOCAL_FILES):
+            for file in site.resources:
+                if file.kind not in LOCAL_FILES:
+                    continue
                 name = to_text(file.argument("filename"))
                 if not (rest := ospath.relpath(name or ".", given["source"])).startswith("."):
                     machine.write(f"{target}/{rest}", site.local_file(name) or "", place)

@@ -37,7 +37,9 @@ def modules_of(root: Source, sources: Sequence[Source]) -> set[str]:
     folders = [ospath.normpath(Path(root.file).parent)]
     files = set()
     for folder in folders:
-        for source in (s for s in sources if ospath.normpath(Path(s.file).parent) == folder):
+        for source in sources:
+            if ospath.normpath(Path(source.file).parent) != folder:
+                continue
             files.add(source.file)
             called = (ospath.normpath(Path(folder, p)) for p in _LOCAL_MODULE.findall(source.text))
             folders += {*called} - {*folders}

@@ -82,7 +82,12 @@ class _Triggers(Object):
         trigger = Provisioner(ruby, "trigger", place, options, ruby.undecided)
         if block:
             block(trigger)
-        commands = [x for item in given for x in (item if isinstance(item, list) else [item])]
+        commands = []
+        for item in given:
+            if isinstance(item, list):
+                commands += item
+            else:
+                commands.append(item)
         if commands and all(command in _LATER for command in commands):
             return None
         for key in ("name", "info", "warn", "on_error", "exit_codes"):

@@ -35,7 +35,8 @@ def levels(
             own = workspace.find(file, place)
             if not own:
                 continue
-            for tree in _load(own, workspace)[:1]:
+            if trees := _load(own, workspace):
+                tree = trees[0]
                 values = _interpolated(plain(tree) or {}, facts, tree.place)
                 yield dict.fromkeys(values, placeholder("fact")) if is_unknown(name) else values
 

@@ -155,7 +155,11 @@ def _fetch(subject: Any, key: Any, *default: Any) -> Any:
         first, last = key.ends
         if not -len(subject) <= first <= len(subject):
             return None
-        return subject[first : max(last + len(subject) * (last < 0) + key.inclusive, 0)]
+        if last < 0:
+            last += len(subject)
+        if key.inclusive:
+            last += 1
+        return subject[first : max(last, 0)]
     return subject[key] if -len(subject) <= key < len(subject) else default[0]
 
 

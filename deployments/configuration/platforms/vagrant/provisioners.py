@@ -268,7 +268,8 @@ def _groups(groups: dict[str, Any], step: Provisioner, inventory: Inventory) -> 
         elif part == "children":
             group.children += certain(members)
         else:
-            for pattern in certain([members] if isinstance(members, str) else members):
+            patterns = [members] if isinstance(members, str) else members
+            for pattern in certain(patterns):
                 inventory.add(pattern, name, {}, step.place)
             yield from group.hosts
 

@@ -39,9 +39,21 @@ _Scope = ChainMap[str, Any]
 _LEVELS = [s.split() for s in ("or", "and", "< <= > >=", "== !=", "+ -", "* / %", "=~ !~ in")]
 _LITERALS = {"true": True, "false": False, "undef": None}
 _INCLUDES = ("include", "contain", "require")
+
+
+def _concat(*values: Any) -> list[Any]:
+    items = []
+    for value in values:
+        if type(value) is list:
+            items += value
+        else:
+            items.append(value)
+    return items
+
+
 _FUNCTIONS: dict[str, Callable[..., Any]] = {
     **dict.fromkeys(("length", "size", "count"), lambda items: len(items.copy())),
-    "concat": lambda *lists: [x for own in lists for x in (own if type(own) is list else [own])],
+    "concat": _concat,
     "merge": lambda *hashes: {key: value for own in hashes for key, value in own.items()},
     "keys": lambda own: [*own.keys()],
     "values": lambda own: [*own.values()],
@@ -171,7 +183,9 @@ class _Run:
 
     def _choose(self, branches: Sequence[tuple[Any, Token]], scope: _Scope) -> None:
         outer = self.undecided
-        for test, body in (branch for branch in branches if branch[0] is not False):
+        for test, body in branches:
+            if test is False:
+                continue
             self.undecided |= test is None
             self.block(body.inner, scope)
             if test:
