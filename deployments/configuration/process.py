@@ -1,6 +1,6 @@
 """A server process as a deployment starts it, whatever the deployment format."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from posixpath import basename
 from typing import Literal, NamedTuple, Protocol
 
@@ -69,6 +69,8 @@ class Process:
     unknown_environment: sources that may set any variable, such as an absent `envFrom`.
     before_stop: the command that runs before its container is stopped.
     assigned: the variables that a script has set, which it does after the image's entry point.
+    restart: takes the texts that the server has saved, by path, and returns the servers and tools of
+        its next start. None if the commands that prepare it run only once. Raises InputError.
     """
 
     workload: Workload
@@ -81,6 +83,9 @@ class Process:
     unknown_environment: tuple[Diagnostic, ...] = ()
     before_stop: tuple[Setting, ...] = ()
     assigned: frozenset[str] = field(default=frozenset(), eq=False)
+    restart: Callable[[Mapping[str, str]], Sequence["Process"]] | None = field(
+        default=None, eq=False, repr=False
+    )
 
     @property
     def program(self) -> str:

@@ -10,6 +10,7 @@ from attrs import evolve
 from splitbrain.configuration.container import Command, Container, Deployment, Programs
 from splitbrain.configuration.diagnostics import Place, unknown
 from splitbrain.configuration.platforms import docker_run
+from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Guess, Platform, Setting, Workload
 from splitbrain.configuration.shell import packages, processes
 from splitbrain.configuration.shell.excuses import with_conditional_files, with_guesses
@@ -85,7 +86,14 @@ def load(
     notes += guesses
     end.launches = tuple(_on_first_run(launch, source) for launch in end.launches)
     workload = Workload(source.place(), Platform.SCRIPT, scope=source.file, notes=notes)
+
+    def start_again(left: FileSystem) -> list[Process]:
+        again = evolve(state, files=evolve(left, directory=state.files.directory))
+        after, _ = with_guesses(partial(_run, source, again), again, programs)
+        return started(source, after, workload).processes
+
     deployment = started(source, end, workload)
+    deployment.processes = processes.restartable(deployment.processes, start_again)
     units = services(end.files, workload, programs)
     deployment.containers += units.containers
     deployment.processes += units.processes

@@ -4,6 +4,7 @@ import posixpath
 import re
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
 
 from attrs import evolve
 
@@ -32,15 +33,45 @@ def start(container: Container, workspace: Workspace, programs: Programs) -> lis
     """Return the servers and tools that a container runs."""
     try:
         volumes: _Volumes = {}
-        for init in container.init:
-            workload = evolve(init.workload, hostname=container.workload.hostname)
-            _initialise(evolve(init, workload=workload), workspace, programs, volumes)
-        return _run(*_prepare(container, workspace, programs, volumes), programs)
+        _initialise_all(container, workspace, programs, volumes)
+        started = _run(*_prepare(container, workspace, programs, volumes), programs)
+        return processes.restartable(started, partial(_start_again, container, programs))
     except (LimitError, RecursionError):
         place = container.workload.place
         problem = unknown(place, "the container's files or commands exceed the size limits")
         files = FileSystem(Provided(workspace, place), "/")
         return [Process(container.workload, files, container.image, unknown=(problem,))]
+
+
+def _start_again(container: Container, programs: Programs, left: FileSystem) -> list[Process]:
+    """Start a new container on the persistent mounts of an earlier one. Probes are no part of that."""
+    workspace = left.provided.workspace
+    volumes: _Volumes = {}
+    unshared = {}
+    for path, file in left.changes.items():
+        mount = left.provided.mount(path)
+        if mount is None or left.provided.storage(path).kind == "ephemeral":
+            continue
+        if mount.volume:
+            volumes[_root(mount) + path[len(mount.target) :]] = file
+        else:
+            unshared[path] = file
+    tools = _initialise_all(container, workspace, programs, volumes)
+    container, state = _prepare(container, workspace, programs, volumes)
+    state.files = evolve(state.files, changes={**state.files.changes, **unshared})
+    return [*tools, *_run(evolve(container, hooks=()), state, programs)]
+
+
+def _initialise_all(
+    container: Container, workspace: Workspace, programs: Programs, volumes: _Volumes
+) -> list[Process]:
+    """Run the init containers, and return the tools that they call."""
+    tools: list[Process] = []
+    for init in container.init:
+        workload = evolve(init.workload, hostname=container.workload.hostname)
+        end = _initialise(evolve(init, workload=workload), workspace, programs, volumes)
+        tools += (processes.process(call, workload) for call in end.launches if call.kind == "tool")
+    return tools
 
 
 def _argv(container: Container) -> tuple[Setting, ...]:
@@ -151,8 +182,8 @@ def _with_replaced_entrypoint(container: Container, files: FileSystem) -> Contai
 
 def _initialise(
     container: Container, workspace: Workspace, programs: Programs, volumes: _Volumes
-) -> None:
-    """Run an init container, and record its changes in `volumes`."""
+) -> State:
+    """Run an init container, record its changes in `volumes`, and return its final state."""
     container, state = _prepare(container, workspace, programs, volumes)
     words = processes.arguments(_argv(container), workspace)
     if words and (
@@ -181,6 +212,7 @@ def _initialise(
         for path, file in {**files.changes, **patterns}.items():
             if files.provided.mount(path) is mount:
                 volumes[_root(mount) + path[len(mount.target) :]] = file
+    return state
 
 
 def _run(container: Container, state: State, programs: Programs) -> list[Process]:

@@ -10,6 +10,7 @@ from splitbrain.configuration.diagnostics import InputError, UnknownValueError, 
 from splitbrain.configuration.formats.line_format import joined_lines
 from splitbrain.configuration.formats.templates import TAG
 from splitbrain.configuration.platforms import scripts
+from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Note, Platform, Setting, Workload
 from splitbrain.configuration.shell import processes
 from splitbrain.configuration.shell.filesystem import FileSystem
@@ -156,7 +157,13 @@ def _start(
         and not end.files.get(str(setting.value)[1:])
     )
     workload = workload.assuming(*notes)
+
+    def start_again(left: FileSystem) -> list[Process]:
+        after = _run(State(left, source.place()), service, programs, installed)
+        return scripts.started(source, after, workload).processes
+
     deployment = scripts.started(source, end, workload)
+    deployment.processes = processes.restartable(deployment.processes, start_again)
     deployment.containers = [
         evolve(container, workload=evolve(container.workload, replicas=None))
         for container in deployment.containers

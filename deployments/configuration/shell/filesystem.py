@@ -91,7 +91,7 @@ class FileSystem:
 
     def read(self, path: str) -> Source | None:
         """Return a file, and mark the user's files from which it was made as used."""
-        file = self.get(re.sub(r"\$\{(\w+)\}", lambda match: placeholder(match[1]), path))
+        file = self.get(_with_placeholders(path))
         if file is None or (file.directory and not file.problem):
             return None
         origins = {line.place.file for line in file.lines} - {self.provided.place.file}
@@ -279,6 +279,14 @@ class FileSystem:
         files = self if is_known(path) or file.directory else self._stray(path, place)
         return evolve(files, changes={**files.changes, path: file})
 
+    def rewritten(self, texts: Mapping[str, str]) -> "FileSystem":
+        """Return the files after a server has replaced some that it has `read`."""
+        changes = dict(self.changes)
+        for path, text in texts.items():
+            lines = split_lines(text, (self.provided.place,))
+            changes[self._locate(_with_placeholders(path))] = File(lines)
+        return evolve(self, changes=changes)
+
     def _stray(self, path: str, place: Place) -> "FileSystem":
         if re.search(r"(?i)(?:\b|_)(?:log|pid)", render(posixpath.basename(path))):
             return self
@@ -337,3 +345,7 @@ class FileSystem:
             spoiled = File(file.lines, file.problem or problem, file.directory)
             files = files.put(name, spoiled, problem.location)
         return files
+
+
+def _with_placeholders(path: str) -> str:
+    return re.sub(r"\$\{(\w+)\}", lambda match: placeholder(match[1]), path)

@@ -1,19 +1,27 @@
 """Conversions between the interpreter's values and those of a deployment."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 
 from attrs import evolve
 
-from splitbrain.configuration.diagnostics import InputError, Place, unknown
+from splitbrain.configuration.diagnostics import InputError, Place, UnknownValueError, unknown
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.settings import Setting, Workload, conditional_command
 from splitbrain.configuration.shell.filesystem import FileSystem
 from splitbrain.configuration.shell.mounts import Provided
 from splitbrain.configuration.shell.state import Launch, State
-from splitbrain.configuration.shell.text import UNSET, Argument, Text, from_setting, to_setting
+from splitbrain.configuration.shell.text import (
+    UNSET,
+    Argument,
+    LimitError,
+    Text,
+    from_setting,
+    to_setting,
+)
 from splitbrain.configuration.workspace import Workspace, read_file
 
 
@@ -104,3 +112,19 @@ def process(launch: Launch, workload: Workload) -> Process:
         unknown_environment=state.unknown_environment,
         assigned=frozenset(name for name, value in state.variables.items() if not value.setting),
     )
+
+
+def restartable(
+    started: Iterable[Process], start: Callable[[FileSystem], Sequence[Process]]
+) -> list[Process]:
+    """Give each process its `restart`. `start` repeats their commands on the files that one leaves."""
+
+    def restart(first: Process, saved: Mapping[str, str]) -> Sequence[Process]:
+        assert isinstance(first.files, FileSystem)
+        try:
+            return start(first.files.rewritten(saved))
+        except (LimitError, RecursionError):
+            message = "the files or commands of a second start exceed the size limits"
+            raise UnknownValueError(first.workload.place, message) from None
+
+    return [evolve(first, restart=partial(restart, first)) for first in started]

@@ -31,7 +31,7 @@ RULES = {
     "redis/cluster-minority": "A partition leaves a shard without a majority of the masters.",
     "redis/cluster-disk-error": "A master that cannot write its files is not replaced.",
     "redis/cluster-no-failover": "cluster-replica-no-failover prevents every promotion.",
-    "redis/state-file": "A node loses or shares the file with its identity and its peers.",
+    "redis/state-file": "A node loses or shares the file with its identity, its role and its peers.",
     "redis/short-timeout": "A failure is declared after less than a second.",
     "redis/replication-setting": "A setting interrupts replication, or loses data in a failover.",
     "redis/known-bug": "The version has a catalogued bug that the table does not search.",

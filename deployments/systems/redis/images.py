@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from attrs import evolve, frozen
 
+from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.distributions import BaseImage
 from splitbrain.configuration.formats.directives import read_directives, split
@@ -157,6 +158,25 @@ def _bitnami_sentinel(process: Process, provided: Document | None) -> Iterator[S
     yield from script.optional("sentinel auth-user", "MASTER_USER", name)
     yield from script.optional("sentinel failover-timeout", "SENTINEL_FAILOVER_TIMEOUT", name)
     yield from script.optional("requirepass", "SENTINEL_PASSWORD")
+
+
+def script_asks_sentinels(node: Node) -> bool:
+    """Whether the image's start script asks a sentinel for the master. Bitnami's does on a replica."""
+    if not (node.process and node.image and node.image.settings is _bitnami_server):
+        return False
+    script = _Script(node.process)
+    if server_program(node.process) or not script.runs_setup():
+        return False
+    return script.text("REPLICATION_MODE") in ("slave", "replica") and bool(
+        script.text("SENTINEL_HOST")
+    )
+
+
+def file_kept_by_script(node: Node) -> str:
+    """Return the settings file that the image's start script writes only if it is absent, or ""."""
+    if not (node.process and node.image and node.image.settings is _bitnami_sentinel):
+        return ""
+    return "" if server_program(node.process) else node.image.files[0]
 
 
 def _stack(process: Process, provided: Document | None) -> Iterator[Setting]:

@@ -101,7 +101,7 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     sentinels = [node for node in servers if is_sentinel(node)]
     yield from announcements.findings(cluster, servers)
     yield from targets.findings(cluster)
-    yield from state_files.findings(servers)
+    yield from state_files.findings(cluster, servers)
     yield from replication.findings(servers)
     yield from pitfalls.findings(cluster, servers)
     yield from _tls(servers)

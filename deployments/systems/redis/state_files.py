@@ -4,7 +4,7 @@ import posixpath
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 
-from splitbrain.configuration.cluster import Node
+from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Denial, Diagnostic, InputError, Place
 from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.process import Storage
@@ -12,71 +12,81 @@ from splitbrain.configuration.rules.assumptions import NO_RECOVERY, SHARES_FILES
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.settings import Platform
 from splitbrain.models.systems.redis import data
-from splitbrain.models.systems.redis.command import command_line, server_program
+from splitbrain.models.systems.redis.command import server_program
 from splitbrain.models.systems.redis.roles import is_cluster_node, is_sentinel
-from splitbrain.models.systems.redis.settings import SCHEMA, is_unresolved, named, release, text_of
+from splitbrain.models.systems.redis.saved_roles import (
+    OWN_FILE,
+    can_rewrite,
+    role_lost_in_restart,
+    settings_path,
+)
+from splitbrain.models.systems.redis.sentinel.checks import watched_instances
+from splitbrain.models.systems.redis.settings import SCHEMA, is_unresolved, named, text_of
 
 
-def findings(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     """Yield the state that nodes cannot write, lose in a restart, or share."""
     instances = [node for node in servers if not is_sentinel(node)]
-    yield from _sentinel_files([node for node in servers if is_sentinel(node)])
+    sentinels = [node for node in servers if is_sentinel(node)]
+    # A check of a Redis Cluster leaves out the sentinels beside it.
+    if cluster.model != "redis-cluster":
+        watched = watched_instances(cluster.nodes)
+        for node in sentinels:
+            yield from _sentinel_loses_state(node)
+        for node in watched:
+            yield from role_lost_in_restart(node)
+        yield from _nodes_share_settings_file([*sentinels, *watched])
     yield from _shared_data(instances)
-    for node in instances:
-        if is_cluster_node(node):
-            with suppress(InputError):
-                yield from _nodes_file(node)
-        else:
-            yield from _unsaved_role(node)
+    for node in filter(is_cluster_node, instances):
+        with suppress(InputError):
+            yield from _nodes_file(node)
 
 
 def _warning(place: Place, message: str, fix: str, denies: Denial | None = None) -> Diagnostic:
     return Diagnostic("redis/state-file", "warning", place, message, fix, denies=denies)
 
 
-def _settings_file(node: Node) -> Iterator[tuple[Storage, bool]]:
-    """Yield the storage of a container's settings file, and whether it is mounted on its own."""
-    if node.process and node.process.image and server_program(node.process):
-        with suppress(InputError):
-            for path in (word.text for word in command_line(node.process).files[:1]):
-                storage = node.storage(path)
-                yield storage, storage != node.storage(posixpath.dirname(path) or ".")
+def _settings_storage(node: Node) -> Storage | None:
+    path = settings_path(node)
+    return node.storage(path) if path and node.contained else None
 
 
-def _unsaved_role(node: Node) -> Iterator[Diagnostic]:
-    for storage, alone in _settings_file(node):
-        if storage.read_only or (alone and release(node) >= (6, 2)):
-            message = (
-                "CONFIG REWRITE cannot replace this file, so after a failover a restarted instance"
-                " returns in its original role"
-            )
-            yield _warning(storage.place, message, "Copy the file to the data volume once.")
+def _sentinel_loses_state(node: Node) -> Iterator[Diagnostic]:
+    """A sentinel cannot save its id and its master, or does not find them after a restart."""
+    storage = _settings_storage(node)
+    if storage and storage.read_only and node.process and server_program(node.process):
+        message = "Sentinel exits at once, because its settings file is read-only"
+        yield finding("storage/read-only", storage.place, message, OWN_FILE)
+        return
+    if storage and storage.kind == "ephemeral":
+        yield from _forgetful(node, storage.place)
+    yield from role_lost_in_restart(node)
 
 
-def _sentinel_files(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
+def _nodes_share_settings_file(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Containers rewrite one file, so one restarts with the id or the role of another."""
     writers: dict[object, Node] = {}
-    copy = "Copy the file to a volume of each sentinel before it starts."
-    for node in sentinels:
-        for storage, alone in _settings_file(node):
-            if storage.read_only:
-                message = "Sentinel exits at once, because its settings file is read-only"
-                yield finding("storage/read-only", storage.place, message, copy)
-            elif storage.kind == "ephemeral":
-                yield from _forgetful(node, storage.place)
-            elif alone and release(node) >= (6, 2):
-                message = (
-                    "Sentinel cannot replace a file that is mounted on its own, so after a"
-                    " restart it has a new id and monitors the original master"
-                )
-                yield _warning(storage.place, message, copy)
-            elif storage.kind == "persistent" and node.workload.published is not None:
-                key = node.workload.scope, storage.source
-                if storage.source.name and writers.setdefault(key, node) is not node:
-                    message = (
-                        "several sentinels rewrite one file, so those that read it later take"
-                        " the same sentinel myid and count as one voter"
-                    )
-                    yield _warning(storage.place, message, copy, denies=SHARES_FILES)
+    for node in nodes:
+        storage = _settings_storage(node)
+        if not (storage and storage.source.name) or not can_rewrite(node):
+            continue
+        # A host path of Kubernetes is a different folder on each machine.
+        if node.workload.published is None and storage.source.kind != "claim":
+            continue
+        key = node.workload.scope, node.workload.machine, storage.source
+        if writers.setdefault(key, node) is node:
+            continue
+        if is_sentinel(node):
+            message = (
+                "several sentinels rewrite one file, so those that read it later take"
+                " the same sentinel myid and count as one voter"
+            )
+            yield _warning(storage.place, message, OWN_FILE, denies=SHARES_FILES)
+        else:
+            message = (
+                "several instances rewrite one file, so one can restart in the role of another"
+            )
+            yield _warning(storage.place, message, OWN_FILE)
 
 
 def _forgetful(node: Node, place: Place) -> Iterator[Diagnostic]:

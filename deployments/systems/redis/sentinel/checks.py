@@ -14,7 +14,12 @@ from splitbrain.configuration.settings import Setting, Workload
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.redis import access, acl, data
 from splitbrain.models.systems.redis.command import REPLICATE, make_node
-from splitbrain.models.systems.redis.roles import at_address, is_sentinel, master_of
+from splitbrain.models.systems.redis.roles import (
+    at_address,
+    is_cluster_node,
+    is_sentinel,
+    master_of,
+)
 from splitbrain.models.systems.redis.sentinel import voters
 from splitbrain.models.systems.redis.sentinel.advice import warnings
 from splitbrain.models.systems.redis.sentinel.instances import Instances, find_instances
@@ -37,17 +42,8 @@ def sentinel_checks(
     nodes: Sequence[Node], given: Values, facts: Sequence[Fact] = ()
 ) -> Iterator[CheckSpec]:
     """Yield a check for each monitored master."""
-    servers = [node for node in nodes if not (node.fragment or is_sentinel(node))]
     groups = by_master([node for node in nodes if is_sentinel(node)])
-    masters = [node for views in groups for node in at_address(servers, views[0].address)]
-    for command in (node for node in nodes if node.fragment == REPLICATE):
-        host, port = words(command.document.settings["target"])
-        for node in at_address(servers, (host, port))[:1]:
-            # Other scripts may test a failover, or change the roles after one.
-            initial = not (master_of(node) or node in masters)
-            if initial or (command.count and command.workload.scope == node.workload.scope):
-                document = overlay(node.document, (command.document.settings["replicaof"],))
-                servers[servers.index(node)] = evolve(node, document=document)
+    servers = _data_nodes(nodes, groups)
     reports = [line for node in nodes for line in named(node, OBSERVED)]
     for views in groups:
         others = [group[0] for group in groups if group is not views]
@@ -60,6 +56,33 @@ def sentinel_checks(
         own = [f for f in with_masters(facts, bool(others)) if f.subject not in foreign]
         values = {name: value.value for name, value in spec.parameters.items()}
         yield evolve(spec, health=sentinel_health(own, {**values, **given}))
+
+
+def watched_instances(nodes: Sequence[Node]) -> list[Node]:
+    """Return the masters and replicas whose roles a failover can change."""
+    nodes = [node for node in nodes if not is_cluster_node(node)]
+    groups = by_master([node for node in nodes if is_sentinel(node)])
+    servers = _data_nodes(nodes, groups)
+    watched: set[Node] = set()
+    for views in groups:
+        others = [group[0] for group in groups if group is not views]
+        watched.update(find_instances(views[0], servers, others).nodes)
+    return [node for node in servers if node in watched]
+
+
+def _data_nodes(nodes: Sequence[Node], groups: Sequence[Sequence[Monitor]]) -> list[Node]:
+    """Return the instances, with the roles that REPLICAOF commands give them."""
+    servers = [node for node in nodes if not (node.fragment or is_sentinel(node))]
+    masters = [node for views in groups for node in at_address(servers, views[0].address)]
+    for command in (node for node in nodes if node.fragment == REPLICATE):
+        host, port = words(command.document.settings["target"])
+        for node in at_address(servers, (host, port))[:1]:
+            # Other scripts may test a failover, or change the roles after one.
+            initial = not (master_of(node) or node in masters)
+            if initial or (command.count and command.workload.scope == node.workload.scope):
+                document = overlay(node.document, (command.document.settings["replicaof"],))
+                servers[servers.index(node)] = evolve(node, document=document)
+    return servers
 
 
 def _check(
