@@ -133,6 +133,8 @@ class TablePrinter:
 
     def judgement(self, judgement: Judgement) -> None:
         """Print each table with its findings."""
+        if judgement.caution:
+            self.line((f"Caution: {judgement.caution}", "bold yellow"))
         stated: set[str] = set()
         uniform = self.quiet and is_uniform(judgement)
         for table in judgement.tables:
@@ -220,10 +222,10 @@ class TablePrinter:
                     self.line(f"{cell.scenario}, {cell.question}: {cell.job.command}", wrap=False)
 
     def _procedures(self, procedures: Sequence[Procedure], stated: set[str]) -> None:
-        """Print the steps for a running cluster. A repeated procedure gets only its summary."""
+        """Print the advice for a running cluster. A repeated procedure gets only its summary."""
         for procedure in procedures:
             summary, *details = procedure.lines()
-            key = summary + procedure.warning
+            key = "\n".join(procedure.lines())
             if key in stated:
                 first_sentence = summary.partition(". ")[0].rstrip(".")
                 self.line(f"{first_sentence} (see above).", indent=4)
@@ -232,8 +234,11 @@ class TablePrinter:
             self.line(summary, indent=4)
             if procedure.warning:
                 self.line((details.pop(0), "yellow"), indent=6)
-            for step in details:
-                self.line(step, indent=6, hang=3, words=_WORD_OR_COMMAND)
+            if self.verbose:
+                for step in details:
+                    self.line(step, indent=6, hang=3, words=_WORD_OR_COMMAND)
+            elif details:
+                self.line(("--verbose prints the steps", "dim"), indent=6)
 
     def _group(self, group: Group, with_fix: bool = True) -> None:
         """Print severity and rule id, then the locations, message and fix of each statement."""
@@ -243,9 +248,9 @@ class TablePrinter:
             f"{locations}: {statement.text if with_fix else statement.message}"
             for locations, statement in group.statements()
         )
-        self.line(label, f" {first}")
+        self.line(label, f" {first}", words=_WORD_OR_COMMAND)
         for text in others:
-            self.line(text, indent=4)
+            self.line(text, indent=4, words=_WORD_OR_COMMAND)
 
     def settings(self, check: Check, stated: Collection[str] = ()) -> None:
         """Print each parameter with its origin, and the settings that are not modelled."""

@@ -13,6 +13,7 @@ from splitbrain.configuration.discovery.inventory import Inventory
 from splitbrain.configuration.grouping.clusters import group
 from splitbrain.configuration.system import CheckSpec, SystemSpec
 from splitbrain.errors import SplitbrainError, UsageError
+from splitbrain.failures.advice_order import in_safe_order
 from splitbrain.failures.damage import table_now
 from splitbrain.failures.evaluation import Evaluator, Policy
 from splitbrain.failures.preparation import (
@@ -164,7 +165,10 @@ def judge(prepared: Prepared, searcher: Searcher, policy: Policy) -> Judgement:
     )
     verdict = min((str(table.verdict) for table in tables), key=list(EXIT).index)
     answers = dict.fromkeys(table.answer for table in tables if table.answer)
-    judgement = evolve(judgement, verdict=verdict, answer="; ".join(answers), tables=_once(tables))
+    caution, tables = in_safe_order(_once(tables), policy.require)
+    judgement = evolve(
+        judgement, verdict=verdict, answer="; ".join(answers), tables=tables, caution=caution
+    )
     errors = (f.diagnostic.location for f in judgement.findings if f.diagnostic.severity == "error")
     return evolve(judgement, place=next(errors, judgement.place))
 

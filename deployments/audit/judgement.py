@@ -86,6 +86,7 @@ class Judgement:
     failure: the exit code if the check itself failed. accepted: the reason for accepting it.
     family: the title of its `SystemSpec`. required: it is declared, and has no verdict.
     known_messages: an explanation of each known error message in a text that could not be read.
+    caution: that a split brain exists or a restart is unsafe. Every report says it before any advice.
     """
 
     system: str
@@ -110,6 +111,7 @@ class Judgement:
     required: bool = False
     remedy: Remedy | None = None
     known_messages: tuple[str, ...] = ()
+    caution: str = ""
 
     @property
     def declared(self) -> list[str]:

@@ -22,7 +22,7 @@ def _case(judgement: Judgement) -> Case:
     place = judgement.place
     accepted = judgement.accepted
     skipped = accepted or (judgement.verdict == NO_VERDICT and not judgement.required)
-    lines = []
+    lines = [f"Caution: {judgement.caution}"] if judgement.caution else []
     for finding in judgement.findings:
         diagnostic = finding.diagnostic
         lines.append(f"{diagnostic.severity}[{diagnostic.rule}] {diagnostic}")

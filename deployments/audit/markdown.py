@@ -44,6 +44,8 @@ def to_markdown(audit: Audit) -> str:
 def _details(judgement: Judgement) -> Iterator[str]:
     title = judgement.title or judgement.place.file
     yield f"**{_text(title)}**: {_text(first_line(judgement))}\n"
+    if judgement.caution:
+        yield f"**Caution:** {_text(judgement.caution)}\n"
     for table in (table for table in judgement.tables if table.cells):
         cells = ((name, *(cell.label for cell in row)) for name, row in rows(table.cells).items())
         yield from _table((_text(table.check.spec.subject) or "scenario", *HEADINGS), cells)

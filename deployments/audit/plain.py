@@ -73,6 +73,7 @@ def table_data(judgement: Judgement) -> dict[str, Any]:
     return {
         "verdict": judgement.verdict,
         "headline": judgement.headline,
+        "caution": judgement.caution or None,
         "answer": judgement.answer,
         "reason": judgement.reason,
         "warnings": judgement.warnings,

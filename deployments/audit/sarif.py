@@ -56,6 +56,9 @@ def _diagnostics(judgement: Judgement) -> Iterator[Diagnostic]:
         yield Diagnostic(f"cluster/{judgement.verdict}", "error", judgement.place, message)
     for finding in judgement.findings:
         fix = "\n".join((finding.diagnostic.fix, *finding.instructions))
+        # A code host shows each result on its own.
+        if fix and judgement.caution:
+            fix = f"Caution: {judgement.caution}\n{fix}"
         yield evolve(finding.diagnostic, fix=fix)
 
 

@@ -6,7 +6,7 @@ A risky procedure keeps its steps only for a cluster like that of its `Trial`.
 
 import tomllib
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from fnmatch import fnmatchcase
 from functools import cache
@@ -92,6 +92,7 @@ class Procedure:
     rules: it applies to the advice of the findings whose ids match one of these glob patterns.
     models: it applies only to these models; empty for all.
     risk: None if a plug-in declares none. Its steps are then always printed.
+    restarts: false if the change can be made without restarting or replacing any server.
     guide: the title and address of the vendor's guide. A runbook appends it to the warning.
     """
 
@@ -105,6 +106,7 @@ class Procedure:
     risk: Risk | None = field(default=None, converter=optional(Risk))
     guide: str = ""
     trial: Trial | None = None
+    restarts: bool = True
 
     @property
     def is_risky(self) -> bool:
@@ -118,6 +120,13 @@ class Procedure:
             lines.append(f"Caution: {self.warning}")
         lines.extend(f"{number}. {step}" for number, step in enumerate(self.steps, 1))
         return lines
+
+    def postponed(self, rules: Sequence[str]) -> "Procedure":
+        """Return it as advice to wait for other remedies. Its summary becomes a later step."""
+        names = " and ".join(rules)
+        summary = f"not yet. This change can restart a node, so resolve {names} first."
+        steps = (f"Resolve {names}.", f"Only then: {self.summary}", *self.steps)
+        return evolve(self, summary=summary, steps=steps)
 
     def has_rule(self, rule: str) -> bool:
         """Whether one of its patterns matches a rule id."""

@@ -31,6 +31,8 @@ class VerifiedFix:
     procedures: tuple[Procedure, ...] = ()
     #: The results that verify it, one for each property of each search.
     parts: tuple[Cell, ...] = field(default=(), eq=False, repr=False)
+    #: The rules of the other findings that keep cells from holding, also with these edits.
+    unresolved: tuple[str, ...] = ()
 
     def counterpart(self, cell: Cell) -> Cell | None:
         """The search that has taken the place of a violated one."""
@@ -54,7 +56,10 @@ class VerifiedFix:
         """The edits with their lines, and their cost."""
         edits = " and ".join(f"{edit.text} ({edit.place})" for edit in self.edits)
         cost = f"Cost: {name_cells(self.cost)}." if self.cost else "No other cell gets worse."
-        return f"{self.condition}{edits}. {cost}"
+        text = f"{self.condition}{edits}. {cost}"
+        if self.unresolved:
+            text += f" The table holds only if you also resolve {' and '.join(self.unresolved)}."
+        return text
 
 
 def find_fix(evaluator: Evaluator, before: Evaluation) -> VerifiedFix | None:

@@ -186,8 +186,7 @@ def _searched(evaluator: Evaluator) -> FailureTable:
     violated = [case for case in searched if verdict_of(case.cells) is Verdict.VIOLATED]
     fix = find_fix(evaluator, violated[0]) if violated else None
     if fix and denials:
-        rules = " and ".join(dict.fromkeys(denial.rule for denial in denials))
-        fix = evolve(fix, condition=f"after resolving {rules}, {fix.condition}")
+        fix = evolve(fix, unresolved=tuple(dict.fromkeys(denial.rule for denial in denials)))
     findings = list(_findings(check, violated[:1] or cases))
     if fix:
         findings = [_with_fix(finding, fix) for finding in findings]
