@@ -12,7 +12,7 @@ import click
 from attrs import evolve, frozen
 
 from splitbrain.audit.checking import judge
-from splitbrain.audit.judgement import Judgement
+from splitbrain.audit.judgement import NOT_VALIDATED, Judgement
 from splitbrain.audit.plain import table_data
 from splitbrain.checks.check import Report, check
 from splitbrain.checks.plan import Plan, change_environment
@@ -135,6 +135,7 @@ def check_deployment(
         printer = TablePrinter(output.verbose)
         printer.answer(judgement)
         printer.judgement(judgement)
+        printer.line((NOT_VALIDATED, "dim"))
         printer.omitted([judgement])
         written = [path for paths in pictures.files.values() for path in paths]
         if error:

@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 from splitbrain.audit.judgement import Judgement
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.rules.assumptions import denial_reason, risks_data
+from splitbrain.configuration.rules.releases import UNKNOWN_RELEASE
 from splitbrain.failures.table import Finding
 
 
@@ -29,8 +30,11 @@ def _caveats(judgement: Judgement) -> Iterator[str]:
         yield f"members are down or behind: {', '.join(counts)}"
     if judgement.tables and all(table.check.spec.single for table in judgement.tables):
         yield "single node: no failover"
-    warnings = (d for table in judgement.tables for d in table.check.spec.diagnostics)
-    if rules := dict.fromkeys(warning.rule for warning in warnings if risks_data(warning)):
+    warnings = [d for table in judgement.tables for d in table.check.spec.diagnostics]
+    known = [warning for warning in warnings if warning.rule != UNKNOWN_RELEASE]
+    if len(known) < len(warnings):
+        yield "newer than the known releases"
+    if rules := dict.fromkeys(warning.rule for warning in known if risks_data(warning)):
         yield f"data can be lost: {', '.join(rules)}"
     yield judgement.headline.partition("; ")[2]
 

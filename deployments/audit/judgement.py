@@ -20,6 +20,8 @@ from splitbrain.failures.table import FailureTable, Finding
 NO_VERDICT = "no verdict"
 #: The exit code of each verdict, worst first.
 EXIT = {"violated": 12, "vacuous": 21, "undetermined": 20, NO_VERDICT: 10, "holds": 0}
+#: Each report on a checked cluster says this once.
+NOT_VALIDATED = "settings outside the model are not validated: a server may reject them"
 _MAX_OMITTED = 6
 
 
@@ -213,6 +215,11 @@ class Audit:
             yield f"not searched ({reason}): {', '.join(shown)}{more}"
         if self.unused:
             yield f"not used: {', '.join(self.unused)}"
+
+    @property
+    def limits(self) -> list[str]:
+        """The limits that apply to all of its verdicts."""
+        return [NOT_VALIDATED] if any(j.tables for j in self.judgements) else []
 
     @property
     def clusters(self) -> list[Judgement]:

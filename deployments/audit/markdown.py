@@ -30,7 +30,7 @@ def to_markdown(audit: Audit) -> str:
     )
     headings = ("verdict", "cluster", "nodes", "where", "summary")
     lines += _table(headings, clusters) if audit.clusters else ["No cluster was found.", ""]
-    lines += [f"{_text(sentence)}\n" for sentence in audit.omissions()]
+    lines += [f"{_text(sentence)}\n" for sentence in (*audit.omissions(), *audit.limits)]
     lines += [line for judgement in audit.judgements for line in _details(judgement)]
     text = "\n".join(lines).rstrip()
     if len(text) > LONGEST:

@@ -33,6 +33,7 @@ def to_plain(audit: Audit) -> dict[str, Any]:
             ),
         ],
         "without_row": [{"file": r.location.file, "why": r.text} for r in audit.without_row],
+        "limits": audit.limits,
         "unused": list(audit.unused),
         "settings": list(audit.settings),
     }

@@ -45,7 +45,10 @@ def to_sarif(audit: Audit, version: str) -> dict[str, Any]:
     results = [_result(j, diagnostic, ids.index(diagnostic.rule)) for j, diagnostic in found]
     run = {"tool": {"driver": driver}, "columnKind": "unicodeCodePoints", "results": results}
     remarks = (f"{j.place}: {remark}" for j in audit.judgements for remark in j.remarks)
-    if notes := [{"level": "note", "message": _message(t)} for t in (*audit.omissions(), *remarks)]:
+    if notes := [
+        {"level": "note", "message": _message(t)}
+        for t in (*audit.omissions(), *remarks, *audit.limits)
+    ]:
         run["invocations"] = [{"executionSuccessful": True, "toolExecutionNotifications": notes}]
     return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}
 

@@ -189,6 +189,8 @@ class SystemSpec:
     size: Callable[[Cluster], int | None] = lambda cluster: cluster.size
     #: The product that a cluster runs, if it is a fork such as OpenSearch.
     product: Callable[[Cluster], str] = lambda cluster: ""
+    #: The newest series of a node's product, such as "3.9", that its facts cover; "" for any.
+    newest_release: Callable[[Node], str] = lambda node: ""
     #: The settings that a node's version knows under other names, for findings and fixes.
     renamed: Callable[[Node], Mapping[str, str]] = lambda node: {}
     #: A node's identity and peers, for grouping.

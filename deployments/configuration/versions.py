@@ -36,3 +36,9 @@ def possible(releases: Mapping[str, Span], evidence: Iterable[Evidence]) -> tupl
 def deciding(span: Span, evidence: Sequence[Evidence]) -> list[Evidence]:
     """The evidence in the files that excludes the releases of this span."""
     return [one for one in evidence if not one.allows(span)]
+
+
+def is_newer(release: Release, series: str) -> bool:
+    """Whether a release is certainly later than a series. The tags `latest` and `8` may mean "8.8"."""
+    stated = tuple(number for number in release if number not in EVER)
+    return stated[:2] > release_of(series)[:2]

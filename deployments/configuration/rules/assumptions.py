@@ -69,6 +69,7 @@ _RULES = {
     UNSTABLE: "settings/short-timeout",
     NO_FAILOVER: "probe/liveness-quorum health/replica-behind",
     NO_COPY: "version/master-newer-than-replica",
+    BUGGY: "version/unknown-release",
     FORGETS: "storage/hidden-volume storage/temporary-directory",
     SHARES_FILES: "storage/shared-directory",
     UNDECLARED: UNCHECKED,

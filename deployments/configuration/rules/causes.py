@@ -63,6 +63,7 @@ SPECIFIC = {
     "startup/listeners-disagree": "The settings for listening and for advertising do not fit.",
     "startup/no-password": "An image requires a password, or a variable that waives it.",
     "startup/no-coordinator": "A server has no coordination service that its release can use.",
+    "version/unknown-release": "The release is newer than any that splitbrain knows.",
     "version/master-newer-than-replica": "A replica's release cannot load its master's snapshot.",
     "writes/too-few-replicas": "A single server is configured to need several copies of each write.",
 }

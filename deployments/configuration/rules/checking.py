@@ -19,6 +19,7 @@ from splitbrain.configuration.rules.assumptions import (
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.network import Network
 from splitbrain.configuration.rules.reachability import is_bridged, is_remote_ip
+from splitbrain.configuration.rules.releases import release_is_unknown
 from splitbrain.configuration.rules.runner import merge_unchecked, rule, run
 from splitbrain.configuration.system import CheckSpec, SystemSpec, Values
 
@@ -38,6 +39,7 @@ def with_findings(
     if searched:
         name = f"the rules of {system.title}"
         found = {"": run(name, UNDECLARED, partial(system.findings, cluster))}
+        found[""] += release_is_unknown(system, cluster)
     else:
         found = {"": [*_unsaved(system, cluster, specs)]}
     # A system's own finding of a cause is more specific than the shared one.

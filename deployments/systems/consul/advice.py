@@ -88,7 +88,11 @@ def _outage(violation: Violation) -> tuple[str, str, str] | None:
     values = violation.values
     scenario = violation.scenario
     if violation.property == STABLE_LEADER:
-        return PRE_VOTE, "pre_vote", "Run Consul 1.20 or later, without raft_prevote_disabled."
+        return (
+            PRE_VOTE,
+            "pre_vote",
+            "Run the latest patch of Consul 1.20 or later, without raft_prevote_disabled.",
+        )
     if values["nodes"] < 3:
         return None
     if scenario == DISK_STALL:

@@ -65,6 +65,7 @@ SYSTEM = SystemSpec(
     findings=network.findings,
     grouping=grouping,
     membership=membership,
+    newest_release=lambda node: "1.21",
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

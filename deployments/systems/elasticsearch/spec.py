@@ -177,6 +177,7 @@ SYSTEM = SystemSpec(
     references=packages,
     findings=findings,
     distribution=DISTRIBUTION,
+    newest_release=lambda node: "3.0" if is_opensearch(node) else "8.15",
     runbook=partial(read_runbook, __package__),
     rules={f"elasticsearch/{rule}": text for rule, text in RULES.items()},
     denials=DENIALS,

@@ -53,7 +53,7 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     elif name in UNAVAILABLE and violation.scenario == PARTIAL_PARTITION and 2 < quorum < nodes:
         rule = "no-quorum"
         message = "if all nodes reach only one, that one may keep choosing a node without a quorum"
-        fix = "Upgrade to version 7."
+        fix = "Upgrade to the latest patch of 7.17."
     elif name in UNAVAILABLE and quorum > 1:
         rule = "no-quorum"
         message = (
@@ -82,7 +82,9 @@ def fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
         text = f"set {MINIMUM}: {majority} on all {values['nodes']} master-eligible nodes"
         yield Fix({QUORUM: majority}, text, spec.location(QUORUM))
     if values["version"] != "6.x":
-        yield Fix({"version": "6.x"}, "upgrade to Elasticsearch 6.8 or later", spec.place)
+        yield Fix(
+            {"version": "6.x"}, "upgrade to the latest patch of Elasticsearch 6.8", spec.place
+        )
     if values["ephemeral"]:
         yield Fix(
             {"ephemeral": False}, "put path.data on a persistent volume", spec.location("ephemeral")

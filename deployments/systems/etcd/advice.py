@@ -51,7 +51,7 @@ _EDITS: dict[str, tuple[object, str]] = {
     "unsafe_no_fsync": ("false", "remove unsafe-no-fsync from every member"),
     "ephemeral": ("false", "put every member's data directory on a persistent volume"),
     "remove_on_stop": (False, _NO_HOOK),
-    "atomic_apply": (True, "upgrade to etcd 3.5.3 or later"),
+    "atomic_apply": (True, "upgrade to the latest patch of etcd 3.5"),
     "initial_cluster": ("", "run all members, each listing all in initial-cluster"),
     "tokens": ("", "give all members the same token and peer URLs"),
 }

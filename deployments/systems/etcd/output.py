@@ -23,6 +23,7 @@ from splitbrain.configuration.observations import (
     Outage,
     Role,
     Unread,
+    Version,
     View,
 )
 from splitbrain.configuration.rules.quorum import is_local, parse_address
@@ -119,6 +120,7 @@ def read_output(paste: Paste) -> list[Node] | None:
     # One endpoint does not show the size of the cluster.
     members = listed or next((own for own in (status, health) if own[1:]), [])
     versions = sorted({row.version for row in status} - {""}, key=release_of)
+    facts += (Version(row.place, row.version) for row in status if row.version)
     found = [_voters(source, members, versions)] if members else []
     return [*found, reply(source.place(), facts)] if facts or not found else found
 

@@ -57,6 +57,7 @@ SYSTEM = SystemSpec(
     r"|(?:(?<=[\"']-initial)|(?<=[\"']--initial))-cluster[\"'],\s*\w)",
     membership=membership,
     grouping=grouping,
+    newest_release=lambda node: "3.7",
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

@@ -31,6 +31,7 @@ SYSTEM = SystemSpec(
     membership=membership,
     cluster_hint=r"eureka[-_]?(?:server|cluster|peer)(?![-_]?(?:ur[il]|host|port))|(?:image|chart).*eureka",
     member_sign=r"peer-?eureka-?nodes-?update|enable-?self-?preservation[\"'\]]* *[:=]",
+    newest_release=lambda node: "2.0",
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

@@ -65,7 +65,7 @@ def explain_quorum(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
         if violation.values["version"] == "4.0":
             return None
         text = "without pre-vote, a controller that loses its link to the leader forces an election"
-        fix = "Run Kafka 4.0 or later (KIP-996)."
+        fix = "Run the latest patch of Kafka 4.0 or later (KIP-996)."
         return Diagnostic("kraft/no-pre-vote", "error", spec.location("version"), text, fix)
     return _first(spec, _quorum_causes(spec, violation))
 
@@ -181,7 +181,7 @@ def topic_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
     if spec.context:
         # No settings are safe before 2.1, so the fix must exclude those releases.
         if values["version"] in UNFENCED:
-            edits.append(_fix(spec, "run Kafka 3.7 or later", version="3.7"))
+            edits.append(_fix(spec, "run the latest patch of Kafka 3.7 or later", version="3.7"))
         else:
             edits.append(
                 _fix(spec, "make sure that Kafka is 2.1 or later", version=values["version"])
@@ -191,7 +191,11 @@ def topic_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
     yield from edits
     yield from _deployment_fixes(spec, values, "use a host and a broker.rack for each replica")
     if not values[ELR]:
-        yield _fix(spec, "run Kafka 4.1 or later with eligible leader replicas", **{ELR: 1})
+        yield _fix(
+            spec,
+            "run the latest patch of Kafka 4.1 or later with eligible leader replicas",
+            **{ELR: 1},
+        )
 
 
 def _setting_fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:

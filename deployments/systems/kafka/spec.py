@@ -150,6 +150,7 @@ SYSTEM = SystemSpec(
     membership=membership,
     grouping=references.grouping,
     references=references.references,
+    newest_release=lambda node: "4.1",
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

@@ -55,7 +55,12 @@ def _cause(violation: Violation) -> Cause | None:
             "in this release an arbiter votes against a healthy primary, so one broken link causes"
             " election after election (SERVER-27125)"
         )
-        return "arbiter-flapping", "arbiter_veto", message, "Upgrade to 3.2.12, 3.4.2 or later."
+        return (
+            "arbiter-flapping",
+            "arbiter_veto",
+            message,
+            "Upgrade to the latest patch of 3.2 or later.",
+        )
     if not violation.property.startswith("writes_"):
         return None
     if "no writable primary" in violation.reason and (cause := _no_sync_source(violation)):

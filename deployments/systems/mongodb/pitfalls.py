@@ -3,8 +3,13 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, Severity
-from splitbrain.configuration.rules.assumptions import FALSE_FAILOVER, NO_REJOIN, NOT_A_SCENARIO
+from splitbrain.configuration.diagnostics import Denial, Diagnostic, Severity
+from splitbrain.configuration.rules.assumptions import (
+    FALSE_FAILOVER,
+    NO_COPY,
+    NO_REJOIN,
+    NOT_A_SCENARIO,
+)
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.pitfalls import (
     SHORT_TIMEOUT,
@@ -14,10 +19,12 @@ from splitbrain.configuration.rules.pitfalls import (
     mixed_versions,
     plain,
 )
+from splitbrain.configuration.versions import is_newer
 from splitbrain.models.systems.mongodb.images import OFFICIAL
 from splitbrain.models.systems.mongodb.replica_sets import ReplicaSet
 from splitbrain.models.systems.mongodb.settings import last
 
+NEWEST_RELEASE = "8.0"
 _PITFALLS = (
     Pitfall(
         "replication.oplogSizeMB oplogSize",
@@ -37,7 +44,7 @@ def findings(found: ReplicaSet) -> list[Diagnostic]:
             nodes,
             2,
             "an older member is cut off once the feature version is raised",
-            denies=NOT_A_SCENARIO,
+            denies=_effect_of_mixing(nodes),
         ),
         *_election_timeout_is_short(found),
         *_only_some_members_have_a_key_file(nodes),
@@ -95,3 +102,9 @@ def _only_some_members_use_tls(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
         yield finding(
             "security/tls-mismatch", strict.place, message, "Give all members one mode.", severity
         )
+
+
+def _effect_of_mixing(nodes: Sequence[Node]) -> Denial:
+    """Nothing shows that an unknown release replicates with another."""
+    is_unknown = any(is_newer(node.workload.release, NEWEST_RELEASE) for node in nodes)
+    return NO_COPY if is_unknown else NOT_A_SCENARIO

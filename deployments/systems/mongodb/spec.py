@@ -20,6 +20,7 @@ from splitbrain.models.systems.mongodb.checks import checks
 from splitbrain.models.systems.mongodb.denials import DENIALS
 from splitbrain.models.systems.mongodb.grouping import grouping
 from splitbrain.models.systems.mongodb.network import facts
+from splitbrain.models.systems.mongodb.pitfalls import NEWEST_RELEASE
 from splitbrain.models.systems.mongodb.references import references
 from splitbrain.models.systems.mongodb.replica_sets import is_cluster, membership
 from splitbrain.models.systems.mongodb.scenarios import FACTS, REJOIN_PROBES, scenarios
@@ -55,6 +56,7 @@ SYSTEM = SystemSpec(
     is_cluster=is_cluster,
     membership=membership,
     grouping=grouping,
+    newest_release=lambda node: NEWEST_RELEASE,
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

@@ -193,6 +193,19 @@ def release(node: Node) -> Release:
     return node.workload.release
 
 
+def is_valkey(node: Node) -> bool:
+    """Whether a node's image or program is Valkey's."""
+    names = [node.workload.image]
+    if process := node.process:
+        names += [process.program, process.image.text if process.image else ""]
+    return any("valkey" in name for name in names)
+
+
+def newest_release(node: Node) -> str:
+    """Return the newest known series of a node's product."""
+    return "9.1" if is_valkey(node) else "8.8"
+
+
 def validate(node: Node) -> None:
     """Raise InputError for a line that the server rejects, even if a later line overrides it."""
     if node.document.format != "directives":

@@ -9,8 +9,9 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.rules.assumptions import NO_COPY_BACK
 from splitbrain.configuration.rules.pitfalls import DIFFER
-from splitbrain.configuration.versions import Release
+from splitbrain.configuration.versions import Release, release_of
 from splitbrain.models.systems.redis.roles import at_address, is_cluster_node, master_of
+from splitbrain.models.systems.redis.settings import is_valkey, newest_release
 
 #: The RDB version from each release on. Valkey 9 has its own, and loads none of Redis after 11.
 _REDIS = {
@@ -31,6 +32,8 @@ _LAST_COMMON = 11
 class _Build:
     is_valkey: bool
     release: Release
+    #: The table above covers its release. A tag such as `latest` may be beyond it.
+    is_known: bool
     name: str = field(eq=False)
     place: Place = field(eq=False)
 
@@ -41,6 +44,9 @@ class _Build:
         return max(number for since, number in _REDIS.items() if since <= self.release)
 
     def loads(self, master: "_Build") -> bool:
+        """Whether it is known to load a master's snapshot."""
+        if not master.is_known:
+            return self.is_valkey == master.is_valkey and self.release[:2] >= master.release[:2]
         # Valkey 9.1 sends the common version to a replica that lacks its own.
         if master.is_valkey and master.release[:2] == (9, 0):
             return self.is_valkey and self.release >= (9,)
@@ -53,7 +59,9 @@ def findings(instances: Sequence[Node]) -> Iterator[Diagnostic]:
         yield found
     elif pair := _mismatch(instances, instances):
         new, old = pair
-        message = f"after a failover to {new.name}, {old.name} cannot load its master's data"
+        message = (
+            f"after a failover to {new.name}, {old.name} {_fails_to_load(new)} its master's data"
+        )
         yield Diagnostic(
             DIFFER,
             "warning",
@@ -73,13 +81,17 @@ def newer_master(instances: Sequence[Node]) -> Diagnostic | None:
         if pair := _mismatch(_possible_masters(replica, instances), [replica]):
             new, old = pair
             message = (
-                f"a replica on {old.name} cannot load the snapshot of a master on {new.name}, so it"
-                " discards its data and can be promoted empty"
+                f"a replica on {old.name} {_fails_to_load(new)} the snapshot of a master on"
+                f" {new.name}, so it can discard its data and be promoted empty"
             )
             fix = "Upgrade the replicas to the master's release."
             rule = "version/master-newer-than-replica"
             return Diagnostic(rule, "warning", old.place, message, fix, (new.place,))
     return None
+
+
+def _fails_to_load(master: _Build) -> str:
+    return "cannot load" if master.is_known else "is not known to load"
 
 
 def _possible_masters(node: Node, instances: Sequence[Node]) -> list[Node]:
@@ -100,10 +112,11 @@ def _builds(nodes: Sequence[Node]) -> Iterator[_Build]:
     """Yield the known releases. A public image without a version is pulled in its current one."""
     for node in nodes:
         image = node.process.image if node.process else None
-        is_valkey = bool(image and "valkey" in image.text)
+        release = node.workload.release
+        is_known = release <= release_of(newest_release(node))
         is_public = node.image and node.image.complete
         if version := node.workload.version:
-            name = f"{'Valkey' if is_valkey else 'Redis'} {version.text}"
-            yield _Build(is_valkey, node.workload.release, name, version.place)
+            name = f"{'Valkey' if is_valkey(node) else 'Redis'} {version.text}"
+            yield _Build(is_valkey(node), release, is_known, name, version.place)
         elif image and is_public and not image.missing and "@" not in image.text:
-            yield _Build(is_valkey, node.workload.release, f"the image {image.text}", image.place)
+            yield _Build(is_valkey(node), release, is_known, f"the image {image.text}", image.place)

@@ -28,7 +28,13 @@ from splitbrain.models.systems.redis.searches import REJOIN_PROBES
 from splitbrain.models.systems.redis.sentinel import advice as sentinel_advice
 from splitbrain.models.systems.redis.sentinel import scenarios as sentinel_table
 from splitbrain.models.systems.redis.sentinel.checks import sentinel_checks
-from splitbrain.models.systems.redis.settings import SCHEMA, release, renamed, validate
+from splitbrain.models.systems.redis.settings import (
+    SCHEMA,
+    newest_release,
+    release,
+    renamed,
+    validate,
+)
 from splitbrain.models.systems.redis.state import with_masters
 
 _NOT_A_CLUSTER = {
@@ -147,6 +153,7 @@ SYSTEM = SystemSpec(
     membership=roles.membership,
     grouping=grouping,
     variables=r"(?:REDIS_)?SENTINEL_QUORUM",
+    newest_release=newest_release,
     runbook=partial(read_runbook, __package__),
     rules=RULES,
     denials=DENIALS,

@@ -36,7 +36,7 @@ _EDITS = {
     "broker_role": "set brokerRole={} on the master",
     "in_sync_replicas": "on 5.x set inSyncReplicas={} (4.x has no such setting)",
     "nodes": "run {} brokers in the group",
-    "version": "upgrade to {} or later",
+    "version": "upgrade to the latest patch of a series, at least {}",
     "ephemeral": "put the store on a persistent volume",
     "per_host": "run each broker on its own host",
     "peer_lists": "list the same peers on every server",
@@ -49,7 +49,7 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
     """Name the first cause that applies to a counterexample."""
     if violation.property == STABLE_LEADER and before(violation.values["version"], DLEDGER_0_2):
         message = "in this release a member that loses its link to the leader forces an election"
-        fix = f"Upgrade to {DLEDGER_0_2} or later."
+        fix = f"Upgrade to the latest patch of a series, at least {DLEDGER_0_2}."
         return Diagnostic(
             "cluster/unstable-leader", "error", spec.location("version"), message, fix
         )

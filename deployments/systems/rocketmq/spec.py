@@ -155,6 +155,7 @@ SYSTEM: SystemSpec = SystemSpec(
     },
     membership=membership,
     findings=findings,
+    newest_release=lambda node: "5.3",
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

@@ -25,6 +25,7 @@ from splitbrain.models.systems.zookeeper.scenarios import (
 )
 from splitbrain.models.systems.zookeeper.servers import Server
 from splitbrain.models.systems.zookeeper.settings import MYID
+from splitbrain.models.systems.zookeeper.versions import UPGRADE
 
 RULES = {
     "zookeeper/different-lists": "Servers disagree on the voters, groups or weights.",
@@ -205,9 +206,7 @@ def explain(spec: CheckSpec, violation: Violation) -> Diagnostic | None:
             "this version has ZOOKEEPER-4643, so repeated failures can lose acknowledged writes"
         )
         place = spec.location("epoch_first")
-        return Diagnostic(
-            "zookeeper/known-bugs", "error", place, message, "Upgrade to 3.9.3 or later."
-        )
+        return Diagnostic("zookeeper/known-bugs", "error", place, message, UPGRADE)
     return None
 
 
@@ -226,7 +225,7 @@ def fixes(spec: CheckSpec, values: Values) -> Iterator[Fix]:
         ({"ephemeral": ""}, "put dataDir and dataLogDir on persistent volumes"),
         ({"groups": "", "weights": ""}, "remove the group.N and weight.N lines"),
         ({"shared_hosts": ""}, "run each voter on a host of its own"),
-        ({"epoch_first": False}, "upgrade to ZooKeeper 3.9.3 or later"),
+        ({"epoch_first": False}, "upgrade to the latest patch of ZooKeeper 3.9"),
     ):
         parameter, value = next(iter(changes.items()))
         if values[parameter] != value:

@@ -137,4 +137,4 @@ def _assumptions(ensemble: Ensemble) -> Iterator[str]:
             if server.myid is None:
                 yield f"{server.node.place} configures server.{id}"
     if any(server.release == EVER for server in ensemble.servers):
-        yield "ZooKeeper is 3.9.3 or later; the files do not give its version"
+        yield "ZooKeeper is 3.9.4 or later; the files do not give its version"

@@ -166,5 +166,10 @@ def _peers_are_resolved_only_once(server: Server) -> Iterator[Diagnostic]:
             " address cannot rejoin"
         )
         yield Diagnostic(
-            HARMFUL, "warning", version.place, message, "Upgrade it.", denies=NO_REJOIN
+            HARMFUL,
+            "warning",
+            version.place,
+            message,
+            "Upgrade to the latest patch of a maintained series.",
+            denies=NO_REJOIN,
         )

@@ -44,6 +44,7 @@ SYSTEM = SystemSpec(
     membership=membership,
     grouping=clients.grouping,
     references=clients.references,
+    newest_release=lambda node: "3.9",
     runbook=partial(read_runbook, __package__),
     rules=advice.RULES,
     denials=DENIALS,

@@ -1,4 +1,4 @@
-"""The catalogued bugs that a version of ZooKeeper still has."""
+"""The known bugs that a version of ZooKeeper still has."""
 
 from collections.abc import Iterator, Sequence
 
@@ -7,12 +7,16 @@ from splitbrain.configuration.schema import Value, derived
 from splitbrain.configuration.versions import Release
 from splitbrain.models.systems.zookeeper.servers import Server
 
+UPGRADE = "Upgrade to the latest patch of 3.9."
+#: The catalogue has no model of these tickets.
+_NOT_CATALOGUED = (4925,)
 _SYNCHRONIZATION_FIX = ((3, 8, 5), (3, 9, 2))
 #: Ticket -> the first affected release, if known, and the fix on each branch. See models/zab/bugs.toml.
 BUGS: dict[int, tuple[Release, tuple[Release, ...]]] = {
     4643: ((3, 4), _SYNCHRONIZATION_FIX),
     4646: ((3, 4), _SYNCHRONIZATION_FIX),
     4685: ((3, 5, 9), _SYNCHRONIZATION_FIX),
+    4925: ((3, 9, 3), ((3, 9, 4),)),
     4394: ((3, 5, 9), ((3, 9, 3),)),
     4712: ((3, 5), ((3, 9, 3),)),
     2307: ((3, 4), ((3, 5, 8), (3, 6, 3))),
@@ -43,15 +47,20 @@ def parameters(servers: Sequence[Server]) -> dict[str, Value]:
 
 
 def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
-    """Name the bugs of the oldest server."""
-    oldest = min(servers, key=lambda server: server.release)
-    if (version := oldest.node.workload.version) and (tickets := open_bugs(oldest.release)):
+    """Name the bugs of each release. A later release can have a bug that an earlier one lacks."""
+    by_release = {server.release: server for server in reversed(servers)}
+    reported: set[int] = set()
+    for release, server in sorted(by_release.items()):
+        version = server.node.workload.version
+        tickets = open_bugs(release)
+        if not version or reported.issuperset(tickets):
+            continue
+        reported.update(tickets)
         names = [f"ZOOKEEPER-{ticket}" for ticket in tickets]
-        yield Diagnostic(
-            "zookeeper/known-bugs",
-            "warning",
-            version.place,
+        message = (
             f"version {version.text} lacks the fixes for {', '.join(names)}, so repeated failures can"
-            f" lose or revive a write (`splitbrain bugs show {names[0]}`)",
-            "Upgrade to 3.9.3 or later.",
+            " lose or revive a write"
         )
+        if tickets[0] not in _NOT_CATALOGUED:
+            message += f" (`splitbrain bugs show {names[0]}`)"
+        yield Diagnostic("zookeeper/known-bugs", "warning", version.place, message, UPGRADE)

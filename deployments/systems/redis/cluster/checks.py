@@ -343,7 +343,13 @@ def _warnings(shape: Topology, spec: CheckSpec, servers: Sequence[Node]) -> Iter
         message = (
             "this version can vote twice in an epoch after a crash (redis-cluster/vote-not-saved)"
         )
-        yield Diagnostic("redis/known-bug", "warning", oldest.place, message, "Upgrade it.")
+        yield Diagnostic(
+            "redis/known-bug",
+            "warning",
+            oldest.place,
+            message,
+            "Upgrade to the latest patch of a maintained series.",
+        )
     hosts = [member.address[0] for shard in shape.shards for member in shard]
     if len(hosts) > 1 and (len(set(hosts)) == 1 or all(map(is_local, hosts))):
         message = f"all {len(hosts)} nodes run on the host {hosts[0]} and fail with it"

@@ -1,0 +1,29 @@
+"""The rule about releases that are newer than all that is known of their system."""
+
+from collections.abc import Iterator
+
+from splitbrain.configuration.cluster import Cluster
+from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.health import observations_of
+from splitbrain.configuration.observations import Version
+from splitbrain.configuration.system import SystemSpec
+from splitbrain.configuration.versions import is_newer, release_of
+
+UNKNOWN_RELEASE = "version/unknown-release"
+
+
+def release_is_unknown(system: SystemSpec, cluster: Cluster) -> Iterator[Diagnostic]:
+    """A node runs a release whose defaults, rules and bugs may differ from the known ones."""
+    reported = [seen for seen in observations_of(cluster) if isinstance(seen, Version)]
+    for node in cluster.servers or cluster.nodes:
+        newest = system.newest_release(node)
+        versions = [*reported]
+        if stated := node.workload.version:
+            versions.append(Version(stated.place, stated.text))
+        for version in versions:
+            if newest and is_newer(release_of(version.text), newest):
+                message = (
+                    f"version {version.text} is newer than {newest}, the newest release that"
+                    f" splitbrain knows. It is checked as {newest}, and its own bugs are unknown"
+                )
+                yield Diagnostic(UNKNOWN_RELEASE, "warning", version.place, message)
