@@ -246,4 +246,5 @@ def _verdict_code(judgements: Sequence[Judgement], fail_on: str) -> int:
         return EXIT[NO_VERDICT] if not judgements and NO_VERDICT in failing else 0
     missing = failing and any(j.required and not j.accepted for j in judgements)
     milder = EXIT[NO_VERDICT] if missing else 0
-    return gravest.failure or (EXIT[gravest.verdict] if gravest.verdict in failing else milder)
+    verdict = gravest.remaining_verdict
+    return gravest.failure or (EXIT[verdict] if verdict in failing else milder)

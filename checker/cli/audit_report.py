@@ -50,9 +50,7 @@ REPORTS: dict[str, tuple[str, Callable[[int, Audit], str]]] = {
 
 def print_audit(audit: Audit, printer: TablePrinter) -> None:
     """Print the verdicts, worst first, then the details that a verdict's line does not have."""
-    verdicts = [f"{j.verdict}, accepted" if j.accepted else j.verdict for j in audit.clusters]
-    rows = _distinct_rows(audit.clusters)
-    printer.grid([(verdict, *row) for verdict, row in zip(verdicts, rows, strict=True)], indent=0)
+    _print_verdicts(audit.clusters, printer)
     if not audit.clusters:
         printer.line(f"no cluster was found in {counted(audit.files, 'files')}", indent=0)
     if not (audit.judgements or audit.skipped):
@@ -98,6 +96,59 @@ def print_list(clusters: Sequence[Prepared], audit: Audit, printer: TablePrinter
             printer.line(remark)
     _print_unread(audit, (), printer)
     printer.line(f"{counted(audit.files, 'files')}, {counted(len(clusters), 'clusters')}", indent=0)
+
+
+def _print_verdicts(clusters: Sequence[Judgement], printer: TablePrinter) -> None:
+    """Print a row for each cluster. Many clusters with one cause are printed together."""
+    by_cause: dict[object, list[Judgement]] = defaultdict(list)
+    for judgement in clusters:
+        by_cause[_cause_key(judgement)].append(judgement)
+    waiting: list[Judgement] = []
+    for judgement in clusters:
+        group = by_cause[_cause_key(judgement)]
+        if printer.verbose or len(group) <= _FEW or not digest.cause(judgement):
+            waiting.append(judgement)
+        elif judgement is group[0]:
+            _print_rows(waiting, printer)
+            waiting = []
+            _print_group(group, printer)
+    _print_rows(waiting, printer)
+
+
+def _cause_key(judgement: Judgement) -> object:
+    """The texts of one cause may name each cluster's own files and hosts, so ids take their place."""
+    cause = digest.cause(judgement)
+    if judgement.verdict == "undetermined":
+        guesses = frozenset(id for id, text in judgement.guesses if text in cause)
+        if guesses:
+            return _verdict(judgement), guesses
+    return _verdict(judgement), cause
+
+
+def _verdict(judgement: Judgement) -> str:
+    if judgement.accepted_errors:
+        return f"{judgement.verdict}, partly accepted"
+    return f"{judgement.verdict}, accepted" if judgement.accepted else judgement.verdict
+
+
+def _print_rows(
+    judgements: Sequence[Judgement], printer: TablePrinter, with_cause: bool = True
+) -> None:
+    rows = zip(judgements, _distinct_rows(judgements, with_cause), strict=True)
+    printer.grid([(_verdict(judgement), *row) for judgement, row in rows], indent=0, wrap=True)
+
+
+def _print_group(group: Sequence[Judgement], printer: TablePrinter) -> None:
+    """Print the rows and then their cause. Only clusters without an answer may be left out."""
+    is_answered = group[0].verdict not in ("undetermined", NO_VERDICT)
+    shown = group if is_answered or len(group) <= _MANY else group[:_FEW]
+    _print_rows(shown, printer, with_cause=False)
+    if more := len(group) - len(shown):
+        printer.line((f"and {more:,} more; --verbose lists them", "dim"))
+    label = f"all {len(group):,} clusters"
+    if len({*map(digest.cause, group)}) > 1:
+        label += ", like the first"
+    printer.line(f"{label}: {digest.cause(group[0])}")
 
 
 def _worst(judgements: Sequence[Judgement]) -> tuple[list[Judgement], list[Judgement]]:
@@ -157,9 +208,9 @@ def _row(judgement: Judgement, remark: str = "") -> tuple[str, ...]:
     )
 
 
-def _distinct_rows(judgements: Sequence[Judgement]) -> Iterator[tuple[str, ...]]:
+def _distinct_rows(judgements: Sequence[Judgement], with_cause: bool) -> Iterator[tuple[str, ...]]:
     """If clusters share the line of a finding, add the file that defines each."""
-    rows = [_row(judgement, digest.cause(judgement)) for judgement in judgements]
+    rows = [_row(j, digest.cause(j) if with_cause else "") for j in judgements]
     counts = Counter(rows)
     for judgement, row in zip(judgements, rows, strict=True):
         own = judgement.files[0]

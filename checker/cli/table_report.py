@@ -8,7 +8,7 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.audit.digest import Group, first_line, grouped
-from splitbrain.audit.judgement import Judgement
+from splitbrain.audit.judgement import ONLY_ERRORS, Judgement
 from splitbrain.configuration.pods import OPERATOR_STEPS
 from splitbrain.configuration.procedures import Procedure
 from splitbrain.configuration.rules.validation import unmodelled
@@ -108,19 +108,19 @@ class TablePrinter:
             margin = indent + hang if number else indent
             self.console.print(Text(" " * margin) + piece, soft_wrap=True)
 
-    def grid(self, table: Sequence[Sequence[str]], indent: int = 2) -> None:
+    def grid(self, table: Sequence[Sequence[str]], indent: int = 2, wrap: bool = False) -> None:
         """Print aligned columns, with verdicts in colour."""
         widths = [max(map(len, column)) + 2 for column in zip(*table, strict=True)][:-1]
         for row in table:
             cells = zip(row, (*widths, 0), strict=True)
             self.line(
-                *((c.ljust(w), STYLES.get(c, "")) for c, w in cells), indent=indent, wrap=False
+                *((c.ljust(w), STYLES.get(c, "")) for c, w in cells), indent=indent, wrap=wrap
             )
 
     def answer(self, judgement: Judgement) -> None:
         """Print the first line of a check, and the cluster that it is about."""
         text = f"verdict: {first_line(judgement)}"
-        self.line((text, STYLES[judgement.verdict]), indent=0, wrap=False)
+        self.line((text, STYLES[judgement.verdict]), indent=0)
         facts = "  ".join(filter(None, (judgement.version, size(judgement), str(judgement.place))))
         self.line((judgement.title, "bold"), f"  {facts}", indent=0)
 
@@ -153,7 +153,11 @@ class TablePrinter:
             for table in judgement.tables:
                 self.console.print()
                 self.settings(table.check, stated)
-        for label, text in (("accepted", judgement.accepted), ("written", judgement.picture)):
+        for label, text in (
+            ("accepted", judgement.accepted),
+            (ONLY_ERRORS, judgement.accepted_errors),
+            ("written", judgement.picture),
+        ):
             if text:
                 self.line(f"{label}: {text}")
 

@@ -1,7 +1,7 @@
 """Baselines: accepted verdicts, each with a reason.
 
 An entry accepts one verdict on one cluster, so a cluster that was undetermined and is now violated is
-reported again. With `rules`, it accepts only errors of those rule ids.
+reported again. With `rules`, it accepts only findings of those rule ids.
 """
 
 import tomllib
@@ -10,6 +10,7 @@ from typing import Any
 
 from attrs import evolve, frozen
 
+from splitbrain.audit.acceptance import with_accepted_errors
 from splitbrain.audit.judgement import EXIT, NO_VERDICT, Judgement
 from splitbrain.configuration.rules.causes import SHARED, SPECIFIC, UNREACHABLE
 from splitbrain.errors import UsageError, did_you_mean
@@ -83,7 +84,7 @@ def accept(
         in_file = {n: judgement for n, judgement in enumerate(judgements) if file in files[n]}
         matches = [n for n in _named(entry.cluster, in_file) if _covers(entry, judgements[n])]
         for number in matches:
-            marked[number] = evolve(marked[number], accepted=entry.reason)
+            marked[number] = _accepted(marked[number], entry)
         if not matches:
             unused.append(entry)
     # An accepted problem covers the unread files that are listed as its parts.
@@ -92,6 +93,17 @@ def accept(
         if not (judgement.system or judgement.accepted) and judgement.place in parts:
             marked[number] = evolve(judgement, accepted=parts[judgement.place])
     return marked, unused
+
+
+def _accepted(judgement: Judgement, entry: Accepted) -> Judgement:
+    if entry.rules is None or entry.verdict != "violated" or judgement.accepted:
+        return evolve(judgement, accepted=entry.reason, accepted_errors="")
+    return with_accepted_errors(judgement, _rules(entry), entry.reason)
+
+
+def _rules(entry: Accepted) -> set[str]:
+    rules = {*(entry.rules or ())}
+    return {*rules, *SHARED, *SPECIFIC} if UNREACHABLE in rules else rules
 
 
 def _named(name: str, candidates: Mapping[int, Judgement]) -> list[int]:
@@ -109,7 +121,5 @@ def _named(name: str, candidates: Mapping[int, Judgement]) -> list[int]:
 
 def _covers(entry: Accepted, judgement: Judgement) -> bool:
     errors = {f.diagnostic.rule for f in judgement.findings if f.diagnostic.severity == "error"}
-    if UNREACHABLE in (entry.rules or ()):
-        errors -= {*SHARED, *SPECIFIC}
     same = entry.verdict == judgement.verdict != "holds"
-    return same and (entry.rules is None or errors <= set(entry.rules))
+    return same and (entry.rules is None or errors <= _rules(entry))

@@ -7,8 +7,9 @@ from itertools import product
 
 from attrs import evolve
 
+from splitbrain.audit.acceptance import with_accepted_errors
 from splitbrain.audit.checking import describe
-from splitbrain.audit.judgement import NO_VERDICT, Judgement
+from splitbrain.audit.judgement import Judgement
 from splitbrain.audit.rows import noting, with_cluster
 from splitbrain.audit.settings_file import Acceptance, Scope, Settings
 from splitbrain.configuration.cluster import Cluster
@@ -119,7 +120,7 @@ def _without_notes(cluster: Cluster, removed: Collection[str]) -> Cluster:
 
 
 def with_accepted_findings(settings: Settings, judgement: Judgement) -> Judgement:
-    """Accept a verdict if all its errors are accepted, and turn accepted warnings into notes."""
+    """Accept the errors if the settings file names them all, and turn accepted warnings into notes."""
     entries = (entry for entry in settings.accepted if entry.scope.covers(judgement))
     reasons = {e.finding: f"{e.reason} ({e.scope.place})" for e in entries if e.finding}
     findings = [finding.diagnostic for finding in judgement.findings]
@@ -137,13 +138,8 @@ def with_accepted_findings(settings: Settings, judgement: Judgement) -> Judgemen
 
     tables = (evolve(t, findings=tuple(map(without_advice, t.findings))) for t in judgement.tables)
     errors = dict.fromkeys(finding.rule for finding in findings if finding.severity == "error")
-    # A guess that is not accepted would keep the other cells from holding.
-    whole = errors.keys() <= reasons.keys() and (
-        judgement.verdict == NO_VERDICT or not judgement.guesses
-    )
-    return evolve(
-        judgement,
-        tables=tuple(tables),
-        diagnostics=tuple(map(noted, judgement.diagnostics)),
-        accepted="; ".join(reasons[rule] for rule in errors if whole and not judgement.failure),
-    )
+    diagnostics = tuple(map(noted, judgement.diagnostics))
+    judgement = evolve(judgement, tables=tuple(tables), diagnostics=diagnostics)
+    if judgement.failure or not errors or errors.keys() - reasons.keys():
+        return judgement
+    return with_accepted_errors(judgement, reasons, "; ".join(reasons[rule] for rule in errors))

@@ -22,6 +22,7 @@ NO_VERDICT = "no verdict"
 EXIT = {"violated": 12, "vacuous": 21, "undetermined": 20, NO_VERDICT: 10, "holds": 0}
 #: Each report on a checked cluster says this once.
 NOT_VALIDATED = "settings outside the model are not validated: a server may reject them"
+ONLY_ERRORS = "accepted, except for the undetermined cells"
 _MAX_OMITTED = 6
 
 
@@ -88,6 +89,7 @@ class Judgement:
     failure: the exit code if the check itself failed. accepted: the reason for accepting it.
     family: the title of its `SystemSpec`. required: it is declared, and has no verdict.
     known_messages: an explanation of each known error message in a text that could not be read.
+    accepted_errors: in place of `accepted`, if cells remain undetermined for other causes.
     caution: that a split brain exists or a restart is unsafe. Every report says it before any advice.
     """
 
@@ -114,6 +116,12 @@ class Judgement:
     remedy: Remedy | None = None
     known_messages: tuple[str, ...] = ()
     caution: str = ""
+    accepted_errors: str = ""
+
+    @property
+    def remaining_verdict(self) -> str:
+        """The verdict without the accepted errors, from which an audit takes its exit code."""
+        return "undetermined" if self.accepted_errors else self.verdict
 
     @property
     def declared(self) -> list[str]:
@@ -131,7 +139,10 @@ class Judgement:
         """The declarations, the known messages and the remedy, as labelled lines."""
         remedy = [f"to resolve: {self.remedy}"] if self.remedy and not self.accepted else []
         known = (f"known message: {text}" for text in self.known_messages)
-        return [*(f"assumed: {note}" for note in self.declared), *known, *remedy]
+        remarks = [*(f"assumed: {note}" for note in self.declared), *known, *remedy]
+        if self.accepted_errors:
+            remarks.append(f"{ONLY_ERRORS}: {self.accepted_errors}")
+        return remarks
 
     @property
     def exit_code(self) -> int:
@@ -239,6 +250,6 @@ def worst(judgements: Iterable[Judgement]) -> Judgement | None:
     order = list(EXIT)
     return min(
         (judgement for judgement in judgements if not judgement.accepted),
-        key=lambda j: (order.index(j.verdict), -j.failure, j.exit_code),
+        key=lambda j: (order.index(j.remaining_verdict), -j.failure, j.exit_code),
         default=None,
     )

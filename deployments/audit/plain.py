@@ -62,6 +62,7 @@ def _cluster(judgement: Judgement) -> dict[str, Any]:
         "also": [_line(place) for f in judgement.findings[:1] for place in f.diagnostic.related],
         "files": list(judgement.files),
         "picture": judgement.picture or None,
+        "accepted_errors": judgement.accepted_errors or None,
         "declared": judgement.declared,
         **_resolution(judgement),
         **table_data(judgement),

@@ -90,8 +90,9 @@ class Project:
         declared = judgement.place.file == self.settings.file or any(
             subject.covers(judgement) for subject in self.settings.subjects
         )
+        judgement = declarations.with_accepted_findings(self.settings, judgement)
         return evolve(
-            declarations.with_accepted_findings(self.settings, judgement),
+            judgement,
             required=declared and judgement.verdict == NO_VERDICT,
             remedy=remedy(judgement, row, self.root),
         )

@@ -40,11 +40,11 @@ _CODE = re.compile(
 
 def remedy(judgement: Judgement, row: Prepared | None, root: Path) -> Remedy | None:
     """root: the folder of the settings file, which need not exist yet."""
-    if judgement.verdict == "undetermined" and judgement.guesses:
+    if judgement.remaining_verdict == "undetermined" and judgement.guesses:
         ids = dict.fromkeys(id for id, _ in judgement.guesses)
         entries = ", ".join(f'{{ guess = "{id}", reason = "..." }}' for id in ids)
         return Remedy("guess", f"If that is so, add to {SETTINGS_FILE}: accepted = [{entries}]")
-    if judgement.verdict == "undetermined":
+    if judgement.remaining_verdict == "undetermined":
         return _accepting_warnings(judgement)
     if judgement.verdict != NO_VERDICT:
         return None

@@ -54,9 +54,11 @@ def to_sarif(audit: Audit, version: str) -> dict[str, Any]:
 
 
 def _diagnostics(judgement: Judgement) -> Iterator[Diagnostic]:
-    if judgement.verdict in ("undetermined", "vacuous"):
+    if judgement.remaining_verdict in ("undetermined", "vacuous"):
         message = judgement.answer or judgement.headline
-        yield Diagnostic(f"cluster/{judgement.verdict}", "error", judgement.place, message)
+        yield Diagnostic(
+            f"cluster/{judgement.remaining_verdict}", "error", judgement.place, message
+        )
     for finding in judgement.findings:
         fix = "\n".join((finding.diagnostic.fix, *finding.instructions))
         # A code host shows each result on its own.
@@ -70,7 +72,7 @@ def _result(judgement: Judgement, diagnostic: Diagnostic, index: int) -> dict[st
     # A finding keeps its fingerprints when lines move.
     file = _address(diagnostic.location.file)
     cluster = "\0".join((judgement.verdict, judgement.system, judgement.cluster, file))
-    error = "error" if judgement.required else _LEVELS.get(judgement.verdict, "error")
+    error = "error" if judgement.required else _LEVELS.get(judgement.remaining_verdict, "error")
     levels = {"error": error, "warning": "warning"}
     result = {
         "ruleId": diagnostic.rule,
@@ -85,8 +87,11 @@ def _result(judgement: Judgement, diagnostic: Diagnostic, index: int) -> dict[st
     }
     if diagnostic.related:
         result["relatedLocations"] = [*map(_location, dict.fromkeys(diagnostic.related))]
-    if judgement.accepted:
-        result["suppressions"] = [{"kind": "external", "justification": judgement.accepted}]
+    accepted = judgement.accepted
+    if diagnostic.severity == "error" and diagnostic.rule != "cluster/undetermined":
+        accepted = accepted or judgement.accepted_errors
+    if accepted:
+        result["suppressions"] = [{"kind": "external", "justification": accepted}]
     return result
 
 

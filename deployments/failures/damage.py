@@ -16,6 +16,8 @@ from splitbrain.search.monitor import Verdict
 
 _REFUSED = "the cluster refuses writes now"
 _DIVIDED = "the members may not work as one cluster now"
+#: The reasons of the cells that the errors of a running cluster leave undetermined.
+DAMAGE_REASONS = (_REFUSED, _DIVIDED)
 _NOT_SEARCHED = "it was not searched without the members that are down"
 
 
