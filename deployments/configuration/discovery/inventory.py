@@ -20,7 +20,7 @@ from splitbrain.configuration.discovery import provisioning
 from splitbrain.configuration.discovery.charts import resembles_values
 from splitbrain.configuration.discovery.documents import parse_named
 from splitbrain.configuration.discovery.found import Found
-from splitbrain.configuration.discovery.logs import as_log
+from splitbrain.configuration.discovery.logs import as_log, what_to_paste
 from splitbrain.configuration.discovery.overlooked import report_overlooked
 from splitbrain.configuration.discovery.registry import installed_platforms
 from splitbrain.configuration.discovery.releases import Releases
@@ -320,7 +320,8 @@ class Inventory:
             if system is None:
                 refusal = InputError(place, "this file has no settings of a supported system")
                 cause = Cause.OUTPUT if Path(source.file).suffix in ("", ".txt") else Cause.OTHER
-                return Found(problems=[evolve(refusal.diagnostic, cause=cause)])
+                fix = what_to_paste(source, self.systems) if cause is Cause.OUTPUT else ""
+                return Found(problems=[evolve(refusal.diagnostic, cause=cause, fix=fix)])
             if not found:
                 for other, _ in discovery.settings(source, self.systems).nodes:
                     raise InputError(

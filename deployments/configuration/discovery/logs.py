@@ -1,4 +1,4 @@
-"""Recognises a log, which is not read, and says what to paste instead."""
+"""Says what to paste in place of a log, or of other output that is not read."""
 
 import re
 from collections.abc import Sequence
@@ -19,9 +19,22 @@ def as_log(source: Source, systems: Sequence[SystemSpec]) -> Diagnostic | None:
     entries = sum(bool(_ENTRY.match(line)) for line in lines)
     if not (source.basename.endswith(".log") or 0 < len(lines) <= 2 * entries):
         return None
+    commands = _commands(source, systems)
+    fix = f"See {BROKEN_CLUSTER} for common messages and the commands to run.{commands}"
+    return unknown(source.place(), Cause.LOG, fix)
+
+
+def what_to_paste(source: Source, systems: Sequence[SystemSpec]) -> str:
+    """Return the advice for command output that no reader recognises.
+
+    A filter such as grep removes the header, and may remove the rows of the failed members too.
+    """
+    commands = _commands(source, systems)
+    return f"Paste command output unfiltered, with its header.{commands} See {BROKEN_CLUSTER}."
+
+
+def _commands(source: Source, systems: Sequence[SystemSpec]) -> str:
     named = [
         system for system in systems if system.state_commands and system.mentioned(source.text)
     ]
-    commands = "".join(f" For {s.title}, give the output of {s.state_commands}." for s in named[:2])
-    fix = f"See {BROKEN_CLUSTER} for common messages and the commands to run.{commands}"
-    return unknown(source.place(), Cause.LOG, fix)
+    return "".join(f" For {s.title}, give the output of {s.state_commands}." for s in named[:2])

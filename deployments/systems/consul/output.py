@@ -35,11 +35,18 @@ from splitbrain.traces.characters import printable
 #: The fragments that map the addresses of voters, or of all servers, to their names.
 PEERS = "raft list-peers"
 MEMBERS = "consul members"
-KEYWORDS = r'State +Voter|"Voter"|Status +Type +Build|CleanupDeadServers|No cluster leader'
+KEYWORDS = (
+    r'State +Voter|"Voter"|Status +Type +Build|CleanupDeadServers|No cluster leader'
+    r"|:830[01] +(?:alive|failed|leader|follower)"
+)
 _FIRST_LINE = re.compile(
     r"(?m)^(?:Node +(?:ID +Address +State +Voter|Address +Status +(?:Type|Tags))\b"
     r"|CleanupDeadServers = |(?:Error .*)?No cluster leader"
     r'|(?P<json>\{\s*"(?:Servers|Healthy|CleanupDeadServers)"|\[\s*\{\s*"Name"))'
+)
+_BARE_ROW = re.compile(
+    r"(?m)^\S+ +(?:\S+:\d+ +(?:alive|leaving|left|failed) +(?:server|client)"
+    r"|\S+ +\S+:8300 +(?:leader|follower) +(?:true|false))\b"
 )
 _OWN_FIELDS = re.compile(r'"(?:Voter|FailureTolerance|CleanupDeadServers|DelegateCur)"')
 _PEER = re.compile(r"\s*(\S+) +\S+ +(\S+) +(leader|follower) +(true|false)(?: +\S+ +(\d+))?.*")
@@ -81,6 +88,10 @@ def read_output(paste: Paste) -> list[Node] | None:
     """Return the voters and the state of a cluster, or None for any other text."""
     source = paste.source
     start = paste.find(_FIRST_LINE)
+    if not start and paste.find(_BARE_ROW):
+        message = "these rows of Consul have no header, so a filter may have removed servers too"
+        fix = "Paste the whole output of `consul operator raft list-peers -stale` or `consul members`."
+        return [reply(source.place(), [Unread(source.place(), message, fix)])]
     if not start or (start["json"] and not _OWN_FIELDS.search(source.text)):
         return None
     replies = list(_replies(source))

@@ -19,12 +19,13 @@ from splitbrain.configuration.diagnostics import (
 from splitbrain.configuration.formats import spring
 from splitbrain.configuration.formats.spring import Application, Part, Settings, canonical
 from splitbrain.configuration.process import Files
+from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.configuration.settings import Document, Note, Workload, items
 from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.errors import ConfigurationError
 from splitbrain.host import ospath
-from splitbrain.models.systems.eureka.servers import Server
+from splitbrain.models.systems.eureka.servers import Address, Server
 from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
 from splitbrain.models.systems.eureka.topology import clusters
 
@@ -230,4 +231,27 @@ def _runs(
         node = node_of(application, run, Workload(place, name=",".join(run)), files)
         values = frozenset((key, s.value, s.missing) for key, s in node.document.settings.items())
         runs[run] = distinct.setdefault((values, node.unknown), Server(node))
-    return runs
+    servers = [*runs.values()]
+    # A profile that names no host either, such as one for logging, adds no server.
+    return {
+        run: server
+        for run, server in runs.items()
+        if (active and run == active) or not _is_shared_part(server, servers)
+    }
+
+
+def _is_shared_part(server: Server, servers: Sequence[Server]) -> bool:
+    """Whether it only gives its list to other profiles, which are all the servers on that list."""
+    if not is_local(server.address.host or "localhost") or not server.known_peers():
+        return False
+    heirs = [other for other in servers if other is not server and other.lists() == server.lists()]
+    listed = server.listed()
+    if any(address.host in server.hosts or _has_own_port(server, address) for address in listed):
+        return False
+    return len(listed) > 1 and all(
+        any(heir.is_at(address, server) for heir in heirs) for address in listed
+    )
+
+
+def _has_own_port(server: Server, address: Address) -> bool:
+    return is_local(address.host) and address.port == server.address.port

@@ -38,7 +38,7 @@ from splitbrain.models.systems.redis.roles import (
     is_sentinel,
     is_service_name,
 )
-from splitbrain.models.systems.redis.settings import HOSTS, last, named, release, words
+from splitbrain.models.systems.redis.settings import HOSTS, is_valkey, last, named, release, words
 
 _FACTOR = "cluster-replica-validity-factor"
 _TIMEOUT = "cluster-node-timeout"
@@ -82,10 +82,8 @@ _AGREEMENTS = (
         "a master can be replaced before it stops accepting writes",
         denies=SECOND_WRITER,
     ),
-    Agreement(
-        "databases", "16", "a replica with fewer cannot load its master's data", denies=NO_COPY
-    ),
 )
+_FEWER_DATABASES = "a replica with fewer cannot load its master's data"
 
 
 def _master_option(node: Node, name: str) -> Setting | None:
@@ -98,6 +96,7 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     instances = [node for node in servers if not is_sentinel(node)]
     yield from harmful(instances, _PITFALLS, last)
     yield from disagreements(instances, _AGREEMENTS, last)
+    yield from _replica_lacks_databases(instances)
     yield from snapshots.findings(instances)
     sentinels = [node for node in servers if is_sentinel(node)]
     yield from harmful(sentinels, [long_timeout("down-after-milliseconds")], _master_option)
@@ -108,6 +107,20 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
             yield from _validity(node)
             with suppress(InputError):
                 yield from _bridged(node, servers, [parse_address(w)[0] for w in created])
+
+
+def _replica_lacks_databases(instances: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A master can have keys in a database that its replica lacks.
+
+    A Redis Cluster uses only database 0. A cluster of Valkey 9 can have several.
+    """
+    unsharded = [node for node in instances if not is_cluster_node(node)]
+    valkey = [n for n in instances if is_cluster_node(n) and is_valkey(n) and release(n) >= (9,)]
+    databases = Agreement("databases", "16", _FEWER_DATABASES, denies=NO_COPY)
+    yield from disagreements(unsharded, [databases], last)
+    yield from disagreements(valkey, [databases], last)
+    in_cluster = Agreement("cluster-databases", "1", _FEWER_DATABASES, denies=NO_COPY)
+    yield from disagreements([*filter(is_cluster_node, instances)], [in_cluster], last)
 
 
 def _host_names(sentinels: Sequence[Node], servers: Sequence[Node]) -> Iterator[Diagnostic]:
