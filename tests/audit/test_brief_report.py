@@ -4,9 +4,18 @@ import json
 from pathlib import Path
 
 import pytest
+from attrs import evolve
+from rich.console import Console
 
+from splitbrain.audit.judgement import Audit
+from splitbrain.cli.audit_report import print_audit
+from splitbrain.cli.table_report import TablePrinter
+from splitbrain.configuration.settings import Guess
+from tests.failures import conftest as plugin
+from tests.failures.scripted import judged, ledger
 from tests.support.systems import audited, write
 
+project = plugin.project
 ZOOKEEPER = """\
 apiVersion: zookeeper.pravega.io/v1beta1
 kind: ZookeeperCluster
@@ -35,7 +44,8 @@ def test_healthy_clusters_take_a_line_each_and_share_their_assumptions(command):
     assert len(lines) == len({*lines}) < 15 and "startup" not in command.out
     assert command("audit", "--jobs", 1, "--verbose") == 0
     assert command.out.count("  startup ") == 3
-    assert all(command.out.count(line) >= 3 for line in lines[4:-2])
+    assert command.out.count(lines[4]) == 1
+    assert all(command.out.count(line) >= 3 for line in lines[5:-2])
     assert lines[-2].startswith("--verbose lists")
 
 
@@ -110,3 +120,33 @@ def test_a_build_script_or_a_source_file_may_be_excluded(command, name):
         f'to resolve: Unless it deploys a cluster, add to splitbrain.toml: exclude = ["/{name}"]'
         in command.out
     )
+
+
+@pytest.mark.parametrize(("verbose", "rows"), [(False, 3), (True, 12)])
+def test_clusters_that_share_a_guess_are_grouped_and_their_rows_wrap(
+    project, capsys, verbose, rows
+):
+    clusters = []
+    for number in range(12):
+        guess = Guess(f"the operator of cluster {number} is old", "operator/version")
+        clusters.append(evolve(judged(ledger(workload={"notes": (guess,)})), cluster=f"c{number}"))
+    print_audit(Audit(clusters), TablePrinter(verbose, Console(width=80)))
+    text = capsys.readouterr().out
+    lines = text.partition("\n\n")[0].splitlines()
+    assert sum(line.startswith("undetermined") for line in lines) == rows
+    assert max(len(line.rstrip()) for line in lines) <= 80
+    assert text.count("are not validated") == 1
+
+
+@pytest.mark.parametrize(
+    ("text", "hint"),
+    [
+        ("a  10.4.0.1:8301  alive   server  1.20.1  2  dc1  default  <all>\n", "consul members"),
+        ("a  1f-2e  10.4.0.1:8300  leader  true  3\n", "list-peers"),
+        ("$ curl elasticsearch:9200/_cat/nodes | cut -c1-8\n10.0.0.1\n", "_cat/nodes?v"),
+    ],
+)
+def test_filtered_output_leads_to_the_command_to_paste(command, text, hint):
+    write(Path(), {"out.txt": text})
+    assert command("audit", "out.txt") == 10
+    assert hint in command.out

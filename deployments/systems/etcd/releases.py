@@ -66,7 +66,10 @@ def warnings(versions: Versions, single: bool) -> Iterator[Diagnostic]:
     found = {name: place for name, spans in bugs.items() if (place := _within(versions, *spans))}
     if found:
         message = f"this release has known bugs outside the failure table: {', '.join(found)}"
-        fix = "Upgrade to the latest patch of a maintained series; `splitbrain bugs show NAME` describes each."
+        fix = (
+            "Upgrade to the latest patch of a maintained series;"
+            " `splitbrain bugs show NAME` describes each."
+        )
         denies = LOSES_DATA if found.keys() & _SINGLE else None
         first = next(iter(found.values()))
         yield Diagnostic("etcd/known-bug", "warning", first, message, fix, denies=denies)

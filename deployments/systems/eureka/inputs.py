@@ -25,7 +25,7 @@ from splitbrain.configuration.sources import Source
 from splitbrain.configuration.workspace import Siblings
 from splitbrain.errors import ConfigurationError
 from splitbrain.host import ospath
-from splitbrain.models.systems.eureka.servers import Address, Server
+from splitbrain.models.systems.eureka.servers import Server
 from splitbrain.models.systems.eureka.settings import HOST, PORT, SCHEMA
 from splitbrain.models.systems.eureka.topology import clusters
 
@@ -231,12 +231,17 @@ def _runs(
         node = node_of(application, run, Workload(place, name=",".join(run)), files)
         values = frozenset((key, s.value, s.missing) for key, s in node.document.settings.items())
         runs[run] = distinct.setdefault((values, node.unknown), Server(node))
-    servers = [*runs.values()]
-    # A profile that names no host either, such as one for logging, adds no server.
+    shared = runs.get(())
+    if active or not shared or not _is_shared_part(shared, [*runs.values()]):
+        return runs
+    # A profile that changes neither address nor peers, such as one for logging, is no server either.
+    listed = {address.host for address in shared.listed()}
     return {
         run: server
         for run, server in runs.items()
-        if (active and run == active) or not _is_shared_part(server, servers)
+        if server.address != shared.address
+        or server.lists() != shared.lists()
+        or server.hosts & listed
     }
 
 
@@ -246,12 +251,8 @@ def _is_shared_part(server: Server, servers: Sequence[Server]) -> bool:
         return False
     heirs = [other for other in servers if other is not server and other.lists() == server.lists()]
     listed = server.listed()
-    if any(address.host in server.hosts or _has_own_port(server, address) for address in listed):
+    if any(is_local(address.host) and address.port == server.address.port for address in listed):
         return False
     return len(listed) > 1 and all(
         any(heir.is_at(address, server) for heir in heirs) for address in listed
     )
-
-
-def _has_own_port(server: Server, address: Address) -> bool:
-    return is_local(address.host) and address.port == server.address.port

@@ -43,7 +43,7 @@ def sentinel_checks(
 ) -> Iterator[CheckSpec]:
     """Yield a check for each monitored master."""
     groups = by_master([node for node in nodes if is_sentinel(node)])
-    servers = _data_nodes(nodes, groups)
+    servers = _with_commanded_roles(nodes, groups)
     reports = [line for node in nodes for line in named(node, OBSERVED)]
     for views in groups:
         others = [group[0] for group in groups if group is not views]
@@ -62,7 +62,7 @@ def watched_instances(nodes: Sequence[Node]) -> list[Node]:
     """Return the masters and replicas whose roles a failover can change."""
     nodes = [node for node in nodes if not is_cluster_node(node)]
     groups = by_master([node for node in nodes if is_sentinel(node)])
-    servers = _data_nodes(nodes, groups)
+    servers = _with_commanded_roles(nodes, groups)
     watched: set[Node] = set()
     for views in groups:
         others = [group[0] for group in groups if group is not views]
@@ -70,7 +70,7 @@ def watched_instances(nodes: Sequence[Node]) -> list[Node]:
     return [node for node in servers if node in watched]
 
 
-def _data_nodes(nodes: Sequence[Node], groups: Sequence[Sequence[Monitor]]) -> list[Node]:
+def _with_commanded_roles(nodes: Sequence[Node], groups: Sequence[Sequence[Monitor]]) -> list[Node]:
     """Return the instances, with the roles that REPLICAOF commands give them."""
     servers = [node for node in nodes if not (node.fragment or is_sentinel(node))]
     masters = [node for views in groups for node in at_address(servers, views[0].address)]

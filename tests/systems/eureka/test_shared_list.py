@@ -1,0 +1,36 @@
+"""The settings that all profiles share are a server only if the list of peers needs them to be."""
+
+import pytest
+
+from tests.support.systems import audited, write
+
+HOSTS = (
+    "eureka.client.serviceUrl.defaultZone: https://p1/eureka/,http://p2/eureka/,http://p3/eureka/\n"
+)
+PORTS = (
+    "eureka.client.serviceUrl.defaultZone: "
+    + ",".join(f"http://localhost:876{n}/eureka/" for n in "123")
+    + "\n"
+)
+
+
+def profiles(numbers, setting="eureka.instance.hostname: p"):
+    return "".join(f"---\nspring.profiles: peer{n}\n{setting}{n}\n" for n in numbers)
+
+
+@pytest.mark.parametrize(
+    ("text", "servers"),
+    [
+        (HOSTS + profiles("123"), 3),
+        (HOSTS + "eureka.instance.hostname: localhost\n" + profiles("123"), 3),
+        (HOSTS + profiles("123") + "---\nspring.profiles: debug\nlogging.level.root: DEBUG\n", 3),
+        (HOSTS + "eureka.instance.hostname: p1\n" + profiles("23"), 3),
+        (HOSTS + profiles("1234"), 4),
+        (PORTS + profiles("123", "server.port: 876"), 3),
+        (PORTS + "server.port: 8761\n" + profiles("23", "server.port: 876"), 3),
+        (PORTS + profiles("1234", "server.port: 876"), 4),
+    ],
+)
+def test_the_shared_part_adds_no_server(tmp_path, text, servers):
+    (row,) = audited(write(tmp_path, {"application.yml": text}))
+    assert len(row.target.cluster.servers) == servers

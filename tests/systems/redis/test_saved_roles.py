@@ -1,0 +1,216 @@
+"""A role survives a restart only on evidence. A slow test restarts real servers."""
+
+import json
+import shutil
+from contextlib import ExitStack
+
+import pytest
+
+from splitbrain.configuration.rules.assumptions import denial_of
+from tests.support.systems import audited, write
+from tests.systems.etcd.etcd_servers import free_ports
+from tests.systems.redis.services import compose
+from tests.systems.test_live_output import cli, start, until
+
+FOLLOW = "replicaof 10.0.0.1 6379"
+MONITOR = "sentinel monitor m 10.0.0.1 6379 1"
+FILES = {
+    "a/redis.conf": "appendonly yes\n",
+    "b/redis.conf": f"{FOLLOW}\n",
+    "s/redis.conf": f"{MONITOR}\n",
+}
+ASK = "m=$(redis-cli -h s -p 26379 sentinel get-master-addr-by-name m | head -n 1)"
+SERVER = "redis-server /data/redis.conf"
+SENTINEL = "redis-sentinel /data/redis.conf"
+COPY = "cp /seed/redis.conf /data/redis.conf"
+COPY_ONCE = f"[ -f /data/redis.conf ] || {COPY}"
+
+
+def doubts(folder, files):
+    """The messages of the findings that keep a restart from holding."""
+    (row,) = audited(write(folder, files))
+    assert not row.problems
+    findings = row.checks[0].spec.diagnostics
+    return " ".join(d.message for d in findings if denial_of(d).covers("restart", "split-brain"))
+
+
+def project(**changes):
+    services = {
+        "a": {"command": SERVER, "networks": {"default": {"ipv4_address": "10.0.0.1"}}},
+        "b": {"command": SERVER},
+        "s": {"command": SENTINEL},
+    }
+    for name, service in services.items():
+        service.update({"volumes": [f"./{name}:/data"], **changes.get(name, {})})
+    files = compose(**services)
+    return files | {
+        path: text
+        for path, text in FILES.items()
+        if f"./{path[0]}:" in files["compose.yml"] or path in files["compose.yml"]
+    }
+
+
+def scripted(name, script, data="state:/data"):
+    command = ["sh", "-c", script.replace("$", "$$")]
+    return {name: {"command": command, "volumes": [f"./{name}:/seed:ro", data]}}
+
+
+def bitnami(image, volumes=(), **variables):
+    environment = {f"REDIS_{name}": value for name, value in variables.items()}
+    environment |= {"REDIS_MASTER_HOST": "10.0.0.1", "ALLOW_EMPTY_PASSWORD": "yes"}
+    return {
+        "image": f"bitnami/{image}:7.2",
+        "command": None,
+        "environment": environment,
+        "volumes": volumes,
+    }
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {},
+        scripted("b", f"{COPY_ONCE}; {SERVER}"),
+        scripted("s", f"{COPY_ONCE}; {SENTINEL}"),
+        scripted("s", f"{COPY_ONCE}; {SENTINEL}", data="./state:/data"),
+        scripted("s", f"cp -n /seed/redis.conf /data/; {SENTINEL}"),
+        scripted("s", f"if [ ! -e /data/done ]; then {COPY}; touch /data/done; fi; {SENTINEL}"),
+        scripted("b", f"{COPY_ONCE}; echo hz 20 >> /data/redis.conf; {SERVER}"),
+        scripted("b", f"{ASK}; redis-server --replicaof $m 6379"),
+        {"b": bitnami("redis", REPLICATION_MODE="slave", SENTINEL_HOST="s")},
+        {"s": bitnami("redis-sentinel", ["state:/bitnami"])},
+        {"s": {"image": "redis:5.0", "volumes": ["./s/redis.conf:/data/redis.conf"]}},
+    ],
+)
+def test_a_kept_file_or_a_question_to_the_sentinels_is_evidence(tmp_path, changes):
+    assert doubts(tmp_path, project(**changes)) == ""
+
+
+@pytest.mark.parametrize(
+    ("changes", "cause"),
+    [
+        ({"a": {"command": "redis-server", "volumes": ["./a:/other"]}}, "no settings file"),
+        ({"b": {"command": f"{SERVER} --{FOLLOW}"}}, "every start sets replicaof"),
+        ({"a": {"volumes": ["./a:/data:ro"]}}, "read-only"),
+        ({"b": {"volumes": ["./b/redis.conf:/data/redis.conf"]}}, "mounted on its own"),
+        ({"b": {"deploy": {"replicas": 2}}}, "rewrite one file"),
+        ({"b": bitnami("redis", REPLICATION_MODE="slave")}, "every start sets replicaof"),
+        ({"s": bitnami("redis-sentinel")}, "no persistent volume"),
+        (scripted("s", f"{COPY_ONCE}; {SENTINEL}", data="state:/other"), "no persistent volume"),
+        (scripted("a", f"{COPY}; {SERVER}"), "overwrites"),
+        (scripted("s", f"{COPY}; {SENTINEL}"), "overwrites"),
+        (scripted("s", f"rm -f /data/redis.conf; {COPY_ONCE}; {SENTINEL}"), "overwrites"),
+        (scripted("s", f"[ -f /tmp/done ] || {COPY}; touch /tmp/done; {SENTINEL}"), "overwrites"),
+        (
+            scripted(
+                "s", f"{COPY_ONCE}; sed -i 's/^sentinel mon.*/{MONITOR}/' redis.conf; {SENTINEL}"
+            ),
+            "overwrites",
+        ),
+        (scripted("b", f"{COPY_ONCE}; echo {FOLLOW} >> redis.conf; {SERVER}"), "overwrites"),
+        (
+            scripted(
+                "b", f"[ -f redis.conf ] || echo include /seed/redis.conf > redis.conf; {SERVER}"
+            ),
+            "overwrites",
+        ),
+        (scripted("b", f"{ASK}; redis-server --{FOLLOW}"), "every start sets"),
+        (scripted("b", "redis-server --replicaof $(getent hosts a) 6379"), "every start sets"),
+    ],
+)
+def test_any_other_start_leaves_a_restart_undetermined(tmp_path, changes, cause):
+    assert cause in doubts(tmp_path, project(**changes))
+
+
+@pytest.mark.parametrize(
+    ("script", "is_lost"),
+    [
+        (f"echo {MONITOR} > /data/redis.conf", True),
+        (f"[ -f /data/redis.conf ] || echo {MONITOR} > /data/redis.conf", False),
+        (f'{ASK}; echo "sentinel monitor m $m 6379 2" > /data/redis.conf', False),
+    ],
+)
+def test_an_init_container_runs_at_every_start(tmp_path, script, is_lost):
+    common = {"image": "redis:7.2", "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    pod = {
+        "initContainers": [{"name": "init", "command": ["sh", "-c", script], **common}],
+        "containers": [{"name": "s", "command": SENTINEL.split(), **common}],
+    }
+    spec = {
+        "replicas": 3,
+        "template": {"spec": pod},
+        "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
+    }
+    manifest = {
+        "apiVersion": "apps/v1",
+        "kind": "StatefulSet",
+        "metadata": {"name": "s"},
+        "spec": spec,
+    }
+    assert bool(doubts(tmp_path, {"s.yaml": json.dumps(manifest, indent=1)})) == is_lost
+
+
+@pytest.mark.parametrize("is_overwritten", [False, True])
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("start.sh", "#!/bin/sh\n{}\nredis-sentinel /etc/redis/sentinel.conf\n"),
+        (
+            "s.service",
+            '[Service]\nExecStartPre=/bin/sh -c "{}"\n'
+            "ExecStart=/usr/bin/redis-sentinel /etc/redis/sentinel.conf\n",
+        ),
+    ],
+)
+def test_the_commands_of_a_host_run_at_every_start(tmp_path, name, text, is_overwritten):
+    files = {name: text.format("true"), "sentinel.conf": f"{MONITOR}\n"}
+    if is_overwritten:
+        files = {name: text.format(f"echo {MONITOR} > /etc/redis/sentinel.conf")}
+    assert bool(doubts(tmp_path, files)) == is_overwritten
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("redis-server"), reason="redis-server is not installed")
+@pytest.mark.parametrize(("mistake", "keys"), [("", 500), ("flag", 0), ("copy", 0)])
+def test_only_the_advised_start_keeps_the_writes_after_a_failover(tmp_path, mistake, keys):
+    old, new, watcher = free_ports(3)
+    common = "appendonly yes\nappendfsync always\nrepl-diskless-sync-delay 0\n"
+    seeds = {
+        old: common,
+        new: f"{common}replicaof 127.0.0.1 {old}\n",
+        watcher: f"sentinel monitor m 127.0.0.1 {old} 1\nsentinel down-after-milliseconds m 2000\n",
+    }
+
+    def run(stack, port):
+        folder = write(
+            tmp_path / str(port), {"seed": f"bind 127.0.0.1\nport {port}\n{seeds[port]}"}
+        )
+        copy = (
+            "cp seed own" if (mistake, port) == ("copy", watcher) else "[ -f own ] || cp seed own"
+        )
+        options = "--sentinel" if port == watcher else ""
+        if (mistake, port) == ("flag", new):
+            options = f"--replicaof 127.0.0.1 {old}"
+        start(stack, "sh", "-c", f'cd "$0"; {copy}; exec redis-server ./own {options}', folder)
+        until(lambda: "PONG" in cli(port, "ping"))
+
+    def master():
+        return int(cli(watcher, "sentinel", "get-master-addr-by-name", "m").split()[1])
+
+    with ExitStack() as stack:
+        run(stack, old)
+        run(stack, new)
+        until(lambda: "link_status:up" in cli(new, "info"))
+        run(stack, watcher)
+        until(lambda: "master-link-status\nok" in cli(watcher, "sentinel", "replicas", "m"))
+        cli(old, "shutdown")
+        until(lambda: master() == new)
+        assert cli(new, "mset", *range(1000)).strip() == "OK"
+    with ExitStack() as stack:
+        for port in seeds:
+            run(stack, port)
+        if mistake == "copy":
+            assert [cli(port, "role").split()[0] for port in (old, new)] == ["master", "master"]
+        else:
+            until(lambda: "link_status:up" in cli(old, "info") + cli(new, "info"))
+        assert int(cli(master(), "dbsize")) == keys
