@@ -4,7 +4,7 @@ from collections.abc import Collection
 
 from attrs import evolve
 
-from splitbrain.audit.judgement import Judgement
+from splitbrain.audit.judgement import NO_VERDICT, Judgement
 from splitbrain.configuration.rules.assumptions import denial_of, denial_reason
 from splitbrain.failures.damage import DAMAGE_REASONS
 from splitbrain.failures.table import FailureTable
@@ -13,7 +13,7 @@ from splitbrain.search.monitor import Verdict
 
 def with_accepted_errors(judgement: Judgement, rules: Collection[str], reason: str) -> Judgement:
     """Accept a verdict whose errors are all among `rules`, unless other causes leave cells open."""
-    is_guessed = judgement.tables and judgement.guesses
+    is_guessed = judgement.guesses and judgement.verdict != NO_VERDICT
     if is_guessed or any(_stays_undetermined(table, rules) for table in judgement.tables):
         return evolve(judgement, accepted_errors=reason)
     return evolve(judgement, accepted=reason, accepted_errors="")

@@ -52,7 +52,9 @@ def test_holds_says_that_a_member_is_down_and_that_a_known_limit_loses_data(repo
     caveats = "members are down or behind: 2 of 3 work; known limit: data loss (restart)"
     assert first_line(judgement) == f"holds; {caveats}"
     text, markdown, html = reports(judgement)
-    assert all(caveats in part for part in (text.splitlines()[0], markdown, html))
+    assert all(
+        caveats in part for part in (" ".join(text.partition("\n\n")[0].split()), markdown, html)
+    )
 
 
 @pytest.mark.parametrize(

@@ -244,7 +244,7 @@ def test_a_fix_must_suit_the_damaged_cluster():
 
 def test_a_fix_states_its_conditions_and_its_cost():
     denial = finding(denies=("availability",))
-    assert "after resolving ledger/own" in verified_fix(diagnostics=(denial,)).text
+    assert "only if you also resolve ledger/own" in verified_fix(diagnostics=(denial,)).text
     assert "once the cluster has recovered" in verified_fix(health=OUTAGE).text
     stops = when("majority_is_up", nodes=5, fsync=True, restarts=1)
     assert "Cost: unavailable (restart)" in verified_fix(stops).text

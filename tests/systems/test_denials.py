@@ -118,10 +118,15 @@ def test_a_lagging_member_denies_the_failover_until_it_is_accepted(command, tmp_
 def redis(master="redis:7.2", replica="redis:7.2", host="10.0.0.1", mount="./s:/s", own="./r:/r"):
     compose = f"""\
 services:
-  a: {{image: "{master}", networks: {{default: {{ipv4_address: 10.0.0.1}}}}}}
+  a: {{image: "{master}", command: redis-server /m/redis.conf, volumes: ["./m:/m"],
+      networks: {{default: {{ipv4_address: 10.0.0.1}}}}}}
   b: {{image: "{replica}", command: redis-server /r/redis.conf, volumes: ["{own}"]}}
 """
-    files = {"compose.yml": compose, "r/redis.conf": f"replicaof {host} 6379\n"}
+    files = {
+        "compose.yml": compose,
+        "m/redis.conf": "port 6379\n",
+        "r/redis.conf": f"replicaof {host} 6379\n",
+    }
     if mount:
         files["compose.yml"] += (
             f'  s: {{image: redis, command: redis-sentinel /s/s.conf, volumes: ["{mount}"]}}\n'

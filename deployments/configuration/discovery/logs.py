@@ -30,7 +30,8 @@ def what_to_paste(source: Source, systems: Sequence[SystemSpec]) -> str:
     A filter such as grep removes the header, and may remove the rows of the failed members too.
     """
     commands = _commands(source, systems)
-    return f"Paste command output unfiltered, with its header.{commands} See {BROKEN_CLUSTER}."
+    advice = "If it is command output, paste it unfiltered, with its header."
+    return f"{advice}{commands} See {BROKEN_CLUSTER}."
 
 
 def _commands(source: Source, systems: Sequence[SystemSpec]) -> str:

@@ -16,6 +16,7 @@ from tests.systems.redis.deployments import (
 from tests.systems.redis.services import COPY, compose
 
 MONITOR = "sentinel monitor m 192.0.2.1 6379 2\n"
+COPY_ONCE = "sh -c 'cp -n /etc/s.conf /data/ && redis-sentinel /data/s.conf'"
 USER = "user w on >pw"
 CREDENTIALS = "sentinel auth-user orders w\nsentinel auth-pass orders pw"
 
@@ -27,13 +28,18 @@ def reported(checks):
 
 
 def replicated(
-    flags="", ports=("6380:6380",), command=COPY, volume="./s.conf:/etc/s.conf", lines=""
+    flags="", ports=("6380:6380",), command=COPY_ONCE, volume="./s.conf:/etc/s.conf", lines=""
 ):
-    replica = f"redis-server --port 6380 --replicaof 192.0.2.1 6379 {flags}"
-    return {"s.conf": MONITOR + lines, "conf/keep": ""} | compose(
-        master={"ports": ["6379:6379"]},
-        replica={"command": replica, "ports": list(ports)},
-        sentinel={"command": command, "volumes": [volume], "scale": 3},
+    replica = f"redis-server /data/redis.conf --port 6380 {flags}"
+    own = {"m/redis.conf": "port 6379\n", "r/redis.conf": "replicaof 192.0.2.1 6379\n"}
+    return {"s.conf": MONITOR + lines, "conf/keep": "", **own} | compose(
+        master={
+            "command": "redis-server /data/redis.conf",
+            "ports": ["6379:6379"],
+            "volumes": ["./m:/data"],
+        },
+        replica={"command": replica, "ports": list(ports), "volumes": ["./r:/data"]},
+        sentinel={"command": command, "volumes": [volume, "/data"], "scale": 3},
     )
 
 
@@ -69,7 +75,7 @@ def pods(command, conf, claim=True):
 
 ANNOUNCE = "--cluster-announce-ip 192.0.2.1"
 MOUNTED = "redis-sentinel /etc/s.conf"
-COPIED = "cp /etc/r/r.conf /data/ && redis-sentinel /data/r.conf"
+COPIED = "cp -n /etc/r/r.conf /data/ && redis-sentinel /data/r.conf"
 DEPLOYMENTS = {
     "": [
         replicated(),
@@ -105,7 +111,7 @@ DEPLOYMENTS = {
         replicated()
         | {"s.conf": "sentinel resolve-hostnames yes\nsentinel monitor m master 6379 2"}
     ],
-    "returns in its original role": [
+    "return in its original role": [
         {"s.conf": "sentinel monitor m master 6379 2", "conf/keep": ""}
         | compose(
             master={"command": "redis-server /r.conf", "volumes": ["./conf/keep:/r.conf"]},

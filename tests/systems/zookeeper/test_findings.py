@@ -12,7 +12,7 @@ UNREACHABLE = "network/unreachable"
 def ensembles(folder, count=3, servers=LIST, connect=(), variables=None, **keys):
     services = {
         f"z{n}": {
-            "image": "zookeeper:3.9.3",
+            "image": "zookeeper:3.9.4",
             "environment": ({"ZOO_MY_ID": n, "ZOO_SERVERS": servers} if servers else {})
             | (variables or {}),
             **keys,
