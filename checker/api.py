@@ -13,6 +13,7 @@ from splitbrain.checks.gate import gate
 from splitbrain.checks.long_search import with_storage
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import named_reductions, options_of, refuse, requested_plan
+from splitbrain.checks.vacuity import NO_STEP
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
 from splitbrain.host.undo import restoring
@@ -113,11 +114,12 @@ class CheckReport:
                 The message has the counterexample or the reason.
         """
         self._raise_violation()
+        self._warn_of_unlisted()
         if self.verdict is not Verdict.HOLDS:
             failed = [r for r in self.report.results if r.verdict is not Verdict.HOLDS]
             lines = [f"{r.property.name} is {r.verdict}: {r.reason}" for r in failed]
             raise AssertionError(
-                "\n".join(lines) or f"undetermined: {self.report.exploration.stopped}"
+                "\n".join(lines) or f"{self.verdict}: {self.report.exploration.stopped or NO_STEP}"
             )
         if not self.report.results:
             raise AssertionError("no property was checked: list some in the model's `properties`")
@@ -137,6 +139,7 @@ class CheckReport:
         __tracebackhide__ = True
         if self.report.plan.request.search != "hunt":
             raise UsageError('assert_passes() needs search="hunt": otherwise use assert_holds()')
+        self._warn_of_unlisted()
         _, reasons, shortfall = gate(self.report)
         if shortfall:
             warnings.warn(f"the hunt is incomplete: {shortfall}", stacklevel=2)
@@ -160,6 +163,14 @@ class CheckReport:
         else:
             warnings.warn(advice, DeprecationWarning, stacklevel=2)
         self._raise_violation()
+
+    def _warn_of_unlisted(self) -> None:
+        """A test that passes prints no report."""
+        from splitbrain.checks.summary import unlisted_properties
+
+        if names := unlisted_properties(self.report.plan):
+            text = f"not checked, because `properties` omits them: {', '.join(names)}"
+            warnings.warn(text, stacklevel=3)
 
     def _raise_violation(self) -> None:
         if self.verdict is Verdict.VIOLATED:
@@ -221,6 +232,7 @@ def check_model(
             random walk takes 100 steps, and a hunt chooses.
         seed: The seed of random walks or a hunt. The same seed gives the same walks.
         walks: The number of walks. The default is 100 for `"random"`, and no limit for a hunt.
+            A hunt that has not exercised the code by then takes up to 300 more.
         max_memory: Stop at this memory use, in bytes. The default is 80% of the available memory.
         spill: A directory in which the search continues when it reaches `max_memory`.
         cluster: The Ray cluster on which a large search continues: `"local"`, `"auto"` or
@@ -268,6 +280,8 @@ def check_model(
         request = attrs.evolve(request, reduce_when_large=named_reductions(True))
     else:
         request = attrs.evolve(request, reduce=named_reductions(reduce))
+    # Any hunt may be given to `assert_passes`.
+    request = attrs.evolve(request, seeks_evidence=search == "hunt")
     _validate(request)
     refuse(options_of(request) | {name for name, is_given in named.items() if is_given})
     cls = type(model)

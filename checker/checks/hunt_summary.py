@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 import attrs
 
 from splitbrain.checks.plan import Plan
+from splitbrain.checks.vacuity import why_infallible
 from splitbrain.search.api import ENDLESS
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.sampling.suspicions import needs_every_step
@@ -58,11 +59,15 @@ class HuntSummary:
     unfollowed: list[str]
     accepted: int
     notes_on_saved_runs: list[str]
+    #: The `reachable` properties that some walk must meet.
+    goals: tuple[str, ...] = ()
+    #: By how much the limit on walks was raised, for lack of evidence.
+    further_walks: int = 0
 
     def outcome(self, unevaluated: list[str]) -> HuntOutcome:
         """The facts for a gate. unevaluated: a note for each property that never applied."""
         unrepeated = [each for each in self.unrepeated if each.name not in self.confirmed_names]
-        gaps = (*self._gaps(), *unevaluated, *self.unfollowed)
+        gaps = (*self.missing_evidence(), *self.lasting_gaps(), *unevaluated, *self.unfollowed)
         return HuntOutcome(tuple(unrepeated), gaps, self.accepted, self._shortfall())
 
     def _shortfall(self) -> str:
@@ -90,16 +95,11 @@ class HuntSummary:
         can_receive = any(handler.kind == "deliver" for handler in handlers)
         return can_receive and len(self.system.ids) > 1 and not self.statistics.has_seen_delivery
 
-    def _gaps(self) -> Iterator[str]:
+    def missing_evidence(self) -> Iterator[str]:
+        """The gaps that one further walk could close."""
         statistics = self.statistics
-        properties = self.plan.properties
         if not statistics.coverage:
             yield "no walk took a step"
-        if not properties:
-            yield "no property was checked"
-        for prop in properties:
-            if prop.is_progress:
-                yield f"a hunt cannot check {prop.name}"
         if self._needs_leader() and not statistics.has_seen_leader:
             yield "no walk elected a leader"
         if self._lacks_deliveries():
@@ -110,6 +110,21 @@ class HuntSummary:
             yield "no operation of a client was answered"
         elif statistics.read_outcomes and "done" not in statistics.read_outcomes:
             yield "no read of a client was answered"
+        for name in self.goals:
+            if name not in statistics.evaluated:
+                yield f"no walk reached {name}"
+
+    def lasting_gaps(self) -> Iterator[str]:
+        """The gaps against which further walks do not help."""
+        statistics = self.statistics
+        properties = self.plan.properties
+        if not properties:
+            yield "no property was checked"
+        for prop in properties:
+            if prop.is_progress:
+                yield f"a hunt cannot check {prop.name}"
+            if reason := why_infallible(self.plan, prop):
+                yield reason
         if 2 * statistics.tallies[UNCHECKED] > statistics.walks:
             yield "most histories were too long for the linearizability test"
         if self.self_test.is_stuck:
@@ -124,6 +139,12 @@ class HuntSummary:
         tallies = self.statistics.tallies
         yield from self.self_test.warnings.values()
         yield from self.notes_on_saved_runs
+        if self.further_walks:
+            requested = self.plan.request.limits.walks
+            yield (
+                f"{amount(requested, 'walks')} had not exercised the code, so the hunt allowed"
+                f" {self.further_walks} further walks"
+            )
         if self.accepted:
             yield (
                 f"accepted findings that still occur: {self.accepted}; walks met them"

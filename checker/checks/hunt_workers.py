@@ -28,6 +28,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.findings import Investigation, UnrepeatedError
+from splitbrain.search.hunt.goals import with_goals
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.settings import Options
@@ -68,6 +69,8 @@ class Job(NamedTuple):
     depth: int | None
     mode: Mode
     has_walk_limit: bool = False
+    #: Those of `wanted` that are only evidence; see `with_goals`.
+    goals: tuple[str, ...] = ()
 
 
 class WorkerReport(NamedTuple):
@@ -219,6 +222,7 @@ def hunter_for(job: Job) -> Hunter:
         return System.checking(model, job.environment, job.properties)
 
     wanted = [prop for prop in job.properties if prop.name in job.wanted]
+    wanted = with_goals(wanted, job.goals)
     hunter = Hunter(new_system, wanted, job.seed, job.depth, job.mode, job.options)
     hunter.baseline = job.baseline
     hunter.has_walk_limit = job.has_walk_limit

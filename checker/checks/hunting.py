@@ -30,6 +30,7 @@ from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.hunt.baseline import Baseline
 from splitbrain.search.hunt.causes import Sighting
 from splitbrain.search.hunt.findings import UnrepeatedError
+from splitbrain.search.hunt.goals import with_goals
 from splitbrain.search.hunt.hunter import Hunter
 from splitbrain.search.hunt.modes import Mode
 from splitbrain.search.hunt.saved_runs import ReplayOutcome, replay
@@ -50,17 +51,25 @@ from splitbrain.spec.recovery import RECOVERS, is_stall_group
 
 #: This process hunts alone at first, because many hunts end before a worker has started.
 ALONE_SECONDS = 1.0
+#: The walks beyond its limit that a hunt may take until it has exercised the code.
+MAX_FURTHER_WALKS = 300
+FURTHER_WALKS_AT_ONCE = 10
 HUNG_WORKER = "a worker did not finish its last walk, so the code may hang"
 
 
 def hunt(
-    plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, mode: Mode
+    plan: Plan,
+    task: Task,
+    wanted: Sequence[Property],
+    depth: int | None,
+    mode: Mode,
+    goals: tuple[str, ...] = (),
 ) -> SearchResult:
-    """Walk until a limit or, as the request says, until a finding."""
+    """Walk until a limit or, as the request says, until a finding. goals: see `with_goals`."""
     begun = monotonic()
     # Every walk looks for panics, and none can decide a property of progress.
     wanted = [prop for prop in wanted if not (prop.is_progress or prop is no_panic(prop.name))]
-    coordinator = _Coordinator(plan, task, wanted, depth, mode)
+    coordinator = _Coordinator(plan, task, with_goals(wanted, goals), depth, mode, goals)
     stopped = run_until_stopped(coordinator.run)
     if stopped and stopped.kind == "time" and coordinator.has_hung_worker:
         stopped = attrs.evolve(stopped, during=stopped.during or HUNG_WORKER)
@@ -86,12 +95,20 @@ class _Coordinator:
     """The main process of a hunt, which also takes walks itself."""
 
     def __init__(
-        self, plan: Plan, task: Task, wanted: Sequence[Property], depth: int | None, mode: Mode
+        self,
+        plan: Plan,
+        task: Task,
+        wanted: Sequence[Property],
+        depth: int | None,
+        mode: Mode,
+        goals: tuple[str, ...] = (),
     ) -> None:
         self._plan = plan
         self._task = task
         self._request = task.request
         self._wanted = wanted
+        self._goals = goals
+        self._max_walks = task.request.limits.walks
         self._depth = depth
         self._witness_names = {prop.name for prop in wanted if prop.kind == "reachable"}
         self._mode = mode
@@ -99,7 +116,7 @@ class _Coordinator:
             self._new_system, wanted, self._request.seed, depth, mode, plan.options
         )
         self._hunter.sampler.must_stop = task.watchdog.stop_reason
-        self._hunter.has_walk_limit = self._request.limits.walks != ENDLESS
+        self._hunter.has_walk_limit = self._max_walks != ENDLESS
         #: The sums over all processes.
         self.statistics = self._hunter.statistics
         self.findings = Findings(task.watchdog, self._shortening_seconds())
@@ -153,13 +170,12 @@ class _Coordinator:
             stopped = self._walk_until_stopped(stack)
         if stopped.kind == "time":
             # These findings count although an earlier walk might still have replaced them.
-            stopped = self._accept_before(self._request.limits.walks) or stopped
+            stopped = self._accept_before(self._max_walks) or stopped
         self.findings.finish_shortening()
         return stopped
 
     def _walk_until_stopped(self, stack: ExitStack) -> StopReason:
         watchdog = self._task.watchdog
-        max_walks = self._request.limits.walks
         can_share = self._mode.has_workers and self._plan.can_share_walks
         share_at = monotonic() + ALONE_SECONDS if can_share else inf
         while not (stopped := watchdog.stop_reason()):
@@ -172,22 +188,36 @@ class _Coordinator:
                 self._receive(worker, wait_seconds)
 
             in_workers = [worker.next_walk for worker in self.workers if not worker.has_ended]
-            first_unfinished = min(*self._own_walks, *in_workers, max_walks)
+            first_unfinished = min(*self._own_walks, *in_workers, self._max_walks)
             if stopped := self._accept_before(first_unfinished):
                 return stopped
-            if first_unfinished == max_walks:
-                return StopReason("walks", max_walks)
+            if first_unfinished == self._max_walks and not self._allow_further_walks():
+                return StopReason("walks", self._max_walks)
             if 0 < watchdog.seconds_left() <= self.findings.reserved_seconds:
                 self.findings.finish_shortening()
             if self._task.progress:
                 self._task.progress(self.counts())
         return stopped
 
+    def _allow_further_walks(self) -> bool:
+        """Raise the limit if a few walks may have lacked evidence by chance. Returns whether it has."""
+        further = self._max_walks - self._request.limits.walks
+        if not self._request.seeks_evidence or self.findings or further >= MAX_FURTHER_WALKS:
+            return False
+        monitor = self._task.monitor()
+        monitor.non_vacuous |= self.statistics.evaluated
+        summary = self.summary(None)
+        lacks_evidence = any(summary.missing_evidence()) or any(unevaluated(monitor))
+        if not lacks_evidence or any(summary.lasting_gaps()):
+            return False
+        self._max_walks += FURTHER_WALKS_AT_ONCE
+        return True
+
     def _take_own_walk(self) -> bool:
         """Returns False if no further walk of this process can change the result."""
         number = min(self._own_walks)
         final_walks = [n for n, names in self._pending.items() if any(map(self._is_final, names))]
-        if number >= min([self._request.limits.walks, *final_walks]):
+        if number >= min([self._max_walks, *final_walks]):
             return False
         names = {prop.name for prop in (*self._wanted, NO_FAILURE)}.difference(self.findings)
         for name, finding in self._hunter.walk(number, names, known=self.findings).items():
@@ -247,6 +277,7 @@ class _Coordinator:
             depth=self._depth,
             mode=self._mode,
             has_walk_limit=self._hunter.has_walk_limit,
+            goals=self._goals,
         )
         (next_walk,) = self._own_walks
         self._stride = self._request.workers
@@ -296,7 +327,7 @@ class _Coordinator:
                 if worker.has_ended or monotonic() > deadline:
                     break
             # A worker continues beyond the limit on walks, where nothing counts.
-            if worker.next_walk == last_walk < self._request.limits.walks:
+            if worker.next_walk == last_walk < self._max_walks:
                 self.has_hung_worker = True
 
     def _probe(self, worker: Worker) -> None:
@@ -304,7 +335,7 @@ class _Coordinator:
         number = worker.next_walk
         if worker in self._probed_walks:
             number = max(number, self._probed_walks[worker] + self._stride)
-        if number < self._request.limits.walks:
+        if number < self._max_walks:
             self._probed_walks[worker] = number
             names = [prop.name for prop in self._wanted]
             self._hunter.walk(number, names, known=self.findings, counts=False)
@@ -324,7 +355,8 @@ class _Coordinator:
 
     def _accept_before(self, first_unfinished: int) -> StopReason | None:
         """Accept the findings of the walks before this one. Returns why they end the hunt, if so."""
-        may_end_early = self._wanted and self._request.until != "explored"
+        decidable = [prop for prop in self._wanted if prop.name not in self._goals]
+        may_end_early = decidable and self._request.until != "explored"
         for number in sorted({*self._pending, *self._sightings}):
             if number >= first_unfinished:
                 break
@@ -337,7 +369,7 @@ class _Coordinator:
             del self._pending[number]
             if any(map(self._is_final, self.findings)):
                 return StopReason("violated")
-            if may_end_early and all(map(self._is_decided, self._wanted)):
+            if may_end_early and all(map(self._is_decided, decidable)):
                 return StopReason("decided" if self._witness_names else "violated")
         return None
 
@@ -411,8 +443,7 @@ class _Coordinator:
 
     def summary(self, stopped: StopReason | None) -> HuntSummary:
         """The source of the report's notes."""
-        max_walks = self._request.limits.walks
-        pending = [each for number, each in self._pending.items() if number < max_walks]
+        pending = [each for number, each in self._pending.items() if number < self._max_walks]
         return HuntSummary(
             plan=self._plan,
             system=self._task.system,
@@ -424,6 +455,8 @@ class _Coordinator:
             unrepeated=list(self._unrepeated.values()),
             confirmed_names=set(self.findings),
             unexamined={each.property_name for found in pending for each in found.values()},
+            goals=self._goals,
+            further_walks=self._max_walks - self._request.limits.walks,
             unfollowed=self._unfollowed,
             accepted=len(self._hunter.baseline.signatures),
             notes_on_saved_runs=self._notes_on_saved_runs,

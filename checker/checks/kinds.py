@@ -12,10 +12,13 @@ from splitbrain.loading.scope import without_effect
 from splitbrain.search.api import HUNT_SECONDS, WALK_DEPTH, Counts
 from splitbrain.search.hunt.modes import HUNT_IN_CODE, HUNT_IN_MODEL, RANDOM_IN_CODE
 from splitbrain.search.request import Until
+from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.environment import Environment
 from splitbrain.semantics.links import undeclared_polls
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.harness import NEWEST_RECOVERY
-from splitbrain.spec.protocol import handlers
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol, handlers
 from splitbrain.spec.recovery import RECOVERS
 from splitbrain.traces.scope import counted
 
@@ -190,12 +193,24 @@ class Hunt(GuidedWalks):
         return super().prepare(plan)
 
     def _options(self, plan: Plan) -> dict[str, Any]:
-        wanted = [prop for prop in plan.properties if prop.kind != "reachable"]
+        goals = _listed_goals(plan)
+        wanted = [p for p in plan.properties if p.kind != "reachable" or p.name in goals]
         return {
+            "goals": goals,
             "wanted": wanted,
             "depth": plan.request.limits.depth,
             "mode": HUNT_IN_MODEL if plan.subject.merges_states else HUNT_IN_CODE,
         }
+
+
+def _listed_goals(plan: Plan) -> tuple[str, ...]:
+    """The `reachable` properties that the user has listed or named, which some walk must meet."""
+    model = plan.protocol
+    inherited: Collection[Property] = ()
+    if plan.properties == default_properties(model):
+        bases = [cls for cls in type(model).__mro__ if issubclass(cls, Protocol)]
+        inherited = next(filter(is_shipped, bases)).properties
+    return tuple(p.name for p in plan.properties if p.kind == "reachable" and p not in inherited)
 
 
 def _has_recovery(plan: Plan) -> bool:

@@ -18,6 +18,7 @@ from splitbrain.semantics.reductions import Observes, observed_by
 from splitbrain.semantics.shares import Shares
 from splitbrain.semantics.system import System
 from splitbrain.spec.components import parted
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.harness import Harness
 from splitbrain.spec.properties import Property, bounds_of, folds_of
 from splitbrain.spec.protocol import Protocol, handlers
@@ -214,7 +215,7 @@ def select_properties(
                     f"{type(protocol).__name__} has two properties called {prop.name}: rename one"
                 )
     if not names:
-        return tuple(protocol.promises() if which == "promised" else known.values())
+        return default_properties(protocol) if which == "promised" else tuple(known.values())
     for given in names:
         if not isinstance(given, str) and known.get(name_of(given)) is not given:
             raise UsageError(f"{name_of(given)} is not a property of the model: list it there")

@@ -9,6 +9,7 @@ from splitbrain.checks.kinds import BreadthFirst, SearchKind
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import PlannedSearch, kind_of
 from splitbrain.checks.tally import Tally
+from splitbrain.checks.vacuity import is_idle
 from splitbrain.errors import ModelError
 from splitbrain.loading.scope import faults, without_effect
 from splitbrain.search.api import Exploration
@@ -153,10 +154,17 @@ class Report:
     @property
     def verdict(self) -> Verdict:
         """The worst verdict of any property; without properties, whether the search was complete."""
+        if not self.results and self.is_idle:
+            return Verdict.VACUOUS
         if not self.results:
             return Verdict.HOLDS if self.exploration.complete else Verdict.UNDETERMINED
         order = list(Verdict)
         return max((r.verdict for r in self.results), key=order.index)
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the check shows nothing, because no handler has taken a step."""
+        return is_idle(self.plan, self.system, self.exploration)
 
     @property
     def handlers(self) -> tuple[list[str], list[str]]:

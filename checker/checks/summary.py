@@ -6,13 +6,17 @@ from collections.abc import Iterator, Sequence
 
 import attrs
 
-from splitbrain.checks.diagnosis.inactivity import inactivity
+from splitbrain.checks.diagnosis.inactivity import few, inactivity
+from splitbrain.checks.diagnosis.unrun_lines import unrun_lines
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
+from splitbrain.checks.vacuity import NO_STEP, why_infallible
 from splitbrain.loading.scope import has_fixed_processes
 from splitbrain.search.monitor import Verdict
 from splitbrain.search.request import SYMMETRY
+from splitbrain.search.sources import is_shipped
 from splitbrain.semantics.system import System
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.epochs import spread_of
 from splitbrain.spec.knobs import Knob
 from splitbrain.spec.properties import Property, bounds_of
@@ -101,6 +105,11 @@ def _outcome(report: Report) -> str:
         prefix = "All " if len(worst) > _MAX_NAMED_PROPERTIES else ""
         return f"{prefix}{_subject(worst, 'holds', 'hold')} for"
     if report.verdict is Verdict.VACUOUS:
+        if any(result.reason == NO_STEP for result in worst):
+            return "No handler of the model ever took a step, so nothing is shown for"
+        if faulty := [each for each in worst if why_infallible(report.plan, each.property)]:
+            subject = _subject(faulty, "has", "have")
+            return f"{subject} a condition that cannot fail, so nothing is shown for"
         subject = _subject(
             worst, "describes a situation that never arises", "describe situations that never arise"
         )
@@ -184,16 +193,28 @@ def _why_uncovered(report: Report, undecided: Sequence[Property]) -> str:
 
 
 def unlisted_properties(plan: Plan) -> list[str]:
-    """The properties in the body of the model's class or of its bases that it does not offer."""
-    offered = {*plan.protocol.properties, *plan.properties}
-    used = offered | {prop.about for prop in offered}
-    unlisted = []
-    for cls in type(plan.protocol).__mro__:
-        for name, member in vars(cls).items():
-            prop = member.__func__ if isinstance(member, staticmethod) else member
-            if isinstance(prop, Property) and prop not in used:
-                unlisted.append(f"{cls.__name__}.{name}")
-    return unlisted
+    """The properties that the user has defined with the model, but that no model lists."""
+    model = plan.protocol
+    if is_shipped(type(model)):
+        return []
+    # Imported late, because shipped models need no parser.
+    from splitbrain.loading.unlisted import unlisted
+
+    return list(unlisted(type(model), (*model.properties, *model.promises(), *plan.properties)))
+
+
+def _omissions(report: Report) -> Iterator[str]:
+    """Name the properties of the user that a check leaves out, although no option says so."""
+    plan = report.plan
+    if names := unlisted_properties(plan):
+        yield f"not checked, because `properties` omits them: {', '.join(names)}"
+    model = plan.protocol
+    lister = next(cls for cls in type(model).__mro__ if "properties" in vars(cls))
+    if is_shipped(lister) or not plan.subject.is_pure or report.verdict is not Verdict.HOLDS:
+        return
+    names = [prop.name for prop in model.properties if prop not in plan.properties]
+    if names and plan.properties == default_properties(model):
+        yield f"checked only with --all-properties, because `promises` omits them: {few(names)}"
 
 
 def remarks(report: Report) -> Iterator[str]:
@@ -215,8 +236,8 @@ def remarks(report: Report) -> Iterator[str]:
         yield f"never reached: {', '.join(dict.fromkeys(report.missing))}"
     elif report.missing and exploration.complete:
         yield f"never happened in this scope: {', '.join(report.missing)}"
-    if unlisted := unlisted_properties(report.plan):
-        yield f"not checked, because `properties` omits them: {', '.join(unlisted)}"
+    yield from _omissions(report)
     yield from inactivity(report).lines()
+    yield from unrun_lines(report).lines()
     for name, why in report.idle_budgets.items():
         yield f"{name} of the model's environment has no effect: {why}"

@@ -5,6 +5,7 @@ from typing import cast
 from splitbrain.checks.confirmation.confirm import Confirmed
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Result
+from splitbrain.checks.vacuity import NO_STEP, is_idle, why_infallible
 from splitbrain.search.api import Exploration
 from splitbrain.search.failure import NO_FAILURE
 from splitbrain.search.fair_lassos import starved_message
@@ -36,6 +37,7 @@ def results_of(
     coverage = exploration.counts.coverage
     if system.environment.heal != "any" and coverage.get("cut") and not coverage.get("heal"):
         results = [_without_healing(result, system.environment.heal) for result in results]
+    results = [_without_evidence(plan, system, exploration, result) for result in results]
     if exploration.failure is not None:
         message = exploration.failure.message
         run = exploration.failure.run
@@ -49,6 +51,19 @@ def results_of(
             )
         )
     return tuple(results)
+
+
+def _without_evidence(
+    plan: Plan, system: System, exploration: Exploration, result: Result
+) -> Result:
+    """Withdraw "holds" if the model has not run, or the property could not have failed."""
+    if result.verdict is not Verdict.HOLDS:
+        return result
+    if is_idle(plan, system, exploration):
+        return Result(result.property, Verdict.VACUOUS, NO_STEP, None)
+    if reason := why_infallible(plan, result.property):
+        return Result(result.property, Verdict.VACUOUS, reason, None)
+    return result
 
 
 def _without_lost_replies(result: Result, poll: str) -> Result:

@@ -211,6 +211,7 @@ def _run(arguments: CheckArguments, selected: Selection, search: Search) -> Chec
     scope_options = None if arguments.has_stored_scope else arguments.model_options
     long_check = LongCheck(plan, arguments.named, scope_options)
     hunting = arguments.hunting
+    plan = plan.searched(seeks_evidence=hunting.ci)
     sweep = None
     host_names = {}
     with (

@@ -25,7 +25,8 @@ def lint(files: tuple[str, ...], as_json: bool) -> int:
     """Report likely mistakes in the models in FILE.
 
     Finds mutable fields, missing returns, bounds outside `limit`, undecorated handlers, unhandled
-    messages and unused roles. The file is imported, but no handler runs.
+    messages, unused roles, and properties that no model lists or that cannot fail.
+    The file is imported, but no handler runs.
     """
     # Keep the model's own output out of the result.
     with redirect_stdout(sys.stderr):

@@ -22,6 +22,7 @@ from splitbrain.cli.output import json_option, print_json
 from splitbrain.loading.events import describe_events
 from splitbrain.loading.registry import Model, find, installed
 from splitbrain.loading.scope import has_fixed_processes
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.knobs import value_text
 from splitbrain.spec.properties import Property, bounds_of
 from splitbrain.spec.protocol import Protocol
@@ -120,7 +121,7 @@ def show(model: str, as_json: bool) -> int:
 def _described(model: Model) -> dict[str, Any]:
     """The description of a model, for --json."""
     protocol = model.build({})
-    promised = protocol.promises()
+    promised = default_properties(protocol)
     catalogue = read(model) if model.catalogue else None
     return {
         "model": model.name,
@@ -225,7 +226,7 @@ def _events(console: Console, model: Model) -> None:
 
 def _properties(console: Console, protocol: Protocol, properties: tuple[Property, ...]) -> None:
     console.print("\n[bold]Properties[/]  (* checked by default)")
-    promised = protocol.promises()
+    promised = default_properties(protocol)
     table = _Definitions()
     for prop in dict.fromkeys((*promised, *properties)):
         mark = "*" if prop in promised else " "

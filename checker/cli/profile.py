@@ -12,6 +12,7 @@ from typing import Any
 from splitbrain.cli.call_fields import CallLog
 from splitbrain.errors import UsageError
 from splitbrain.host.signals import Timer, has_interval_timers
+from splitbrain.host.undo import UndoScope, set_attribute
 from splitbrain.search.monitor import Monitor
 from splitbrain.semantics.invoke import HandlerCall, call, place
 
@@ -73,13 +74,10 @@ def profiled() -> Iterator[None]:
         owner = account(frame)
         seconds[getattr(owner, "__func__", owner)] += last - before
 
-    HandlerCall.observers.append(record)
-    try:
-        with Timer("cpu", sample) as timer:
-            timer.start(INTERVAL, INTERVAL)
-            yield
-    finally:
-        HandlerCall.observers.remove(record)
+    with UndoScope(), Timer("cpu", sample) as timer:
+        set_attribute(HandlerCall, "observers", [*HandlerCall.observers, record])
+        timer.start(INTERVAL, INTERVAL)
+        yield
     total = sum(seconds.values())
     print(f"profile: {total:.2f} CPU seconds", file=sys.stderr)
     for owner, spent in sorted(seconds.items(), key=lambda item: -item[1])[:LINES]:

@@ -60,6 +60,11 @@ class RealCode(Subject):
         # Reading the attribute itself would create a runtime.
         self.merges_states = not isinstance(vars(model).get("__steps__"), LiveNodes)
 
+    @staticmethod
+    def written_class(model: Any) -> type:
+        adapter: type = model.__adapter__.adapter
+        return adapter
+
     @property
     def _steps(self) -> StepTable:
         steps: StepTable = self.model.__steps__

@@ -9,12 +9,15 @@ from types import FunctionType
 from typing import Any
 
 from splitbrain.errors import is_engine
-from splitbrain.loading.findings import LintFinding, finding_at
+from splitbrain.loading.findings import LintFinding, finding_at, finding_in
 from splitbrain.loading.lint_functions import function_errors
 from splitbrain.loading.lint_values import value_errors
+from splitbrain.loading.lost_explanations import lost_explanations
 from splitbrain.loading.source import names_used, reachable, tree_of, value_of
+from splitbrain.loading.unlisted import unlisted
 from splitbrain.spec.components import components
 from splitbrain.spec.knobs import knobs_of
+from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Handler, Outcome, Protocol, Send, handlers, to
 from splitbrain.spec.roles import belongs, named
 from splitbrain.spec.subject import subject_class
@@ -32,6 +35,7 @@ def lint(protocol: type[Protocol]) -> tuple[LintFinding, ...]:
         unreceived(protocol, table),
         errors_in(protocol, table),
         _without_role(protocol, table),
+        _ineffective_properties(protocol),
     )
     return tuple(sorted(dict.fromkeys(found), key=lambda each: (each.file, each.line, each.text)))
 
@@ -281,3 +285,22 @@ def _without_role(protocol: type[Protocol], table: tuple[Handler, ...]) -> Itera
                 text = f"{handler.name} handles a {named(handler.roles)}, but no node has that role"
                 remedy = f"initial returns a {named(begins)}"
                 yield finding_at(function, tree, "role", f"{text}: {remedy}")
+
+
+# -- properties ------------------------------------------------------------------------------
+
+
+def _ineffective_properties(protocol: type[Protocol]) -> Iterator[LintFinding]:
+    """Properties that cannot fail, or that no check would evaluate."""
+    if not isinstance(protocol.properties, tuple | list):
+        return
+    for prop in protocol.properties:
+        if isinstance(prop, Property):
+            yield from lost_explanations(protocol, prop)
+    for name, prop in unlisted(protocol).items():
+        text = f"{name} is never checked: add it to `properties`"
+        function = inspect.unwrap(prop.function)
+        if type(prop) is Property and (tree := tree_of(function)):
+            yield finding_at(function, tree, "property", text)
+        else:
+            yield finding_in(protocol, "properties", "property", text)

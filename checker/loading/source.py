@@ -5,7 +5,7 @@ import inspect
 import sys
 from collections.abc import Callable, Iterator
 from functools import cache
-from types import FunctionType
+from types import CodeType, FunctionType
 from typing import Any, TypeVar
 
 from splitbrain.spec.protocol import Protocol
@@ -89,11 +89,11 @@ def _for_each_module(read: Callable[[str], T]) -> Callable[[str], T]:
 
 
 @_for_each_module
-def _module(name: str) -> ast.Module | None:
+def module_tree(name: str) -> ast.Module | None:
     """Parse the source of a loaded module; None if it is unavailable."""
     try:
         return ast.parse(inspect.getsource(sys.modules[name]))
-    except (KeyError, OSError, TypeError):
+    except (KeyError, OSError, SyntaxError, TypeError):
         return None
 
 
@@ -116,7 +116,7 @@ def text_of(name: str, node: ast.expr) -> str:
 def _functions(name: str) -> dict[tuple[str, int], ast.FunctionDef]:
     """The functions of a module, by name and by each possible first line."""
     found: dict[tuple[str, int], ast.FunctionDef] = {}
-    for node in ast.walk(_module(name) or ast.Module([], [])):
+    for node in ast.walk(module_tree(name) or ast.Module([], [])):
         if isinstance(node, ast.FunctionDef):
             for line in (node.lineno, *(each.lineno for each in node.decorator_list)):
                 found.setdefault((node.name, line), node)
@@ -126,7 +126,7 @@ def _functions(name: str) -> dict[tuple[str, int], ast.FunctionDef]:
 @_for_each_module
 def _lambdas(name: str) -> tuple[ast.Lambda, ...]:
     """The lambdas of a module, outer ones first."""
-    tree = _module(name) or ast.Module([], [])
+    tree = module_tree(name) or ast.Module([], [])
     return tuple(node for node in ast.walk(tree) if isinstance(node, ast.Lambda))
 
 
@@ -137,10 +137,23 @@ def names_used(cls: type) -> frozenset[str]:
 
 @_for_each_module
 def _names_used(name: str) -> frozenset[str]:
-    parts = [*ast.walk(_module(name) or ast.Module([], []))]
+    parts = [*ast.walk(module_tree(name) or ast.Module([], []))]
     read = (part for part in parts if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Load))
     attributes = (part.attr for part in parts if isinstance(part, ast.Attribute))
     return frozenset(part.id for part in read).union(attributes)
+
+
+@_for_each_module
+def names_in_functions(name: str) -> frozenset[str]:
+    """The variables that the bodies of a module's functions use."""
+    statements = [each for function in _functions(name).values() for each in function.body]
+    parts = [part for statement in statements for part in ast.walk(statement)]
+    return frozenset(part.id for part in parts if isinstance(part, ast.Name))
+
+
+def definition_of(module: str, code: CodeType) -> ast.FunctionDef | None:
+    """The `def` statement from which some code of a module was compiled, if there is one."""
+    return _functions(module).get((code.co_name, code.co_firstlineno))
 
 
 def tree_of(function: Any) -> Any:

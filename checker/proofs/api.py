@@ -7,6 +7,7 @@ from typing import Any
 
 from splitbrain.errors import UsageError, did_you_mean
 from splitbrain.proofs.result import ProofReport
+from splitbrain.spec.default_properties import default_properties
 from splitbrain.spec.properties import Property
 from splitbrain.spec.protocol import Protocol
 from splitbrain.spec.shorthands import name_of
@@ -66,7 +67,7 @@ def prove(
 
 
 def _select(model: Protocol, name: str | None) -> Property:
-    promised = [each for each in model.promises() if isinstance(each, Property)]
+    promised = [each for each in default_properties(model) if isinstance(each, Property)]
     known = {
         each.name: each for each in (*model.properties, *promised) if isinstance(each, Property)
     }

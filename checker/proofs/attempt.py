@@ -11,6 +11,7 @@ from typing import Any
 import attrs
 
 import splitbrain
+from splitbrain.checks.vacuity import why_infallible
 from splitbrain.errors import UsageError
 from splitbrain.proofs import counterexamples, evidence, files, scope
 from splitbrain.proofs.inference.learner import Learner
@@ -117,6 +118,8 @@ class Attempt:
         if checked.report.exploration.interrupted:
             # Ctrl-C has stopped only the check.
             raise KeyboardInterrupt
+        if reason := why_infallible(checked.report.plan, self._property):
+            raise _FinishedError(self._not_proved(reason))
 
     def _sample(self, encoding: Encoding, steps: dict[int, int], random: Random) -> list[Sample]:
         """Take random walks, and finish if one violates the property."""

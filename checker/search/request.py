@@ -54,6 +54,10 @@ class SearchRequest:
     trusts_catalogue: bool = True
     #: The `REDUCTIONS` with which a breadth-first search begins again once it proves large.
     reduce_when_large: frozenset[str] = frozenset()
+    #: Whether "holds" needs no step of a handler, as for a cluster that does not notice a fault.
+    may_be_idle: bool = False
+    #: Whether a hunt that has not exercised the code may exceed `Limits.walks`, to pass a build.
+    seeks_evidence: bool = False
 
     @property
     def has_levels(self) -> bool:

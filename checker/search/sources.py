@@ -34,6 +34,14 @@ def is_model_module(module: str, file: str) -> bool:
     return not _is_of_library(file)
 
 
+def is_users_module(name: str) -> bool:
+    """Whether a loaded module belongs neither to splitbrain nor to a library."""
+    package = name.partition(".")[0]
+    if name not in sys.modules or package == "splitbrain" or package in sys.builtin_module_names:
+        return False
+    return not _is_of_library(str(getattr(sys.modules[name], "__file__", "")))
+
+
 def is_shipped(model: type) -> bool:
     """Whether a model and all its base classes come with splitbrain."""
     packages = {cls.__module__.partition(".")[0] for cls in model.__mro__}

@@ -14,6 +14,7 @@ import attrs
 from splitbrain.errors import ModelError
 from splitbrain.semantics.invoke import FAULTS, accept, call, misused, place, raised
 from splitbrain.semantics.memoised_call import MemoisedCall
+from splitbrain.semantics.nested_durability import check_nested_durability, durable_names
 from splitbrain.semantics.storage import memory
 from splitbrain.spec.protocol import Cluster, Envelope, Protocol
 from splitbrain.spec.values import Exact, Id, Interned, has_fields, order_key, volatile_fields
@@ -57,6 +58,8 @@ class Beginnings:
             for id in components
         }
         self._fresh: dict[tuple[Id, type], Any] = {}
+        self._class_count = 0
+        self._nested_durable: set[type] = set()
 
     def initial(self, id: Id) -> tuple[Any, ...]:
         """The local states in which the process may start."""
@@ -147,6 +150,8 @@ class Beginnings:
         Raises ModelError if these differ between the process's initial states, because a state does
         not record which of them was chosen.
         """
+        if suspects := self._nested_durable_classes():
+            check_nested_durability(memory(local), suspects)
         key = (local.id, memory(local).__class__)
         if key in self._fresh:
             return self._fresh[key]
@@ -165,3 +170,14 @@ class Beginnings:
                 )
         self._fresh[key] = boots[0]
         return boots[0]
+
+    def _nested_durable_classes(self) -> set[type]:
+        """Most models have none, and their crashes need not search every local state."""
+        classes = self._value.classes
+        if len(classes) != self._class_count:
+            # A process may keep a copy of a peer's whole state, whose declarations are the peer's.
+            roles = {type(local) for local in self.locals()}
+            roles.update(type(local) for states in self.shared() for local in states)
+            self._nested_durable = set(filter(durable_names, classes)) - roles
+            self._class_count = len(classes)
+        return self._nested_durable

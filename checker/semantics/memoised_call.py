@@ -66,6 +66,11 @@ class MemoisedCall:
         self.results[key] = (*args, result)
         return result
 
+    @property
+    def has_all_calls(self) -> bool:
+        """Whether every call so far is in `results` or `sampled`."""
+        return self._every == 1
+
     def once(self, *args: Any) -> Any:
         """Call without memoising the result, for a caller that tabulates it. A sample is kept."""
         try:

@@ -761,7 +761,11 @@ class Protocol(Generic[State]):
         return ()
 
     def promises(self) -> tuple[Any, ...]:
-        """Return the default properties, which are checked unless others are named."""
+        """Return the default properties, which are checked unless others are named.
+
+        A property that a subclass adds to `properties` is a default one too, unless that subclass
+        overrides this method.
+        """
         return self.properties
 
     def others(self, s: Any) -> tuple[Id, ...]:

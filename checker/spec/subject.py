@@ -46,6 +46,12 @@ class Subject:
     def __init__(self, model: Protocol[Any]) -> None:
         self.model = model
 
+    @staticmethod
+    def written_class(model: Any) -> type:
+        """The class in the user's source, from which this model class may have been generated."""
+        written: type = model
+        return written
+
     def prepare(self, since: float) -> float:
         """Build the code if needed. Returns the seconds spent on that after this monotonic time."""
         return 0.0

@@ -11,6 +11,7 @@ are equal. The engine uses `same`, which compares the exact class and every fiel
 from collections import defaultdict
 from collections.abc import (
     Callable,
+    Collection,
     Iterable,
     Iterator,
     Mapping,
@@ -75,7 +76,8 @@ def ids(kind: str, count: int) -> tuple[Id, ...]:
 def durable(default: Any = attrs.NOTHING, *, kw_only: bool = False) -> Any:
     """Declare a field of a local state that survives a crash, as in `term: int = durable(0)`.
 
-    A crash resets all other fields except `id`. In a dataclass, use `DURABLE` instead.
+    A crash resets all other fields except `id`. In a dataclass, use `DURABLE` instead. A field
+    survives as a whole, so a record inside it cannot have durable fields of its own.
 
     Args:
         default: The default value. Without one, the field is required.
@@ -140,6 +142,9 @@ def value_type(cls: Any) -> ValueType:
         return _scalar_type(cls, lambda value: (2, int(value), *tag))
     if issubclass(cls, str):
         return _scalar_type(cls, lambda value: (3, str(value), *tag))
+    if issubclass(cls, float) and hasattr(cls, "stored_form"):
+        # A float in the view of real code.
+        return ValueType(lambda value: (3, value.stored_form, *tag))
     if issubclass(cls, Enum):
         ranks = {member.name: (5, *names, at) for at, member in enumerate(cls)}
         # Combinations of flags follow the members.
@@ -492,6 +497,11 @@ class Interned(Generic[T]):
                     self._pin(part)
         self._pinned.append(value)
         self._known[id(value)] = code or self._coders[type(value)](value)
+
+    @property
+    def classes(self) -> Collection[type]:
+        """The classes of the values so far, and of their parts."""
+        return self._coders.keys()
 
     def __getitem__(self, number: int) -> T:
         return self._values[number]

@@ -155,7 +155,7 @@ class JobResult:
 
 def run_job(job: Job, request: SearchRequest) -> JobResult:
     """Search until every property is decided. Raises ModelError if the model fails."""
-    report = check(job.plan(attrs.evolve(request, until="decided")))
+    report = check(job.plan(attrs.evolve(request, until="decided", may_be_idle=True)))
     exploration = report.exploration
     if exploration.interrupted:
         raise KeyboardInterrupt

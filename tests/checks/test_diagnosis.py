@@ -260,7 +260,7 @@ def test_a_handler_that_acts_only_after_a_fault_is_named():
 
 
 def test_the_verdict_says_that_no_handler_took_a_step(command):
-    assert command("check", path_of(voting.Asleep), "--crashes=1") == 0
+    assert command("check", path_of(voting.Asleep), "--crashes=1") == 21
     assert "No handler of the model ever took a step" in command.out.splitlines()[-1]
 
 
@@ -277,14 +277,14 @@ def test_holds_names_an_ignored_message_of_a_shared_handler_and_an_unlisted_prop
             return False
 
     assert [*remarks(check(plan_of(Shared)))] == [
-        "not checked, because `properties` omits them: Shared.forgotten",
+        "not checked, because `properties` omits them: Shared.forgotten, counts_changes",
         "called, but never changed a state or sent a message: tally (Ping)",
     ]
 
 
 def test_json_names_an_unlisted_property_of_a_base_class(command):
     assert command("check", path_of(voting.Forgetful), "--json") == 0
-    assert json.loads(command.out)["unlisted_properties"] == ["Rules.forgotten"]
+    assert json.loads(command.out)["unlisted_properties"] == ["Rules.forgotten", "counts_changes"]
 
 
 def test_an_incomplete_search_names_nothing():

@@ -74,7 +74,9 @@ def interrupt_at_new_line(action, seen):
     previous = sys.gettrace()
     sys.settrace(on_call)
     try:
-        action()
+        # Unlike a signal, a trace function can raise as an `except` block ends, which leaves its
+        # exception as the current one. A generator keeps that from later tests.
+        list(action() for _ in range(1))  # noqa: C400
     except KeyboardInterrupt as error:
         return error
     finally:

@@ -39,14 +39,14 @@ class Inactivity(NamedTuple):
     def lines(self) -> Iterator[str]:
         idle = [*self.handlers, *(f"{name} in runs without faults" for name in self.without_faults)]
         if idle:
-            yield f"called, but never changed a state or sent a message: {_few(idle)}"
+            yield f"called, but never changed a state or sent a message: {few(idle)}"
         if self.fields:
-            yield f"read by a property, but never changed: {_few(self.fields)}"
+            yield f"read by a property, but never changed: {few(self.fields)}"
 
 
 def inactivity(report: Report) -> Inactivity:
     """Nothing is named unless some search has visited every state, and found no violation."""
-    system = _completely_searched(report, report.results)
+    system = completely_searched(report, report.results)
     if system is None or not system.subject.is_pure:
         return Inactivity([], [], [])
     idle = _idle_handlers(system)
@@ -90,7 +90,7 @@ def _idle_without_faults(searched: System) -> list[Handler]:
 
 def _constant_fields(report: Report) -> list[str]:
     # A search computes every view only for a property that needs them until its end.
-    system = _completely_searched(report, [r for r in report.results if not r.property.blind])
+    system = completely_searched(report, [r for r in report.results if not r.property.blind])
     if system is None:
         return []
     classes = {*map(type, system.model_cache.views_seen())}
@@ -108,7 +108,7 @@ def _constant_fields(report: Report) -> list[str]:
     return sorted(fields - changed)
 
 
-def _completely_searched(report: Report, results: Iterable[Result]) -> System | None:
+def completely_searched(report: Report, results: Iterable[Result]) -> System | None:
     """The system of a complete search that has given one of these results."""
     if report.verdict not in (Verdict.HOLDS, Verdict.VACUOUS):
         return None
@@ -160,6 +160,7 @@ def _names_in(code: CodeType) -> Iterator[str]:
             yield from _names_in(constant)
 
 
-def _few(names: list[str]) -> str:
+def few(names: list[str]) -> str:
+    """The first names, and the number of the others."""
     rest = len(names) - _MAX_NAMES
     return ", ".join(names[:_MAX_NAMES]) + (f" and {rest} more" if rest > 0 else "")

@@ -123,7 +123,8 @@ def test_a_follower_refuses_pre_votes_until_it_loses_its_leader() -> None:
 def test_the_leader_stays_without_a_fault(version: Any) -> None:
     model = evolve(SETTLED, version=version, epochs=4)
     report = check(model, requests=0, properties=("a_working_leader_is_not_deposed",))
-    assert (report.verdict, report.distinct) == ("holds", 1)
+    # No step is possible at all.
+    assert (report.verdict, report.distinct) == ("vacuous", 1)
 
 
 def test_a_restart_forgets_the_initial_high_watermark() -> None:

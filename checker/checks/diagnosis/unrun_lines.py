@@ -1,0 +1,122 @@
+"""Names the lines of a user's handlers that never ran, such as those behind `if s.id == "n3"`.
+
+Tracing would slow down a search, so this repeats the calls that the search has memoised.
+"""
+
+import ast
+import sys
+from collections import defaultdict
+from collections.abc import Iterator
+from io import StringIO
+from os.path import basename
+from types import CodeType, FrameType
+from typing import Any, NamedTuple
+
+from splitbrain.checks.diagnosis.inactivity import completely_searched, few
+from splitbrain.checks.report import Report
+from splitbrain.host.undo import on_exit, restoring, set_attribute
+from splitbrain.search.sources import is_shipped, is_users_module
+from splitbrain.semantics.handlers import ModelCache
+from splitbrain.semantics.memoised_call import MemoisedCall
+
+#: About this many calls are repeated at most. A larger search is sampled evenly.
+MAX_CALLS = 10_000
+
+
+class UnrunLines(NamedTuple):
+    """The first line of each block that did not run, in the functions that did."""
+
+    #: Each has the form "file:line".
+    locations: tuple[str, ...] = ()
+    #: Whether only some calls were repeated, so that another may have run these lines.
+    is_sample: bool = False
+
+    def lines(self) -> Iterator[str]:
+        if self.locations:
+            verb = "did not run in a sample of the calls" if self.is_sample else "never ran"
+            yield f"lines of handlers that {verb}: {few(list(self.locations))}"
+
+
+def unrun_lines(report: Report) -> UnrunLines:
+    """Nothing is named unless some search has visited every state, and found no violation."""
+    system = completely_searched(report, report.results)
+    if system is None or not system.subject.is_pure or is_shipped(type(system.protocol)):
+        return UnrunLines()
+    # Imported late, because shipped models need no parser.
+    from splitbrain.loading.source import definition_of
+
+    calls = _handler_calls(system.model_cache)
+    stride = 1 + sum(map(len, calls.values())) // MAX_CALLS
+    tracer = _Tracer()
+    for call, arguments in calls.items():
+        tracer.repeat(call, arguments[::stride])
+    unrun = set()
+    for (module, code), executed in tracer.executed.items():
+        if definition := definition_of(module, code):
+            compiled = {line for _, _, line in code.co_lines() if line}
+            for line in _unrun_blocks(definition.body, executed, compiled):
+                unrun.add((basename(code.co_filename), line))
+    locations = tuple(f"{file}:{line}" for file, line in sorted(unrun))
+    return UnrunLines(locations, stride > 1 or not all(call.has_all_calls for call in calls))
+
+
+def _handler_calls(model: ModelCache) -> dict[MemoisedCall, list[tuple[Any, ...]]]:
+    calls = {}
+    for call in model.all_calls():
+        if call.handler or call is model.deliver:
+            calls[call] = [each[:-1] for each in (*call.results.values(), *call.sampled)]
+    # A reduction removes a message that would be ignored, instead of delivering it.
+    calls[model.deliver] += [each[:-1] for each in model.ignores.results.values() if each[-1]]
+    return calls
+
+
+class _Tracer:
+    def __init__(self) -> None:
+        #: The lines that ran, by the module and the code of each of the user's functions.
+        self.executed: dict[tuple[str, CodeType], set[int]] = defaultdict(set)
+        self._modules = set(filter(is_users_module, list(sys.modules)))
+
+    @restoring
+    def repeat(self, call: MemoisedCall, calls: list[tuple[Any, ...]]) -> None:
+        # The report is being written, and the model may print.
+        set_attribute(sys, "stdout", StringIO())
+        on_exit(sys.settrace, sys.gettrace())
+        sys.settrace(self._on_call)
+        for arguments in calls:
+            call.compute(*arguments)
+
+    def _on_call(self, frame: FrameType, event: str, argument: object) -> Any:
+        module = frame.f_globals.get("__name__")
+        if module not in self._modules:
+            return None
+        executed = self.executed[module, frame.f_code]
+
+        def on_line(frame: FrameType, event: str, argument: object) -> Any:
+            if event == "line":
+                executed.add(frame.f_lineno)
+            return on_line
+
+        return on_line
+
+
+def _unrun_blocks(block: list[ast.stmt], executed: set[int], compiled: set[int]) -> Iterator[int]:
+    """compiled: the lines that have instructions, unlike a docstring."""
+    for statement in block:
+        span = range(statement.lineno, (statement.end_lineno or 0) + 1)
+        if compiled.isdisjoint(span) or isinstance(statement, ast.FunctionDef | ast.ClassDef):
+            continue
+        if executed.isdisjoint(span):
+            # In a search without an error, these cannot have run.
+            if not isinstance(statement, ast.Raise | ast.Assert):
+                yield statement.lineno
+            return
+        for inner in _blocks_in(statement):
+            yield from _unrun_blocks(inner, executed, compiled)
+
+
+def _blocks_in(statement: ast.stmt) -> Iterator[list[ast.stmt]]:
+    for name in ("body", "orelse", "finalbody"):
+        yield getattr(statement, name, [])
+    for name in ("cases", "handlers"):
+        for clause in getattr(statement, name, []):
+            yield clause.body

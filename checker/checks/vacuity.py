@@ -1,0 +1,33 @@
+"""The reasons why a search that found no violation has still shown nothing."""
+
+from splitbrain.checks.plan import Plan
+from splitbrain.search.api import Exploration
+from splitbrain.semantics.storage import FLUSH
+from splitbrain.semantics.system import System
+from splitbrain.spec.properties import Property
+
+NO_STEP = "no handler of the model ever took a step"
+
+
+def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
+    """Whether a complete search has taken no step but those of faults."""
+    # A search from the end of a run has a subclass of Plan, and continues that run's steps.
+    if plan.request.may_be_idle or not exploration.complete or type(plan) is not Plan:
+        return False
+    for handler, name in system.event_names.of_handlers.items():
+        is_written = handler is not FLUSH and handler.kind not in system.subject.supplied_faults
+        if is_written and exploration.counts.coverage.get(name):
+            return False
+    return True
+
+
+def why_infallible(plan: Plan, prop: Property) -> str:
+    """Names a condition of the property that cannot be false; "" if none is found."""
+    if prop.is_shipped:
+        return ""
+    # Imported late, because shipped models need no parser.
+    from splitbrain.loading.lost_explanations import lost_explanations
+
+    for finding in lost_explanations(type(plan.protocol), prop):
+        return f"{finding.file}:{finding.line}: {finding.text}"
+    return ""

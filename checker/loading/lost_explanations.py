@@ -1,0 +1,127 @@
+"""Finds the explanations that a property takes for true, as in `all(ok or "reason" for ...)`.
+
+A property fails by returning a string. Inside `all`, or before `and`, that string is only a true value.
+"""
+
+import ast
+import inspect
+from collections.abc import Iterator
+from types import FunctionType
+from typing import Any
+
+from splitbrain.loading.findings import LintFinding, finding_at
+from splitbrain.loading.source import own_nodes, reachable, returned, tree_of, value_of
+from splitbrain.search.sources import is_users_module
+from splitbrain.spec.properties import Property
+from splitbrain.spec.protocol import Protocol
+
+#: How many variables and calls are followed from one condition.
+_MAX_DEPTH = 4
+
+
+def lost_explanations(model: type[Protocol], prop: Property) -> Iterator[LintFinding]:
+    """The conditions in a property, and in the functions that it calls, that cannot be false."""
+    start = inspect.unwrap(prop.function)
+    if not isinstance(start, FunctionType) or not is_users_module(start.__module__ or ""):
+        return
+    for function, tree in reachable(model, start):
+        if not is_users_module(function.__module__ or ""):
+            continue
+        for condition, context in _conditions(tree):
+            if _is_explained(list(_results(model, function, condition))):
+                text = (
+                    f"an explanation {context} counts as true, so this condition of {prop.name}"
+                    ' cannot fail: write `all(...) or "reason"`, or return the explanation directly'
+                )
+                yield finding_at(function, condition, "property", text)
+
+
+def _conditions(tree: ast.AST) -> Iterator[tuple[ast.expr, str]]:
+    """The expressions of which only the truth matters, each with its context."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.Call(ast.Name("all" | "any" as name), [argument]):
+                for item in _items(tree, argument):
+                    yield item, f"inside {name}()"
+            case ast.BoolOp(ast.And(), [*operands, _]):
+                for operand in operands:
+                    yield operand, "before `and`"
+
+
+def _items(tree: ast.AST, collection: ast.expr) -> list[ast.expr]:
+    match _assigned_value(tree, collection) or collection:
+        case ast.GeneratorExp(item) | ast.ListComp(item) | ast.SetComp(item):
+            return [item]
+        case ast.List(items) | ast.Tuple(items):
+            return items
+        case ast.Call(ast.Name("map"), [function, *_]):
+            return [ast.copy_location(ast.Call(function, [], []), function)]
+    return []
+
+
+def _assigned_value(tree: ast.AST, node: ast.expr) -> ast.expr | None:
+    """The value of a local variable that is assigned exactly once."""
+    if not isinstance(node, ast.Name):
+        return None
+    uses = [each for each in ast.walk(tree) if isinstance(each, ast.Name) and each.id == node.id]
+    stores = [each for each in uses if isinstance(each.ctx, ast.Store)]
+    for statement in own_nodes(tree):
+        if isinstance(statement, ast.Assign) and statement.targets == stores:
+            return statement.value
+    return None
+
+
+def _results(
+    model: type[Protocol], function: Any, node: ast.expr, depth: int = 0
+) -> Iterator[ast.expr]:
+    """The expressions whose value an expression can have."""
+    branches: list[ast.expr] = []
+    if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or):
+        # Its other operands are its value only if they are true.
+        branches = [ast.Constant(True), node.values[-1]]
+    elif isinstance(node, ast.IfExp):
+        branches = [node.body, node.orelse]
+    elif value := _assigned_value(tree_of(function), node):
+        branches = [value]
+    elif isinstance(node, ast.Call):
+        function, branches = _returns_of(model, function, node.func)
+    if not branches or depth > _MAX_DEPTH:
+        yield node
+        return
+    for branch in branches:
+        yield from _results(model, function, branch, depth + 1)
+
+
+def _returns_of(model: type[Protocol], caller: Any, name: ast.expr) -> tuple[Any, list[ast.expr]]:
+    """The expressions that a callee returns, and the function in which their names are resolved."""
+    if isinstance(name, ast.Lambda):
+        return caller, [name.body]
+    for inner in ast.walk(tree_of(caller)):
+        if isinstance(inner, ast.FunctionDef) and inner.name == ast.unparse(name):
+            return caller, list(returned(inner))
+    callee = value_of(model, caller, name)
+    tree = tree_of(callee) if isinstance(callee, FunctionType) else None
+    if isinstance(tree, ast.Lambda):
+        return callee, [tree.body]
+    return callee, list(returned(tree)) if tree else []
+
+
+def _is_explained(results: list[ast.expr]) -> bool:
+    """Whether these are the results of a verdict with an explanation, and not of a name or label."""
+    constants = [each.value for each in results if isinstance(each, ast.Constant)]
+    # With `False`, `None` or "" for the other case, the text is meant to be true.
+    if not all(constants):
+        return False
+    has_verdict = True in constants or any(isinstance(each, ast.Compare) for each in results)
+    return has_verdict and any(map(_is_text, results))
+
+
+def _is_text(node: ast.expr) -> bool:
+    match node:
+        case ast.Constant(str()) | ast.JoinedStr():
+            return True
+        case ast.BinOp(left, ast.Add() | ast.Mod(), right):
+            return _is_text(left) or _is_text(right)
+        case ast.Call(ast.Attribute(template, "format")):
+            return _is_text(template)
+    return False
