@@ -51,6 +51,9 @@ def plain(value: Any) -> Any:
         return [plain(item) for item in value]
     if isinstance(value, (frozenset, set)):
         return {"#set": sorted((plain(item) for item in value), key=order)}
+    if hasattr(value, "stored_form"):
+        # A mapping or a float in the view of real code, which stored traces have in this form.
+        return plain(value.stored_form)
     if isinstance(value, Mapping):
         pairs = [[plain(key), plain(item)] for key, item in value.items()]
         return {"#map": sorted(pairs, key=lambda pair: order(pair[0]))}

@@ -56,7 +56,7 @@ class ObjectRuntime(Runtime):
         self.has_drawn = False
         #: Why the last state without a key could not be read.
         self.missing_key_reason = ""
-        self._view_builder = ViewBuilder()
+        self._view_builder = ViewBuilder(declarations.adapter)
         self._views = BoundedCache[Any]()
         self._digests = BoundedCache[str]()
         self._messages = BoundedCache[Message]()

@@ -1,40 +1,30 @@
-"""Converts the ordinary data in views and results to the checker's immutable values, and back."""
+"""Builds the views and results of real code from its ordinary data, and turns them into JSON."""
 
 import marshal
-import re
-from collections import deque
-from collections.abc import Mapping
+import sys
+from collections.abc import Collection, Mapping
 from enum import Enum
 from functools import cache
-from typing import Any, NamedTuple, get_type_hints
+from typing import Any
 
 import attrs
 
-from splitbrain.errors import ModelError
 from splitbrain.implementation.caches import BoundedCache
+from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
+from splitbrain.implementation.earlier_conversion import earlier_use
+from splitbrain.implementation.shapes import UNDECLARED, FieldType, Shape, field_types
+from splitbrain.implementation.view_values import Number
+from splitbrain.loading.unlisted import users_modules
+from splitbrain.spec.locations import class_location
+from splitbrain.spec.properties import Property
 from splitbrain.spec.values import Id, inspect, order_key, value_type
 
-#: The deepest nesting of a value. The engine compares and prints values recursively.
-MAX_DEPTH = 100
 #: Later versions of `marshal` write references, so that equal data can give different bytes.
 MARSHAL_VERSION = 2
 #: Without the decorator, an annotation in a subclass of a view does not make a field.
 NEW_FIELD_ADVICE = "to add a field, declare it in a subclass that has the decorator @attrs.frozen"
 
-_UNCHANGED_TYPES = frozenset({int, bool, type(None)})
-_SEQUENCE_TYPES = (list, deque)
-_SET_TYPES = (set, frozenset)
-
-
-class _FieldType(NamedTuple):
-    """The facts about a field's annotation that decide its conversion."""
-
-    #: Whether a sequence becomes a frozenset. JSON has no sets.
-    is_set: bool = False
-    #: Whether the name of a node becomes its `Id`.
-    has_ids: bool = False
-    #: "bool" or "int" if the field has that type, perhaps with None.
-    scalar: str = ""
+_WITHOUT_NODES = Converter({})
 
 
 class ViewBuilder:
@@ -44,60 +34,109 @@ class ViewBuilder:
     converted once, and the engine then recognises it by identity instead of reading it again.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, adapter: type = object) -> None:
+        self._adapter = adapter
         self._parts = BoundedCache[Any]()
+        #: By the number of nodes.
+        self._converters: dict[int, Converter] = {}
 
     def build(self, cls: type, fields: Mapping[str, Any], ids: Mapping[str, Id]) -> Any:
         """An instance of a view class. Raises ModelError or TypeError for unsuitable fields."""
-        field_types = _field_types(cls)
+        if len(ids) not in self._converters:
+            self._converters[len(ids)] = Converter(ids)
+        converter = self._converters[len(ids)]
+        types = _types_in(self._adapter, cls)
         values = dict(fields)
         for name, data in fields.items():
             # The constructor reports a name that is not a field.
-            if type(data) in _UNCHANGED_TYPES or name not in field_types:
+            if name not in types:
                 continue
-            field_type = field_types[name]
-            if field_type.scalar == "int" and isinstance(data, float) and data.is_integer():
-                # Some JSON libraries write every number as a float.
-                values[name] = int(data)
+            shape, has_ids, has_converter = types[name]
+            if type(data) in UNCHANGED_TYPES and shape.kind is not Enum:
                 continue
-            if field_type.scalar:
-                _check_scalar(name, data, field_type.scalar)
-            known_ids = ids if field_type.has_ids else {}
-            values[name] = self._part(data, known_ids, field_type.is_set, depth=0)
+            if shape.kind in (bool, int) and not has_converter:
+                if shape.kind is int and isinstance(data, float) and data.is_integer():
+                    # Some JSON libraries write every number as a float.
+                    values[name] = int(data)
+                    continue
+                _check_scalar(name, data, shape.kind.__name__)
+            values[name] = self._part(converter, data, shape, has_ids, depth=0)
+            if not has_ids and _has_names(values[name], shape, ids):
+                _warn_of_names(cls, name)
         try:
             view = cls(**values)
         except TypeError as error:
-            if values.keys() - field_types.keys():
+            if values.keys() - types.keys():
                 raise TypeError(f"{error}: {NEW_FIELD_ADVICE}") from error
             raise
         _check_computed_fields(view, values)
         return view
 
-    def _part(self, data: Any, ids: Mapping[str, Id], is_set: bool, depth: int) -> Any:
+    def _part(
+        self, converter: Converter, data: Any, shape: Shape, has_ids: bool, depth: int
+    ) -> Any:
         """The value of a field (depth 0), or of one of its items (depth 1)."""
         if type(data) is str:
-            return ids.get(data, data)
+            return converter.convert(data, shape, has_ids, depth)
         try:
             serialised = marshal.dumps(data, MARSHAL_VERSION)
         except ValueError:
             # The data contains instances of classes.
-            return self._new_part(data, ids, is_set, depth)
-        key = (serialised, len(ids), is_set, depth)
+            return self._new_part(converter, data, shape, has_ids, depth)
+        # Shapes are cached for good, and their identity is faster to hash.
+        key = (serialised, converter, id(shape), has_ids, depth)
         value = self._parts.get(key)
         if value is None:
-            value = self._parts.store(
-                key, self._new_part(data, ids, is_set, depth), len(serialised)
-            )
+            value = self._new_part(converter, data, shape, has_ids, depth)
+            self._parts.store(key, value, len(serialised))
         return value
 
-    def _new_part(self, data: Any, ids: Mapping[str, Id], is_set: bool, depth: int) -> Any:
-        if depth == 0 and type(data) is list:
-            value = tuple([self._part(item, ids, False, 1) for item in data])
-        else:
-            value = _convert(data, ids, depth)
-        if is_set and isinstance(value, tuple):
-            return frozenset(value)
-        return value
+    def _new_part(
+        self, converter: Converter, data: Any, shape: Shape, has_ids: bool, depth: int
+    ) -> Any:
+        if depth or type(data) is not list or shape.items[1:] or shape.kind is Mapping:
+            return converter.convert(data, shape, has_ids, depth)
+        item_shape = shape.item(0)
+        items = [self._part(converter, item, item_shape, has_ids, 1) for item in data]
+        return converter.sequence(items, shape)
+
+
+@cache
+def _types_in(adapter: type, cls: type) -> dict[str, FieldType]:
+    """The types of a view's fields, without those that the adapter's properties contradict."""
+    listed = [*getattr(adapter, "properties", ())]
+    listed += getattr(adapter, "optional_properties", None) or ()
+    properties = [prop for prop in listed if isinstance(prop, Property)]
+    modules = users_modules((*adapter.__mro__, cls), properties) if properties else []
+    types = dict(field_types(cls))
+    for name, field_type in types.items():
+        if location := earlier_use(modules, name, field_type.shape):
+            form = "a set of pairs" if field_type.shape.kind is Mapping else "plain data"
+            print(
+                f"warning: {location}: this reads {cls.__name__}.{name} as {form}, so every property"
+                " gets it in that form: make this line and the annotation agree",
+                file=sys.stderr,
+            )
+            types[name] = field_type._replace(shape=UNDECLARED)
+    return types
+
+
+def _has_names(value: Any, shape: Shape, ids: Mapping[str, Id]) -> bool:
+    """Whether a field that is declared as text, or as a collection of it, names a node."""
+    if shape.kind is str:
+        return value in ids
+    is_collection = shape.item(0).kind is str and isinstance(value, Collection)
+    return is_collection and not ids.keys().isdisjoint(value)
+
+
+@cache
+def _warn_of_names(cls: type, name: str) -> None:
+    if any(field_type.has_ids for field_type in field_types(cls).values()):
+        print(
+            f"warning: {class_location(cls, name)}: {cls.__name__}.{name} has the name of a node as"
+            " text, which a set or dict of ids does not contain: annotate it with Id instead of str",
+            file=sys.stderr,
+        )
 
 
 def _check_scalar(name: str, data: Any, declared: str) -> None:
@@ -112,60 +151,13 @@ def _check_computed_fields(view: Any, given: Mapping[str, Any]) -> None:
         inspect(view)
     for field in view.__attrs_attrs__:
         value = getattr(view, field.name)
-        if type(value) not in _UNCHANGED_TYPES and value is not given.get(field.alias):
+        if type(value) not in UNCHANGED_TYPES and value is not given.get(field.alias):
             inspect(value)
-
-
-@cache
-def _field_types(cls: Any) -> dict[str, _FieldType]:
-    try:
-        hints = get_type_hints(cls)
-    except (NameError, AttributeError, SyntaxError, TypeError):
-        # An annotation may use names that exist only for type checkers. Its text must then do.
-        hints = {}
-    field_types = {}
-    for field in attrs.fields(cls):
-        text = str(hints.get(field.name, field.type)).removeprefix("<class '").removesuffix("'>")
-        required = text.removesuffix(" | None")
-        is_scalar = required in ("bool", "int") and field.converter is None
-        field_types[field.alias] = _FieldType(
-            is_set=text.startswith("frozenset"),
-            has_ids=re.search(r"\bId\b", text) is not None,
-            scalar=required if is_scalar else "",
-        )
-    return field_types
 
 
 def make_value(data: Any) -> Any:
     """Ordinary data as a checker value. Raises ModelError if it is unsuitable."""
-    return _convert(data, {}, 0)
-
-
-def _convert(data: Any, ids: Mapping[str, Id], depth: int) -> Any:
-    """depth: the number of containers around the data."""
-    if depth > MAX_DEPTH:
-        raise ModelError(f"a value is nested more than {MAX_DEPTH} levels deep: flatten it")
-    cls: Any = type(data)
-    if cls in _UNCHANGED_TYPES:
-        return data
-    if cls is str:
-        return ids.get(data, data)
-    if cls is tuple or isinstance(data, _SEQUENCE_TYPES):
-        return tuple([_convert(item, ids, depth + 1) for item in data])
-    if isinstance(data, _SET_TYPES):
-        return frozenset([_convert(item, ids, depth + 1) for item in data])
-    if isinstance(data, Mapping):
-        return frozenset([_convert(pair, ids, depth + 1) for pair in data.items()])
-    if isinstance(data, bytes | bytearray):
-        return repr(bytes(data))
-    if isinstance(data, float):
-        return repr(data)
-    # Anything else must be a value already, such as a named tuple. Its depth counts too.
-    if parts_of := value_type(cls).parts:
-        for part in parts_of(data):
-            _convert(part, ids, depth + 1)
-    inspect(data)
-    return data
+    return _WITHOUT_NODES.convert(data, UNDECLARED, has_ids=False, depth=0)
 
 
 def view_fields(view: Any) -> dict[str, Any]:
@@ -180,7 +172,7 @@ def json_fields(view: Any) -> dict[str, Any]:
 
 def json_value(value: Any) -> Any:
     """A checker value as JSON data."""
-    if isinstance(value, Id | Enum):
+    if isinstance(value, Id | Enum | Number):
         return str(value)
     if isinstance(value, tuple):
         return [json_value(item) for item in value]

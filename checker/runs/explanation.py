@@ -144,7 +144,7 @@ class _Table:
     def _is_log(self, name: str) -> bool:
         """A tuple of fixed length, such as a ballot, is no log."""
         values = [value for value in self._values(name) if value is not None]
-        if not all(type(value) is tuple for value in values):
+        if not all(_is_sequence(value) for value in values):
             return False
         return name == "log" or len({len(value) for value in values}) > 1
 
@@ -179,7 +179,7 @@ class _Table:
 
     def _data(self, step: int, cell: Cell) -> Any:
         value = self.conflict.value(step, cell)
-        if type(value) is tuple:
+        if _is_sequence(value):
             return {"#tup": [self._item(cell, item) for item in value]}
         if isinstance(value, frozenset):
             items = sorted(value, key=lambda item: order(_plain(item)))
@@ -216,3 +216,8 @@ def _plain(value: Any) -> Any:
     except TypeError:
         # A computed attribute of a view may have any type.
         return str(value)
+
+
+def _is_sequence(value: object) -> bool:
+    """An id and a named tuple are tuples too."""
+    return isinstance(value, tuple) and not hasattr(value, "_fields")

@@ -23,7 +23,9 @@ _ANSWER_TYPES: dict[type, tuple[type, ...]] = {
 
 def has_type(answer: Any, classes: Iterable[type]) -> bool:
     """Whether an answer, which is a checker value, can stand for data of one of these classes."""
-    return any(type(answer) in _ANSWER_TYPES.get(cls, (cls,)) for cls in classes)
+    # Converted dictionaries and floats have subclasses of these.
+    types = {type(answer), *(base for base in (frozenset, str) if isinstance(answer, base))}
+    return any(not types.isdisjoint(_ANSWER_TYPES.get(cls, (cls,))) for cls in classes)
 
 
 def matches(expected: Any, answer: Any) -> bool:

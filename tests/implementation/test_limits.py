@@ -11,8 +11,8 @@ import pytest
 
 from splitbrain import Implementation, Subprocess, check, request
 from splitbrain.implementation import caches, driver, stderr_log
+from splitbrain.implementation.conversion import MAX_DEPTH
 from splitbrain.implementation.driver import Driver, DriverError, ExitError
-from splitbrain.implementation.views import MAX_DEPTH
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.spec.objects import SequentialObject
 from splitbrain.traces.render import render

@@ -1,13 +1,17 @@
 """The conversion of ordinary data to views."""
 
-from typing import Any
+from collections.abc import Mapping
+from enum import Enum
+from typing import Any, NamedTuple
 
 import pytest
-from attrs import Factory, define, frozen
+from attrs import Factory, define, field, frozen, make_class
 
-from splitbrain import Id, ids
+from splitbrain import FrozenDict, Id, ids
 from splitbrain.errors import ModelError
-from splitbrain.implementation.views import ViewBuilder
+from splitbrain.implementation.views import ViewBuilder, json_value
+from splitbrain.spec.values import Interned
+from splitbrain.traces.plain import plain
 
 N1, N2 = ids("n", 2)
 Voters = frozenset[Id]
@@ -72,3 +76,97 @@ def test_a_log_that_contains_itself_is_refused(build):
     log.append(log)
     with pytest.raises(ModelError, match="nested more than"):
         build(log=log)
+
+
+class Role(Enum):
+    LEADER = "leader"
+
+
+class Vote(NamedTuple):
+    voter: Id
+    weights: Any = None
+
+
+@pytest.fixture
+def converted(build):
+    def convert(annotation, data):
+        cls = make_class("OneField", {"value": field(type=annotation)}, frozen=True)
+        return Interned()(build(cls, value=data)).value
+
+    return convert
+
+
+@pytest.mark.parametrize(
+    "annotation",
+    [FrozenDict[str, int], dict, Mapping[str, int] | None, "dict[str, OnlyForTypeCheckers]"],
+    ids=str,
+)
+@pytest.mark.parametrize("data", [{"job": 1}, FrozenDict(job=1), [["job", 1]]], ids=str)
+def test_a_declared_mapping_is_a_mapping(converted, annotation, data):
+    jobs = converted(annotation, data)
+    assert "job" in jobs
+    assert "other" not in jobs
+    assert list(jobs) == ["job"]
+    assert jobs == {"job": 1}
+
+
+def test_an_undeclared_mapping_is_pairs_that_contain_their_keys(converted):
+    jobs = converted(Any, {"job": 1})
+    assert jobs == {("job", 1)}
+    assert "job" in jobs
+    assert 1 not in jobs
+
+
+def test_the_parts_of_a_field_follow_their_annotations(converted):
+    assert converted(dict[int, set[int]], {"7": [2, 1]}) == {7: {1, 2}}
+    assert converted(list[tuple[int, dict]], [[1, {"a": 2}]]) == [(1, {"a": 2})]
+    assert converted(Role | None, "leader") is Role.LEADER
+    assert converted(bytes, b"x") == b"x"
+    assert not converted(bytes, b"")
+
+
+def test_a_record_follows_its_own_annotations(converted):
+    vote = converted(Any, Vote("n1", FrozenDict(a=1)))
+    assert vote.voter in {N1}
+    assert type(vote.weights) is FrozenDict
+
+
+@pytest.mark.parametrize("annotation", [float, int | float | None, Any], ids=str)
+def test_floats_compare_as_numbers(converted, annotation):
+    assert converted(annotation, 9.5) < converted(annotation, 10.5) < 11
+    assert converted(annotation, 9.5) == 9.5
+    assert converted(annotation, 9.5) == "9.5"
+    assert converted(annotation, float("nan")) == converted(annotation, float("nan"))
+
+
+def test_a_declared_float_has_arithmetic(converted):
+    assert converted(float, 0.5) + converted(float, 1.0) == 1.5
+
+
+def test_an_id_equals_its_name(converted):
+    id = converted(Id, "n1")
+    assert id == converted(str, "n1")
+    assert (id != "n1") is False
+    assert id != "n2"
+    assert id in {N1}
+    assert id in converted(frozenset[str], ["n1"])
+    assert "n1" in converted(frozenset[Id], ["n1"])
+    assert converted(dict[str, int], {"n1": 4}).get(id) == 4
+
+
+def test_a_name_beside_ids_gets_a_warning(build, capsys):
+    @frozen
+    class Mixed:
+        id: Id
+        leader: str
+
+    build(Mixed, id="n1", leader="nobody")
+    assert not capsys.readouterr().err
+    build(Mixed, id="n1", leader="n2")
+    assert "Mixed.leader has the name of a node as text" in capsys.readouterr().err
+
+
+def test_files_keep_the_released_forms(converted):
+    loads = converted(dict[Id, float], {"n1": 0.5})
+    assert plain(loads) == {"#set": [{"#tup": ["n1", "0.5"]}]}
+    assert json_value(loads) == [["n1", "0.5"]]

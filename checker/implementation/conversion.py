@@ -1,0 +1,122 @@
+"""Converts the ordinary data in views and results to the checker's immutable values."""
+
+import re
+from collections import deque
+from collections.abc import Mapping, MutableSequence, Set
+from enum import Enum
+from typing import Any
+
+from splitbrain.errors import ModelError
+from splitbrain.implementation.shapes import UNDECLARED, Shape, field_types
+from splitbrain.implementation.view_values import (
+    BytesText,
+    Entries,
+    Items,
+    Members,
+    NamedId,
+    Number,
+    NumberText,
+    Pairs,
+)
+from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.values import Id, inspect, is_record, same_items, value_type
+
+#: The deepest nesting of a value. The engine compares and prints values recursively.
+MAX_DEPTH = 100
+UNCHANGED_TYPES = frozenset({int, bool, type(None)})
+_SEQUENCE_TYPES = (list, deque)
+
+
+class Converter:
+    """Converts the data of one cluster. Its methods raise ModelError for unsuitable data."""
+
+    def __init__(self, ids: Mapping[str, Id], *, is_in_record: bool = False) -> None:
+        self.ids = {name: NamedId(*id) for name, id in ids.items()}
+        self._for_records = self if is_in_record else Converter(ids, is_in_record=True)
+
+    def convert(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> Any:
+        """has_ids: see `FieldType`. depth: the number of containers around the data."""
+        if depth > MAX_DEPTH:
+            raise ModelError(f"a value is nested more than {MAX_DEPTH} levels deep: flatten it")
+        cls: Any = type(data)
+        if shape.kind is Enum and cls in (str, int):
+            return _member(shape.cls, data)
+        if cls in UNCHANGED_TYPES:
+            return data
+        if cls is str:
+            return self.ids.get(data, data) if has_ids else data
+        if cls is tuple or isinstance(data, _SEQUENCE_TYPES):
+            if shape.kind is Mapping and all(map(_is_pair, data)):
+                return self._mapping(data, shape, has_ids, depth)
+            return self.sequence(self._items(data, shape, has_ids, depth), shape)
+        if isinstance(data, set | frozenset):
+            return self._set(self._items(data, shape, has_ids, depth))
+        if isinstance(data, Mapping):
+            return self._mapping(data.items(), shape, has_ids, depth)
+        if isinstance(data, bytes | bytearray):
+            text = repr(bytes(data))
+            return BytesText(text) if shape.kind is bytes else text
+        if isinstance(data, float):
+            return Number(data) if shape.kind is float else NumberText(repr(data))
+        if isinstance(data, Id):
+            return self.ids.get(str(data), data)
+        return self._other(data, depth)
+
+    def sequence(self, items: list[Any], shape: Shape) -> Any:
+        """The collection of converted items. JSON has only arrays, so the shape chooses it."""
+        if shape.kind is Set:
+            return self._set(items)
+        return Items(items) if shape.kind is MutableSequence else tuple(items)
+
+    def _items(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> list[Any]:
+        return [
+            self.convert(item, shape.item(index), has_ids, depth + 1)
+            for index, item in enumerate(data)
+        ]
+
+    def _set(self, items: list[Any]) -> frozenset[Any]:
+        has_nodes = any(isinstance(item, str | Id) and str(item) in self.ids for item in items)
+        return Members(items) if has_nodes else frozenset(items)
+
+    def _mapping(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> Any:
+        # In a record, a mapping has never been turned into pairs, also not in stored traces.
+        is_in_record = self is self._for_records
+        if shape.kind is not Mapping and not is_in_record:
+            return Pairs(self._items(data, shape, has_ids, depth))
+        pairs = []
+        for key, value in data:
+            # JSON has only text as keys.
+            if shape.item(0).kind is int and re.fullmatch(r"-?[0-9]+", str(key)):
+                key = int(key)
+            pairs.append(self._items((key, value), shape, has_ids, depth + 1))
+        return FrozenDict(pairs) if is_in_record else Entries(pairs)
+
+    def _other(self, data: Any, depth: int) -> Any:
+        """A record follows its own annotations. Anything else must be a value already."""
+        cls = type(data)
+        _, parts_of, build = value_type(cls)
+        if parts_of and (is_record(cls) or hasattr(cls, "_fields")):
+            old = list(parts_of(data))
+            new = [
+                self._for_records.convert(part, field.shape, field.has_ids, depth + 1)
+                for part, field in zip(old, field_types(cls).values(), strict=True)
+            ]
+            if not same_items(old, new):
+                data = build(new)
+        elif parts_of:
+            # Its depth counts too.
+            self._items(parts_of(data), UNDECLARED, has_ids=False, depth=depth)
+        inspect(data)
+        return data
+
+
+def _is_pair(item: object) -> bool:
+    return isinstance(item, list | tuple) and len(item) == 2
+
+
+def _member(enum: type[Enum], data: str | int) -> Any:
+    """The member with this value or name. Other data stays, and equals no member."""
+    for member in enum:
+        if data == member.value:
+            return member
+    return enum.__members__.get(str(data), data)

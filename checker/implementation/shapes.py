@@ -1,0 +1,116 @@
+"""Reads from the annotations of a view how its data is to be converted."""
+
+import builtins
+import re
+import sys
+import typing
+from collections import ChainMap, defaultdict
+from collections.abc import Iterable, Mapping, MutableSequence, Set
+from enum import Enum
+from functools import cache
+from types import NoneType, UnionType
+from typing import Annotated, Any, ForwardRef, NamedTuple, Union, get_args, get_origin
+
+import attrs
+
+from splitbrain.spec.frozen_dict import FrozenDict
+from splitbrain.spec.values import Id
+
+#: The first of these that an annotation derives from decides the conversion.
+_KINDS = (Id, Enum, bool, int, float, str, bytes, Mapping, Set, MutableSequence, tuple, Iterable)
+#: A recursive alias, such as one for JSON, is followed this far.
+_MAX_DEPTH = 6
+
+
+class Shape(NamedTuple):
+    """An annotation without `None` and aliases."""
+
+    #: One of `_KINDS`, or `object` if the annotation says nothing useful.
+    kind: Any = object
+    cls: Any = object
+    #: The shapes of a mapping's keys and values, of a tuple's positions, or of all items.
+    items: tuple["Shape", ...] = ()
+
+    def item(self, index: int) -> "Shape":
+        """The shape of the part at this position."""
+        if len(self.items) == 1:
+            return self.items[0]
+        return self.items[index] if index < len(self.items) else UNDECLARED
+
+    def mentions(self, kind: type) -> bool:
+        """Whether it or one of its parts is of this kind."""
+        return self.kind is kind or any(item.mentions(kind) for item in self.items)
+
+
+UNDECLARED = Shape()
+
+
+class FieldType(NamedTuple):
+    """The facts about a field's annotation that decide its conversion."""
+
+    shape: Shape
+    #: Whether the name of a node becomes its `Id`, anywhere in the field.
+    has_ids: bool
+    has_converter: bool = False
+
+
+@cache
+def field_types(cls: Any) -> dict[str, FieldType]:
+    """The fields of a record or a named tuple, by the arguments of its constructor."""
+    if not attrs.has(cls):
+        hints = getattr(cls, "__annotations__", {})
+        return {name: _field_type(cls, name, hints.get(name)) for name in cls._fields}
+    types = {}
+    for field in attrs.fields(cls):
+        field_type = _field_type(cls, field.name, field.type)
+        types[field.alias] = field_type._replace(has_converter=field.converter is not None)
+    return types
+
+
+def _field_type(cls: type, name: str, annotation: Any) -> FieldType:
+    owners = [base for base in cls.__mro__ if name in vars(base).get("__annotations__", ())]
+    owner = owners[0] if owners else cls
+    module = sys.modules.get(owner.__module__, builtins)
+    # An annotation may use names that exist only for type checkers, or inside a function.
+    usual = defaultdict[str, Any](lambda: Any, Id=Id, FrozenDict=FrozenDict)
+    names = ChainMap(vars(module), vars(builtins), vars(typing), usual)
+    if owners:
+        annotation = owner.__annotations__[name]
+    shape = _shape(annotation, names, 0)
+    text = f"{annotation} {_resolved(annotation, names)}"
+    return FieldType(shape, shape.mentions(Id) or re.search(r"\bId\b", text) is not None)
+
+
+def _resolved(annotation: Any, names: Mapping[str, Any]) -> Any:
+    if isinstance(annotation, ForwardRef):
+        annotation = annotation.__forward_arg__
+    if isinstance(annotation, str):
+        try:
+            return eval(annotation, {}, names)
+        except Exception:
+            # Its outer class is still of use.
+            return names[annotation.partition("[")[0]]
+    return annotation
+
+
+def _shape(annotation: Any, names: Mapping[str, Any], depth: int) -> Shape:
+    if depth > _MAX_DEPTH:
+        return UNDECLARED
+    annotation = _resolved(annotation, names)
+    # A `NewType`, or an alias of the `type` statement.
+    for attribute in ("__supertype__", "__value__"):
+        if hasattr(annotation, attribute):
+            return _shape(getattr(annotation, attribute), names, depth + 1)
+    cls = get_origin(annotation) or annotation
+    arguments = [each for each in get_args(annotation) if each is not Ellipsis]
+    if cls is Annotated:
+        return _shape(arguments[0], names, depth + 1)
+    if cls in (Union, UnionType):
+        shapes = {_shape(each, names, depth + 1) for each in arguments if each is not NoneType}
+        if Shape(float, float) in shapes:
+            return Shape(float, float)
+        return shapes.pop() if len(shapes) == 1 else UNDECLARED
+    for kind in _KINDS:
+        if isinstance(cls, type) and issubclass(cls, kind):
+            return Shape(kind, cls, tuple(_shape(each, names, depth + 1) for each in arguments))
+    return UNDECLARED
