@@ -11,6 +11,9 @@ PROLOGUE = b"setfenv(1, redis.globals); "
 _SETUP = """
 local on_missing, sha1hex, as_cjson, message_of = ...
 
+-- From 2.42.1, fakeredis refuses missing globals itself. Traces of 0.6.0 read them as nil.
+setmetatable(_G, nil)
+
 -- Python's exceptions become Lua's errors.
 local function guarded(operation)
     return function(...)
