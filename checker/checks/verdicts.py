@@ -56,13 +56,15 @@ def results_of(
 def _without_evidence(
     plan: Plan, system: System, exploration: Exploration, result: Result
 ) -> Result:
-    """Withdraw "holds" if the model has not run, or the property could not have failed."""
+    """Withdraw "holds" if the model has not run, the property cannot fail, or a fact is missing."""
     if result.verdict is not Verdict.HOLDS:
         return result
     if is_idle(plan, system, exploration):
         return Result(result.property, Verdict.VACUOUS, NO_STEP, None)
     if reason := why_infallible(plan, result.property):
         return Result(result.property, Verdict.VACUOUS, reason, None)
+    if reason := system.subject.open_question(result.property):
+        return Result(result.property, Verdict.UNDETERMINED, reason, None)
     return result
 
 

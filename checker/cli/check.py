@@ -119,7 +119,8 @@ def check_command(**options: Any) -> int:
     MODEL is an installed model (see `splitbrain models`), path/to/file.py:Class, or a bug (see
     `splitbrain bugs`), whose parameters, faults and property the options override. With --config it
     prints the cluster's failure table, unless a fault or property option selects a single search.
-    For a lock (a subclass of Contenders) it prints a table of faults in the same way.
+    For a lock (a subclass of Contenders) it prints a table of faults in the same way; checking
+    locks is experimental.
     """
     arguments = parse_arguments(**options)
     if arguments.wants_table and arguments.has_config:

@@ -224,6 +224,10 @@ def _print_verdict(console: Console, table: FaultTable) -> None:
             words += " The limits above remain."
     elif verdict is Verdict.VACUOUS:
         words = "No bug was found, but the runs do not test the lock."
+    elif any(cell.needs_declaration for _, _, cell in table.graded(Grade.UNDETERMINED)):
+        words = (
+            "No bug was found, but the result depends on your intent: declare it as shown above."
+        )
     else:
         words = "No bug was found, but some searches did not finish: raise --time-limit,"
         words += " or try --nodes 2."

@@ -31,8 +31,8 @@ _NO_ARGUMENTS: tuple[type[click.UsageError], ...] = getattr(
 def cli(debug: bool) -> None:
     """A model checker for leader election and consensus.
 
-    It checks a cluster's configuration, a model of an algorithm, Python code that takes a lock, or
-    a library that an adapter connects.
+    It checks a cluster's configuration, a model of an algorithm, Python code that takes a lock
+    (experimental), or a library that an adapter connects.
 
     \b
     Where to start:

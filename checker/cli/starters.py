@@ -116,6 +116,11 @@ RELEASE = "if redis.call('get', KEYS[1]) == ARGV[1] then redis.call('del', KEYS[
 
 class {title}(Contenders):
     stores = {{"redis": Redis()}}
+    # True if the work is never to run again once it is done, as with a migration.
+    runs_once = False
+    # The seconds for which the lock may be unused while a contender waits. Allow for your lease and
+    # for your longest sleep between attempts. Without this line, there is no deadline.
+    takeover = 8
 
     def main(self, node):
         # Import your application here, and not at the top of this file or of its test. Only inside
@@ -148,6 +153,11 @@ from splitbrain.stores import Postgres
 class {title}(Contenders):
     # If your lock needs tables, write Postgres("CREATE TABLE ...").
     stores = {{"db": Postgres()}}
+    # True if the work is never to run again once it is done, as with a migration.
+    runs_once = False
+    # The seconds for which the lock may be unused while a contender waits. Allow for your timeouts and
+    # for your longest sleep between attempts. Without this line, there is no deadline.
+    takeover = 4
 
     def main(self, node):
         # Import your application here, and not at the top of this file or of its test. Only inside

@@ -48,7 +48,7 @@ def calibrate(
     grace: float | None,
     takeover: float | None,
     seconds: float | None,
-    runs_once: bool,
+    runs_once: bool | None,
 ) -> Calibration:
     """Derive the durations that are None. The others are in seconds. Call this inside `sandbox`."""
     solos = [Trial(program, nodes) for _ in range(nodes)]
@@ -104,7 +104,7 @@ def calibrate(
     timing = Timing(lease_ms, grace_ms, takeover_ms, horizon_ms)
     habits = Habits()
     if LEARNED_HABITS.is_in(program.rules):
-        habits = learn_habits(program, nodes, able, timing, runs_once or not origin)
+        habits = learn_habits(program, nodes, able, timing, runs_once, expires=bool(origin))
         contenders = [together.state.contenders[index] for index in able]
         ended = [each.identity.name for each in contenders if each.status is ENDED]
         # Without an expiry, there is no lease to compare with.
@@ -113,6 +113,7 @@ def calibrate(
         habits = habits._replace(
             gives_up=habits.gives_up or leaves,
             startup_ms={index: solos[index].first_call_ms for index in able},
+            acquisition_ms={index: solos[index].state.now_ms for index in able},
             polls_rarely=polls_rarely,
             holds_repeatedly=together.holds_again,
             notice_ms=notice_ms,

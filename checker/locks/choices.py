@@ -267,9 +267,17 @@ class Choices:
             if timer_ms < next_ms:
                 next_ms = timer_ms
                 is_deadline = False
-        if next_ms > self._end_ms(state):
-            return []
+        if next_ms > self._end_ms(state) + state.later_start_ms:
+            return self._later_starts(state)
         return [Choice(LockSteps.advance, (next_ms, is_deadline, tuple(late_timers_ms)))]
+
+    def _later_starts(self, state: LockState) -> list[Choice]:
+        """While contenders skip finished work, none of them would notice that the lock is stuck."""
+        if not self._habits.must_run_again or state.later_start_ms:
+            return []
+        if state.has_pending() or any(each.holds for each in state.contenders):
+            return []
+        return [Choice(LockSteps.start_much_later, (self._habits.able[-1],))]
 
     def _end_ms(self, state: LockState) -> int:
         """The horizon, which does not cut off the start after the last fault."""

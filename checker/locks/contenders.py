@@ -18,10 +18,12 @@ from splitbrain.search.request import SearchRequest
 class Contenders(LockModel):
     """The base class of checks in which processes compete for a lock or for leadership.
 
+    Checking locks is experimental.
+
     A subclass declares `stores` and defines `Contenders.main`. The other attributes are keyword
     arguments of the constructor. To combine faults in one search, set their numbers and pass the
-    instance to `check`. If the lock should stay taken for ever after the work, declare
-    `runs_once = True`.
+    instance to `check`. The class can state its intent with `runs_once = True` or `False`, and a
+    deadline with `takeover = SECONDS`.
 
     Example:
         ```python

@@ -8,7 +8,7 @@ import attrs
 from splitbrain.checks.check import check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.report import Report, Result
-from splitbrain.errors import ModelError
+from splitbrain.errors import ModelError, UsageError
 from splitbrain.locks.fault_table import Cell, FaultTable, Grade, Row
 from splitbrain.locks.faults import FAULTS, LOST_SESSION, STALLED_SESSION, Fault
 from splitbrain.locks.graph import Graph
@@ -56,6 +56,12 @@ def fill_table(
     plan: Plan, given: Collection[str], show: Callable[[str], None], on_first_bug: OnBug | None
 ) -> FaultTable:
     """Check a lock under each fault. See `Subject.fault_table`."""
+    for prop in plan.properties:
+        if prop not in LockModel.properties:
+            raise UsageError(
+                f"the table of a lock has no column for {prop.name}: check it with --property, or"
+                " write it as an assertion in main"
+            )
     return _Deepening(plan, given, show, on_first_bug).run()
 
 
@@ -256,11 +262,18 @@ class _Deepening:
                     if spent <= other.fault.budgets.keys() and not is_known:
                         other.cells[name] = found
                 return
+            without_fault = self._table.rows[FAULTS[0].name].cells[name]
+            if without_fault.needs_declaration:
+                # The wait needs no fault, so the remedy of this one would mislead.
+                row.cells[name] = without_fault
+                return
             found.grade = Grade.LIMIT
             found.remedy = row.fault.remedy
             row.cells[name] = found
         elif result.verdict is Verdict.UNDETERMINED:
-            if not row.bounds:
+            if question := report.plan.subject.open_question(result.property):
+                row.cells[name] = Cell(Grade.UNDETERMINED, question, needs_declaration=True)
+            elif not row.bounds:
                 cell.reason = result.reason
                 if self._time_limit is None and self._model.program.work > _graph(report).max_work:
                     cell.reason = (

@@ -25,7 +25,7 @@ class Grade(StrEnum):
     LIMIT = "limit"
     #: The runs do not test the property.
     VACUOUS = "vacuous"
-    #: The search did not finish.
+    #: The search did not finish, or the result depends on a fact that the class does not declare.
     UNDETERMINED = "undetermined"
     #: The property is violated, and the code is at fault.
     BUG = "bug"
@@ -45,6 +45,8 @@ class Cell:
     parameters: dict[str, int | None] = field(factory=dict)
     #: For a limit, why correct code has it too, and what helps.
     remedy: str = ""
+    #: Whether it is undetermined until the class declares the fact that `reason` names.
+    needs_declaration: bool = False
 
 
 @define

@@ -7,7 +7,9 @@ from math import inf
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import restoring
 from splitbrain.locks.choices import Bounds, Choice, Choices
+from splitbrain.locks.faults import FAULTS
 from splitbrain.locks.listener import Listener
+from splitbrain.locks.long_waits import Cause, LongWaits
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.locks.state import Habits, LockState, Timing
@@ -25,6 +27,7 @@ MAX_LOOKAHEAD_WORK = 1000
 _CONTENDER_STEPS = {
     LockSteps.start: "starts",
     LockSteps.start_again: "starts again",
+    LockSteps.start_much_later: "starts again much later",
     LockSteps.replace: "starts anew",
     LockSteps.wake: "runs",
     LockSteps.pause: "is paused",
@@ -38,8 +41,21 @@ class Graph:
     """The states of one search, by their digests."""
 
     def __init__(
-        self, program: Program, timing: Timing, habits: Habits, bounds: Bounds, start: LockState
+        self,
+        program: Program,
+        timing: Timing,
+        habits: Habits,
+        bounds: Bounds,
+        start: LockState,
+        long_waits: LongWaits | None = None,
     ) -> None:
+        """long_waits: None if `takeover` is a deadline, which no wait may exceed."""
+        self._long_waits = long_waits
+        self._breaks_assumption = any(
+            fault.breaks_assumption and fault.budgets.keys() & start.budgets for fault in FAULTS
+        )
+        #: The overdue states that do not violate `taken_over`, each with the reason.
+        self.wait_causes: dict[str, Cause] = {}
         self._habits = habits
         self._program = program
         self._timing = timing
@@ -76,11 +92,24 @@ class Graph:
             after = self._follow(state, choice)
             digest = after.digest()
             if digest not in self.states:
+                self._judge_wait(digest, after)
                 self.states[digest] = after
                 self._unexpanded[digest] = None
             edges.setdefault(digest, choice)
         self._edges[key] = edges
         del self._unexpanded[key]
+
+    def _judge_wait(self, key: str, state: LockState) -> None:
+        if self._long_waits is None or state.vacant_ms <= self._timing.takeover_ms:
+            return
+        # These waits are limits, whatever their cause.
+        if state.is_stalled or (state.has_fault and self._breaks_assumption):
+            return
+        cause = self._long_waits.cause(state)
+        if cause is not Cause.STUCK:
+            self.wait_causes[key] = cause
+        if cause is Cause.BACKOFF:
+            self._program.has_backed_off = True
 
     def _expand_ahead(self) -> None:
         max_work = self._program.work + MAX_LOOKAHEAD_WORK

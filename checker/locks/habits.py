@@ -2,22 +2,28 @@
 
 from splitbrain.locks.polling import polling_paths
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.calls import Reply
 from splitbrain.locks.state import ENDED, Habits, Timing
 from splitbrain.locks.trials import Trial
+from splitbrain.locks.units import MAX_PERIOD_MS
 
 #: A contender that is still active after this many steps of a trial is taken to continue.
 MAX_STEPS = 1500
-#: A job may keep its lock for this long after the work, in order to run once in each period.
-MAX_PERIOD_MS = 400 * 24 * 3600 * 1000
 
 
 def learn_habits(
-    program: Program, nodes: int, able: list[int], timing: Timing, may_keep_lock: bool
+    program: Program,
+    nodes: int,
+    able: list[int],
+    timing: Timing,
+    runs_once: bool | None,
+    *,
+    expires: bool,
 ) -> Habits:
     """able: the contenders that get the lock if they run alone.
 
-    may_keep_lock: whether a lock that stays taken for ever may mark the work as done.
+    runs_once: the user's declaration, if any. expires: whether the lock has a lease.
     """
     if not able:
         return Habits()
@@ -27,6 +33,7 @@ def learn_habits(
     refused = Trial(program, nodes)
     refused.acquires(holder)
     has_several_calls = refused.call_count > 1
+    ends_with_session = bool(refused.state.contenders[holder].lock_sessions)
     refused.abandon(holder)
     replies: list[Reply | None] = [None]
     if len(program.stores) == 1:
@@ -57,14 +64,26 @@ def learn_habits(
     if not later.has_stopped_trying(successor, refused.last_calls_ms, deadline_ms):
         return habits
     skipping_turns = frozenset(later.turns - refused.turns)
-    if skipping_turns or may_keep_lock or _runs_much_later(later, successor):
-        return habits._replace(runs_once=True, skipping_turns=skipping_turns)
-    return habits._replace(loses_expiry=True)
+    skips = habits._replace(runs_once=True, skipping_turns=skipping_turns)
+    if runs_once:
+        return skips
+    if not INTENT_NEEDS_EVIDENCE.is_in(program.rules):
+        is_guessed = skipping_turns or not expires or _works_after(later, successor, MAX_PERIOD_MS)
+        return skips if is_guessed else habits
+    # The search starts a contender at the same moment, in case the job depends on the calendar.
+    if _works_after(later, successor, max(0, MAX_PERIOD_MS - later.state.now_ms)):
+        return skips._replace(must_run_again=True)
+    # Code that has its own branch for finished work, or skips it while the lock is free, shows that
+    # it runs once. Code that acts as if the lock were taken does not.
+    has_own_branch = bool(skipping_turns) and skipping_turns <= later.turns
+    is_deliberate = has_own_branch or (ends_with_session and not skipping_turns)
+    return skips._replace(loses_expiry=not is_deliberate, must_run_again=runs_once is False)
 
 
-def _runs_much_later(trial: Trial, index: int) -> bool:
+def _works_after(trial: Trial, index: int, duration_ms: int) -> bool:
     trial.remove(index)
-    trial.skip(MAX_PERIOD_MS)
+    trial.skip(duration_ms)
+    trial.turns.clear()
     return trial.acquires(index, MAX_STEPS)
 
 

@@ -1,5 +1,6 @@
 """Who holds the lock, and who waits for it."""
 
+from splitbrain.locks.excuses import limit_grace_periods
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
 from splitbrain.locks.runtime.calls import Call
@@ -39,6 +40,7 @@ class Holding:
             if state.now_ms > contender.notified_ms:
                 # A holder that knows of its loss may finish its work, but not begin more.
                 contender.session_grace_ms = -1
+            limit_grace_periods(state)
             self._listener.on_hold(state, contender)
             if self._habits.holds_repeatedly:
                 state.is_holding_routine = state.last_holder == name and contender.released_ms >= 0

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import Annotated, Any, ClassVar, Self
 
-from attrs import evolve, frozen
+from attrs import Converter, evolve, field, fields_dict, frozen
 
 from splitbrain.errors import ModelError
 from splitbrain.host.undo import restoring
@@ -14,6 +14,7 @@ from splitbrain.locks.calibration import Calibration, calibrate
 from splitbrain.locks.choices import Bounds
 from splitbrain.locks.faults import FAULT_PARAMETERS, FAULTS
 from splitbrain.locks.graph import Graph
+from splitbrain.locks.long_waits import LongWaits
 from splitbrain.locks.program import Program
 from splitbrain.locks.properties import (
     LockView,
@@ -23,6 +24,7 @@ from splitbrain.locks.properties import (
     strictly_taken_over,
     taken_over,
 )
+from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE
 from splitbrain.locks.runtime.node import Node
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.locks.stores.base import Store
@@ -42,6 +44,13 @@ class RunState:
     key: str
 
 
+def _or_declared(takeover: int | None, model: Any) -> int | None:
+    return model.__takeover__ if takeover is None else takeover
+
+
+_OR_DECLARED = Converter(_or_declared, takes_self=True)
+
+
 @frozen
 class LockModel(Protocol[RunState]):
     """The parameters and transitions of `Contenders`."""
@@ -52,8 +61,8 @@ class LockModel(Protocol[RunState]):
     lease: Annotated[int | None, AtLeast(1)] = None
     #: Seconds after a pause during which a contender may still overlap another; by default the lease.
     grace: Annotated[int | None, AtLeast(0)] = None
-    #: Seconds for which the lock may be unused while a contender waits; by default two leases.
-    takeover: Annotated[int | None, AtLeast(1)] = None
+    #: Seconds for which the lock may be unused while a contender waits; by default no deadline.
+    takeover: Annotated[int | None, AtLeast(1)] = field(default=None, converter=_OR_DECLARED)
     #: The horizon: the simulated seconds of a run. By default it follows from the lease and the work.
     seconds: Annotated[int | None, AtLeast(1)] = bound(None)
     #: How often the calls of an instant may leave their default order; none for no bound.
@@ -87,8 +96,9 @@ class LockModel(Protocol[RunState]):
 
     #: The stores, by the names under which `node` offers them.
     stores: ClassVar[Mapping[str, Store]] = {}
-    #: Whether the lock is meant to stay taken for ever once the work is done.
-    runs_once: ClassVar[bool] = False
+    #: Whether the work is never to run again once it is done. By default, trial runs must show it.
+    runs_once: ClassVar[bool | None] = None
+    __takeover__: ClassVar[int | None] = None
     _auxiliary_fields = (
         "overlap",
         "unexcused",
@@ -98,6 +108,19 @@ class LockModel(Protocol[RunState]):
         "is_stalled",
     )
     properties = (exclusive, taken_over, no_error, strictly_exclusive, strictly_taken_over)
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        # attrs would ignore a plain `takeover = 30`, and most of these classes have no decorator.
+        seconds = vars(cls).get("takeover")
+        is_plain = type(seconds) in (int, float) and "takeover" not in inspect.get_annotations(cls)
+        if is_plain and fields_dict(cls)["takeover"].default is None:
+            if not isinstance(seconds, int) or seconds < 1:
+                raise ModelError(
+                    f"{cls.__name__}.takeover is {seconds}: write whole seconds, from 1"
+                )
+            cls.__takeover__ = seconds
+            delattr(cls, "takeover")
+        super().__init_subclass__(**options)
 
     def main(self, node: Node) -> Any:
         """Run the program of one contender. It may block, be async and start threads.
@@ -139,6 +162,7 @@ class LockModel(Protocol[RunState]):
         state = self.state_graph.states[s.key]
         timing = self.calibration.timing
         symptoms = state.symptoms(timing)
+        is_overdue = symptoms.is_overdue and s.key not in self.state_graph.wait_causes
         return LockView(
             id=s.id,
             time=seconds_text(state.now_ms),
@@ -146,7 +170,7 @@ class LockModel(Protocol[RunState]):
             stores=tuple(self.program.data_text(name, data) for name, data in state.data.items()),
             overlap=symptoms.overlap,
             unexcused=symptoms.unexcused,
-            overdue=seconds_text(timing.takeover_ms) if symptoms.is_overdue else "",
+            overdue=seconds_text(timing.takeover_ms) if is_overdue else "",
             error=symptoms.error,
             never_held=state.never_held,
             can_be_overdue=timing.horizon_ms > timing.takeover_ms,
@@ -214,7 +238,12 @@ class LockModel(Protocol[RunState]):
         start.races = self.races
         start.never_held = self.calibration.never_held
         bounds = Bounds(late_starts_of(self), self.repeats, self.tick_ms)
-        return Graph(self.program, self.calibration.timing, self.calibration.habits, bounds, start)
+        timing = self.calibration.timing
+        habits = self.calibration.habits
+        long_waits = None
+        if self.takeover is None and INTENT_NEEDS_EVIDENCE.is_in(self.program.rules):
+            long_waits = LongWaits(self.program, timing, habits)
+        return Graph(self.program, timing, habits, bounds, start, long_waits)
 
     def with_bounds(self, **values: int | None) -> Self:
         """A copy with other faults or bounds of the search, which reuses all runs of the code."""

@@ -56,3 +56,10 @@ ORDERED_STARTS = Rule(2)
 LONG_TRIALS = Rule(2)
 #: Trial runs show whether contenders poll, give up or skip finished work.
 LEARNED_HABITS = Rule(2)
+
+# Verdicts.
+
+#: A delay excuses an overlap for no longer than its own duration.
+EARNED_GRACE = Rule(3)
+#: Trial runs or a declaration decide whether work runs once, and whether a long wait is a bug.
+INTENT_NEEDS_EVIDENCE = Rule(3)

@@ -49,7 +49,10 @@ class Running:
         contender.timer_ms = observation.next_timer_ms
         if RIVAL_THREADS.is_in(self._program.rules):
             contender.doubly_holds_until_ms = observation.doubly_holds_until_ms
-        if self._habits.skipping_turns and turn(contender.history) in self._habits.skipping_turns:
+        # Much later, a newcomer has no reason to skip the work.
+        is_due = state.later_start_ms and contender.released_ms < 0
+        may_skip = self._habits.skipping_turns and not is_due
+        if may_skip and turn(contender.history) in self._habits.skipping_turns:
             contender.skips_work = True
             contender.is_waiting = False
         if contender.holds or observation.holds_until_ms:

@@ -41,15 +41,22 @@ def notes(model: LockModel) -> tuple[str, ...]:
         found += calibration.complaints[:MAX_COMPLAINTS]
     for library, error in model.program.escaped.items():
         found.append(f"after a fault, an exception of {library} is uncaught: {error}")
-    if calibration.habits.runs_once:
-        found.append(
-            "the work is taken to run once: without any fault, a contender that starts after it"
-            " skips it. If it should run again, its lock is never released"
-        )
-    if calibration.habits.loses_expiry:
+    habits = calibration.habits
+    if habits.loses_expiry and model.runs_once is False:
         found.append(
             "after the work, the lock stays taken for ever. If the work should not"
             " run again, write `runs_once = True` in the class"
+        )
+    is_final = habits.runs_once and not (habits.loses_expiry or habits.must_run_again)
+    if is_final and model.runs_once is None:
+        found.append(
+            "the work is taken to run once, because the code skips it even a year after it is done."
+            " If it should run again, write `runs_once = False` in the class"
+        )
+    if model.program.has_backed_off:
+        found.append(
+            f"a waiter can sleep for more than {seconds_text(calibration.timing.takeover_ms)} before"
+            " it takes the free lock. To set a deadline, write `takeover = SECONDS` in the class"
         )
     if calibration.habits.polling_paths and model.repeats == 1:
         found.append(

@@ -44,8 +44,12 @@ class Habits(NamedTuple):
     runs_once: bool = False
     #: Each `turn` that shows that it does so. There is none if it acts as if the lock were taken.
     skipping_turns: frozenset[int] = frozenset()
-    #: Whether a lock that expires during the work stays taken for ever after it.
+    #: Whether the lock stays taken for ever after the work.
     loses_expiry: bool = False
+    #: Whether the work is skipped only for a while, so that a much later start must do it again.
+    must_run_again: bool = False
+    #: The time from the start of a contender until it holds a free lock, by its index.
+    acquisition_ms: Mapping[int, int] = {}
     #: The paths at which a contender may oversleep, by the reply of its outage or None.
     polling_paths: Mapping[Reply | None, frozenset[int]] = {}
     #: For how long a holder may need to notice that its session has ended, beyond the grace period.
@@ -134,7 +138,9 @@ class Contender:
     pause_grace_ms: int = -1
     delay_grace_ms: int = -1
     session_grace_ms: int = -1
-    #: The first time in that last period at which a call on one of its `lock_sessions` failed.
+    #: For how long the first two can excuse an overlap: the duration of the delays.
+    earned_grace_ms: int = NEVER
+    #: The first time in the last period at which a call on one of its `lock_sessions` failed.
     notified_ms: int = NEVER
     #: Until when two of its threads or tasks are in `holding`.
     doubly_holds_until_ms: int = 0
@@ -146,7 +152,7 @@ class Contender:
     lock_sessions: tuple[SessionId, ...] = ()
     #: Whether it had no such session, although the program normally has one.
     lacks_lock: bool = False
-    #: Until when it sleeps between attempts to connect, although its outage has ended.
+    #: Under earlier rules, until when it sleeps between attempts to connect after an outage.
     backs_off_until_ms: int = 0
     #: With `Habits.lacks_third`, whether another one's write may have removed its lock.
     is_overwritten: bool = False
@@ -220,6 +226,8 @@ class LockState:
     has_lost_session: bool = False
     #: The index of the holder whose rival has been replaced to try its lock, or -1.
     tested_holder: int = -1
+    #: The time at which a contender has started to do the work again, or 0.
+    later_start_ms: int = 0
 
     def copy(self) -> "LockState":
         """An independent state."""
@@ -264,6 +272,8 @@ class LockState:
                 contender.pause_grace_ms = -1
             if contender.delay_grace_ms < self.now_ms:
                 contender.delay_grace_ms = -1
+            if contender.pause_grace_ms == contender.delay_grace_ms == -1:
+                contender.earned_grace_ms = NEVER
             if contender.session_grace_ms < self.now_ms:
                 contender.session_grace_ms = -1
                 contender.notified_ms = NEVER

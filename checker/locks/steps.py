@@ -10,7 +10,7 @@ from splitbrain.locks.excuses import Excuses
 from splitbrain.locks.holding import Holding
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
-from splitbrain.locks.rules import PROMOTED_REPLICAS
+from splitbrain.locks.rules import INTENT_NEEDS_EVIDENCE, PROMOTED_REPLICAS
 from splitbrain.locks.running import Running
 from splitbrain.locks.runtime.calls import Failure, Input, Reply, SessionId
 from splitbrain.locks.serving import Serving
@@ -28,7 +28,7 @@ from splitbrain.locks.state import (
     Timing,
 )
 from splitbrain.locks.transit import Transit
-from splitbrain.locks.units import seconds_text
+from splitbrain.locks.units import MAX_PERIOD_MS, seconds_text
 
 
 class CallFault(Enum):
@@ -130,6 +130,17 @@ class LockSteps:
         self._running.launch(contender)
         announce(self._listener, state, contender, "starts again")
 
+    def start_much_later(self, state: LockState, index: int) -> None:
+        """End all contenders, and start one when any period is over. It must do the work again."""
+        for other in range(len(state.contenders)):
+            self.remove(state, other)
+        state.end_faults()
+        state.later_start_ms = max(MAX_PERIOD_MS, state.now_ms)
+        self.advance(state, state.later_start_ms, is_deadline=False)
+        state.is_work_done = False
+        state.orphaned_ms = self._timing.takeover_ms
+        self.start_again(state, index)
+
     def replace(self, state: LockState, index: int) -> None:
         """Let a new process of one of two contenders try the lock that the other holds.
 
@@ -162,7 +173,7 @@ class LockSteps:
         duration = seconds_text(state.now_ms - contender.fault_ms)
         contender.status = RUNNING
         contender.timer_ms = contender.history.observation.next_timer_ms
-        contender.pause_grace_ms = state.now_ms + self._timing.grace_ms
+        self._excuses.excuse_pause(state, contender)
         self._recover(state, index, f"resumes after {duration}")
         for flight in state.flights:
             if flight.sender == index and flight.stage is READY and flight.reply is not None:
@@ -226,7 +237,7 @@ class LockSteps:
         """End the delay of a slow request or reply."""
         self.transit.take(state, flight)
         if flight.is_awaited:
-            self._excuses.excuse_delay(state, flight.sender)
+            self._excuses.excuse_delay(state, flight)
         state.vacant_ms = 0
         state.mark_event()
         part = "request" if flight.reply is None else "reply"
@@ -254,14 +265,12 @@ class LockSteps:
         """End an outage. TCP sends the dropped requests again, unless they have timed out."""
         contender = state.contenders[index]
         contender.outage_reply = None
-        # A pool doubles its delay after each failure, so a long outage causes one long sleep.
-        is_back_off = contender.timer_ms - state.now_ms <= 2 * (state.now_ms - contender.fault_ms)
-        if is_back_off and self._program.session_stores:
-            contender.backs_off_until_ms = contender.timer_ms
+        if self._program.session_stores and not INTENT_NEEDS_EVIDENCE.is_in(self._program.rules):
+            self._excuses.excuse_backoff(state, contender)
         for position, flight in enumerate(state.flights):
             if flight.sender == index and flight.is_dropped:
                 state.flights[position] = Flight(index, flight.call)
-                self._excuses.excuse_delay(state, index)
+                self._excuses.excuse_delay(state, flight)
         self._recover(state, index, "the outage ends")
         self._serving.close_sessions(state, index)
 

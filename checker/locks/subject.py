@@ -7,11 +7,12 @@ from attrs import evolve
 
 from splitbrain.errors import UsageError
 from splitbrain.host.undo import restoring
-from splitbrain.locks import narration, scope
+from splitbrain.locks import intent, narration, scope
 from splitbrain.locks.deepening import OnBug, fill_table
 from splitbrain.locks.fault_table import FaultTable
 from splitbrain.locks.faults import BUDGET_PARAMETERS, FAULT_PARAMETERS
 from splitbrain.locks.model import LockModel
+from splitbrain.locks.properties import strictly_taken_over, taken_over
 from splitbrain.locks.runtime.histories import close_processes
 from splitbrain.locks.runtime.sandbox import sandbox
 from splitbrain.spec.harness import Harness
@@ -63,6 +64,11 @@ class LockSubject(Subject):
         return narration.timeline(
             self.model, [global_state.locals[0].key for _, global_state in run]
         )
+
+    def open_question(self, prop: Any) -> str:
+        if prop in (taken_over, strictly_taken_over):
+            return intent.open_question(self.model)
+        return ""
 
     def has_fault_table(self) -> bool:
         return not self.model.fault_budgets

@@ -95,7 +95,7 @@ class Transit:
         if flight.is_dropped:
             # Otherwise it has no lease that the wait could use up, and works without one.
             if state.contenders[flight.sender].has_written:
-                self._excuses.excuse_delay(state, flight.sender)
+                self._excuses.excuse_delay(state, flight)
         elif flight.stage is BLOCKED:
             duration_ms, empty_reply = self._block_timeout(flight)
             if duration_ms < flight.call.timeout_ms:
@@ -106,6 +106,6 @@ class Transit:
         else:
             state.vacant_ms = 0
             state.mark_event()
-            self._excuses.excuse_delay(state, flight.sender)
+            self._excuses.excuse_delay(state, flight)
         state.abandon(flight)
         state.flights.append(Flight(flight.sender, flight.call, READY, reply))

@@ -21,3 +21,7 @@ def to_ms(seconds: float | None) -> int:
 def seconds_text(time_ms: int) -> str:
     """A time or duration for people, such as "3.999 s"."""
     return f"{time_ms / 1000:.3f}".rstrip("0").rstrip(".") + " s"
+
+
+#: A job may skip its work for this long, in order to run once in each period.
+MAX_PERIOD_MS = 400 * 24 * 3600 * 1000

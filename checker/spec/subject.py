@@ -174,6 +174,10 @@ class Subject:
         """
         return ()
 
+    def open_question(self, prop: Any) -> str:
+        """What the user must declare before a search without a violation can say "holds", or ""."""
+        return ""
+
     def close(self) -> None:
         """End the driver process, if there is one. A later step starts it again."""
 

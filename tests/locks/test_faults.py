@@ -229,8 +229,8 @@ def test_a_former_holder_waits_only_if_it_tries_again():
             db.take(node.name, 1)
         threading.Event().wait()
 
-    assert violations(program(lambda node: main(node, False))) == {}
-    assert list(violations(program(lambda node: main(node, True)))) == ["taken_over"]
+    assert violations(program(lambda node: main(node, False), takeover=10)) == {}
+    assert list(violations(program(lambda node: main(node, True), takeover=10))) == ["taken_over"]
 
 
 def test_the_expiry_of_another_key_is_not_the_lease():

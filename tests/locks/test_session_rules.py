@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 import pytest
 
+from splitbrain import check
 from splitbrain.errors import ModelError
 from splitbrain.locks.faults import LOST_SESSION, STALLED_SESSION
 from splitbrain.locks.runtime.calls import Failure, SessionId
@@ -208,17 +209,18 @@ def test_a_rival_can_run_before_a_statement_commits():
     assert "exclusive" in violations(program(main, {"db": Uncommitted()}, races=1))
 
 
-@pytest.mark.parametrize(("first_delay", "expected"), [(1, set()), (1000, {"taken_over"})])
-def test_a_waiter_may_back_off_only_in_proportion_to_its_outage(first_delay, expected):
+@pytest.mark.parametrize(("takeover", "verdict"), [(None, "holds"), (2, "violated")])
+def test_a_waiter_may_back_off_unless_there_is_a_deadline(takeover, verdict):
     def main(node):
         for attempt in range(20):
             with suppress(OSError):
                 Client(node, b"lock")
                 work(node)
                 return
-            time.sleep(first_delay * 2**attempt)
+            time.sleep(2**attempt)
 
-    assert violated(main, outages=1, takeover=2, seconds=20) == expected
+    model = program(main, {"db": Mutex()}, outages=1, takeover=takeover, seconds=20)
+    assert check(model).verdicts["taken_over"] == verdict
 
 
 def test_a_waiter_has_time_for_two_polls_despite_shorter_sleeps():

@@ -407,9 +407,9 @@ def overlap_after(fault, end, main):
 @pytest.mark.parametrize(
     ("fault", "end", "main", "violation_ms"),
     [
-        (CallFault.PAUSE_AFTER, LockSteps.resume, holder(), 4001),
-        (CallFault.SLOW_REPLY, LockSteps.arrive, holder(), 4001),
-        (CallFault.SLOW_REPLY, LockSteps.call, holder(timeout=1), 4001),
+        (CallFault.PAUSE_AFTER, LockSteps.resume, holder(), 2001),
+        (CallFault.SLOW_REPLY, LockSteps.arrive, holder(), 2001),
+        (CallFault.SLOW_REPLY, LockSteps.call, holder(timeout=1), 2001),
         (CallFault.SLOW_REPLY, LockSteps.arrive, holder(deadline=10), 1000),
     ],
 )

@@ -1,0 +1,184 @@
+"""A grace period is earned, and a verdict rests on evidence or on a declaration, not on a guess."""
+
+import threading
+import time
+
+import pytest
+from attrs import frozen
+
+from splitbrain import Contenders, check, invariant
+from splitbrain.errors import ModelError, UsageError
+from splitbrain.stores import Plain
+from tests.locks.support import SMALLEST, Lease, keep_rows, program
+
+FOREVER = 10**9
+DAY = 86_400
+
+pytestmark = pytest.mark.usefixtures("short_trials")
+
+
+def work(node, seconds=1):
+    with node.holding():
+        time.sleep(seconds)
+
+
+def result(main, name="taken_over", runs_once=None, **parameters):
+    model = program(main, {"db": Plain(Lease()), "stamp": Plain(Lease())}, **parameters)
+    type(model).runs_once = runs_once
+    (only,) = check(model, properties=[name]).report.results
+    return only
+
+
+@pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
+def test_a_short_delay_does_not_excuse_a_long_overlap(fault):
+    def main(node):
+        node.db().get()
+        time.sleep({"n1": 1, "n2": 1.1}[node.name])
+        if not node.db().get():
+            node.db().put(node.name, 30)
+            work(node, 5)
+
+    assert result(main, "exclusive", **{fault: 1}).verdict == "violated"
+
+
+@pytest.mark.parametrize("fault", ["pauses", "slow_calls"])
+def test_a_short_delay_excuses_a_short_overlap_at_the_end_of_the_work(fault):
+    def main(node):
+        while not node.db().take(node.name, 4):
+            time.sleep(1)
+        work(node, 3.5)
+        node.db().release(node.name)
+
+    bounds = {fault: 1, "tick_ms": 1000, "seconds": 6}
+    assert result(main, "strictly_exclusive", **bounds).verdict == "violated"
+    assert result(main, "exclusive", **bounds).verdict == "holds"
+
+
+def keeps_the_lock(node):
+    if node.db().take(node.name, 3):
+        work(node)
+        node.db().put("finished", FOREVER)
+
+
+def never_releases(node):
+    if node.db().take(node.name, FOREVER):
+        work(node)
+
+
+def stuck_behind_a_stamp(node):
+    if node.stamp().get():
+        return
+    if node.db().take(node.name, 3):
+        work(node)
+        node.db().put("finished", FOREVER)
+        node.stamp().put("today", DAY)
+
+
+@pytest.mark.parametrize("main", [keeps_the_lock, never_releases, stuck_behind_a_stamp])
+def test_a_lock_that_stays_taken_needs_a_declaration(main):
+    undeclared = result(main)
+    assert undeclared.verdict == "undetermined"
+    assert "`runs_once = True`" in undeclared.reason
+    assert result(main, runs_once=True).verdict == "holds"
+    assert result(main, runs_once=False).verdict == "violated"
+
+
+def stamped_job(stamp_seconds, final_lease=3):
+    def main(node):
+        if node.stamp().get():
+            return
+        if node.db().take(node.name, 3):
+            work(node)
+            node.stamp().put("done", stamp_seconds)
+            node.db().renew(node.name, final_lease)
+            node.db().release(node.name)
+
+    return main
+
+
+def test_a_branch_for_finished_work_shows_that_it_runs_once():
+    assert result(stamped_job(FOREVER)).verdict == "holds"
+    assert result(stamped_job(FOREVER), runs_once=False).verdict == "violated"
+
+
+def test_a_periodic_job_must_run_again_after_a_fault():
+    assert result(stamped_job(DAY), crashes=1).verdict == "holds"
+    assert result(stamped_job(DAY, final_lease=FOREVER)).verdict == "holds"
+    assert result(stamped_job(DAY, final_lease=FOREVER), crashes=1).verdict == "violated"
+
+
+def backs_off(node, lease=3):
+    delay = 2
+    while not node.db().take(node.name, lease):
+        time.sleep(delay)
+        delay = 60
+    work(node)
+    node.db().release(node.name)
+
+
+def test_a_waiter_may_back_off_unless_there_is_a_deadline():
+    model = program(backs_off, crashes=1, lease=3)
+    report = check(model).report
+    assert report.verdict == "holds"
+    assert any("takeover = SECONDS" in note for note in report.notes)
+    assert result(backs_off, crashes=1, lease=3, takeover=10).verdict == "violated"
+
+
+def loser_serves(node, lease=3):
+    if node.db().take(node.name, lease):
+        work(node)
+        node.db().release(node.name)
+    threading.Event().wait()
+
+
+def test_a_waiter_that_has_given_up_needs_a_declaration(monkeypatch):
+    keep_rows(monkeypatch, "clock skew")
+    table = program(loser_serves).check_faults(**SMALLEST)
+    assert table.exit_code == 20
+    for row in table.rows.values():
+        assert "`takeover = 6`" in row.cells["taken_over"].reason
+    assert result(loser_serves, takeover=6).verdict == "violated"
+
+
+@pytest.mark.parametrize("main", [backs_off, loser_serves])
+def test_an_orphaned_lock_is_a_bug_whatever_the_waiters_do(main):
+    assert result(lambda node: main(node, FOREVER), crashes=1, lease=3).verdict == "violated"
+
+
+def test_a_late_takeover_needs_a_deadline():
+    def main(node):
+        while not node.db().take(node.name, 20):
+            time.sleep(1)
+        node.db().renew(node.name, 3)
+        work(node)
+        node.db().release(node.name)
+
+    assert result(main, crashes=1).verdict == "undetermined"
+    assert result(main, crashes=1, takeover=25).verdict == "holds"
+
+
+def test_one_line_declares_a_deadline():
+    class Undecorated(Contenders):
+        takeover = 30
+
+    @frozen
+    class Decorated(Undecorated):
+        takeover = 40
+
+    assert Undecorated().takeover == 30
+    assert Undecorated(takeover=5).takeover == 5
+    assert Decorated().takeover == 40
+    with pytest.raises(ModelError, match="whole seconds"):
+        type("Fractional", (Contenders,), {"takeover": 0.5})
+
+
+def test_a_table_refuses_a_property_without_a_column():
+    @invariant
+    def added(views):
+        return False
+
+    model = program(backs_off)
+    type(model).properties = (*Contenders.properties, added)
+    with pytest.raises(UsageError, match="no column for added"):
+        model.check_faults()
+    assert check(model).verdicts["added"] == "violated"
