@@ -86,6 +86,7 @@ nav:
       - Counterexamples: reference/counterexample.md
       - Properties: reference/properties.md
       - Proofs: reference/proofs.md
+      - Locks: reference/locks.md
       - Searches larger than memory: reference/large-searches.md
       - Catalogue: reference/catalogue.md
       - The command line: reference/command-line.md
