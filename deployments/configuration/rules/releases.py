@@ -6,12 +6,17 @@ from splitbrain.configuration.cluster import Cluster
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.health import observations_of
 from splitbrain.configuration.observations import Version
+from splitbrain.configuration.rules.assumptions import (
+    BUGGY,
+)
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.system import SystemSpec
 from splitbrain.configuration.versions import is_newer, release_of
 
 UNKNOWN_RELEASE = "version/unknown-release"
 
 
+@rule(BUGGY)
 def release_is_unknown(system: SystemSpec, cluster: Cluster) -> Iterator[Diagnostic]:
     """A node runs a release whose defaults, rules and bugs may differ from the known ones."""
     reported = [seen for seen in observations_of(cluster) if isinstance(seen, Version)]

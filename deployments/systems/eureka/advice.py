@@ -5,6 +5,10 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.formats.spring import canonical
+from splitbrain.configuration.rules.assumptions import (
+    SEARCHED,
+)
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import PARTIAL_PARTITION, Violation
 from splitbrain.configuration.schema import Value
 from splitbrain.configuration.system import CheckSpec, Fix, Values
@@ -58,15 +62,27 @@ def missing_peers(servers: Sequence[Server], found: Topology) -> Iterator[Diagno
 
 def warnings(servers: Sequence[Server], parameters: Mapping[str, Value]) -> Iterator[Diagnostic]:
     """Yield the warnings that do not depend on a search."""
+    yield from _misspelt_zone_is_ignored(servers)
+    yield from dict.fromkeys(pitfalls.warnings(servers))
+    if parameters["nodes"].value == 1:
+        yield from _intended_peer_runs_alone(servers[0])
+    yield from _server_restarts_empty(parameters)
+
+
+@rule(SEARCHED)
+def _misspelt_zone_is_ignored(servers: Sequence[Server]) -> Iterator[Diagnostic]:
+    """A server replicates to none of the peers that it lists under default-zone."""
     settings = (s for server in servers for s in server.node.document.settings.values())
     for setting in dict.fromkeys(filter(is_misspelt_zone, settings)):
         message = f"{setting.name} has no effect, because zone names are taken literally"
         yield Diagnostic(
             "eureka/zone-spelling", "warning", setting.place, message, "Write defaultZone."
         )
-    yield from dict.fromkeys(pitfalls.warnings(servers))
-    if parameters["nodes"].value == 1:
-        yield from _meant_as_peer(servers[0])
+
+
+@rule(SEARCHED)
+def _server_restarts_empty(parameters: Mapping[str, Value]) -> Iterator[Diagnostic]:
+    """A restarted server answers before it has a registry."""
     retries = parameters.get("registry_sync_retries")
     if retries and retries.place and not retries.value:
         message = (
@@ -76,8 +92,9 @@ def warnings(servers: Sequence[Server], parameters: Mapping[str, Value]) -> Iter
         yield Diagnostic("eureka/starts-empty", "warning", retries.place, message, fix)
 
 
-def _meant_as_peer(server: Server) -> Iterator[Diagnostic]:
-    """Warn if the settings of a lone server suggest that it should have peers."""
+@rule(SEARCHED)
+def _intended_peer_runs_alone(server: Server) -> Iterator[Diagnostic]:
+    """A server has no peers, although its settings suggest that it should."""
     used = server.lists()
     for key, setting in server.node.document.settings.items():
         if setting in used or is_misspelt_zone(setting):

@@ -64,7 +64,13 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             listener = Address("", server.address.port, server.node.place, names.PORT)
             listed = server.known_peers() if len(group) > 1 else ()
             peers = tuple(Address(a.host, a.port, server.place, "serviceUrl") for a in listed)
-            yield Facts(server.node, (listener,), peers=peers, group=_name(group))
+            own = (
+                server.find(names.PORT),
+                server.find(names.IP if server.prefers_ip else names.HOST),
+            )
+            yield Facts(
+                server.node, (listener,), peers=peers, group=_name(group), address_settings=own
+            )
 
 
 def _validate(server: Server) -> None:

@@ -3,59 +3,129 @@
 import re
 from collections.abc import Iterator, Sequence
 
+from attrs import evolve, frozen
+
 from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    NOT_A_QUESTION,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import (
+    require_known,
+)
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_bridged
+from splitbrain.configuration.rules.runner import rule
+from splitbrain.configuration.settings import Setting, require_variables
 from splitbrain.models.systems.eureka import settings as names
 from splitbrain.models.systems.eureka.servers import Address, Server
 
 _URL = re.compile(r"(https?)://(?:[^:/]*:(.*)@)?[^/@]+(/.*)?")
 
 
+@frozen
+class _Link:
+    """One URL in a list of peers. `password` is None if it has no credentials."""
+
+    setting: Setting
+    address: Address
+    scheme: str
+    password: str | None
+    path: str
+
+    def part(self, text: str) -> Setting:
+        """Return a part of the URL, with only its own unset variables."""
+        missing = tuple(name for name in self.setting.missing if name in text)
+        return evolve(self.setting, value=text, missing=missing)
+
+    def refusal(self, rule_id: str, problem: str, fix: str) -> Diagnostic:
+        """Return the warning that the peer does not answer at this URL."""
+        message = f"the URL of {self.address} {problem}, so replication to it may fail"
+        return finding(rule_id, self.setting.place, message, fix, "warning")
+
+
 def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Compare each URL with the server that it leads to. No message quotes a URL's password."""
     for caller in servers:
-        for setting in (setting for setting in caller.lists() if not setting.missing):
-            for url in filter(None, map(_URL.fullmatch, map(str.strip, setting.text.split(",")))):
-                address = Address(*parse_address(url[0]))
-                peers = [server for server in servers if server.is_at(address, caller)]
-                named = [server for server in servers if address.host in server.hosts]
-                if (
-                    not peers
-                    and len(named) == 1
-                    and named[0] is not caller
-                    and not is_bridged(named[0].node)
-                ):
-                    message = f"{address} is listed, but that server has another server.port"
-                    yield finding(
-                        "network/wrong-port", setting.place, message, "List its port.", "warning"
-                    )
-                elif len(peers) == 1 and peers[0] is not caller:
-                    for rule, problem, fix in _refusals(url, peers[0]):
-                        message = f"the URL of {address} {problem}, so replication to it may fail"
-                        yield finding(rule, setting.place, message, fix, "warning")
-                    yield from _unavailable(setting.place, address, caller, peers[0])
+        for link in _links(caller):
+            peers = [server for server in servers if server.is_at(link.address, caller)]
+            if not peers:
+                yield from _peer_has_another_port(link, caller, servers)
+            elif len(peers) == 1 and peers[0] is not caller:
+                yield from _peer_has_another_path(link, peers[0])
+                yield from _peer_rejects_credentials(link, peers[0])
+                yield from _peer_requires_tls(link, peers[0])
+                yield from _peer_shown_as_unavailable(
+                    link.setting.place, link.address, caller, peers[0]
+                )
 
 
-def _refusals(url: re.Match[str], peer: Server) -> Iterator[tuple[str, str, str]]:
+def _links(server: Server) -> Iterator[_Link]:
+    for setting in server.lists():
+        for text in setting.text.split(","):
+            if url := _URL.fullmatch(text.strip()):
+                yield _Link(setting, Address(*parse_address(url[0])), url[1], url[2], url[3] or "")
+
+
+@rule(APART)
+def _peer_has_another_port(
+    link: _Link, caller: Server, servers: Sequence[Server]
+) -> Iterator[Diagnostic]:
+    """Nothing listens at the listed port of a peer."""
+    named = [server for server in servers if link.address.host in server.hosts]
+    if len(named) == 1 and named[0] is not caller and not is_bridged(named[0].node):
+        require_known(link.part(link.address.port))
+        message = f"{link.address} is listed, but that server has another server.port"
+        yield finding(
+            "network/wrong-port", link.setting.place, message, "List its port.", "warning"
+        )
+
+
+@rule(APART)
+def _peer_has_another_path(link: _Link, peer: Server) -> Iterator[Diagnostic]:
+    """A peer serves its registry under another context path."""
     roots = [root for root in map(peer.find, names.CONTEXT_PATHS) if root]
     paths = [f"{root.text.rstrip('/')}/eureka" for root in roots] or ["/eureka"]
-    if not any(root.missing for root in roots) and (url[3] or "").rstrip("/") not in paths:
+    if link.path.rstrip("/") not in paths:
+        require_known(link.part(link.path), *roots)
         fix = "End it with the peer's context path and /eureka/."
-        yield "network/wrong-path", "has the wrong path", fix
+        yield link.refusal("network/wrong-path", "has the wrong path", fix)
+
+
+@rule(APART)
+def _peer_rejects_credentials(link: _Link, peer: Server) -> Iterator[Diagnostic]:
+    """A peer requires a password that the URL lacks."""
     password = next(filter(None, map(peer.find, names.PASSWORDS)), None)
-    if password and not password.missing and peer.text(names.BASIC) != "false":
-        if url[2] is None:
-            fix = "Write http://USER:PASSWORD@HOST:PORT/eureka/."
-            yield "security/no-key", "lacks the peer's credentials", fix
-        elif url[2] != password.text and not re.search("[%{]", url[2] + password.text):
-            yield "security/key-mismatch", "has another password than the peer", "Use the peer's."
-    if url[1] == "http" and peer.find(names.KEY_STORE) and peer.text(names.TLS) in ("", "true"):
-        yield "security/tls-mismatch", "uses http, but the peer serves TLS", "Use https."
+    if not password or peer.text(names.BASIC) == "false":
+        return
+    if link.password is None:
+        fix = "Write http://USER:PASSWORD@HOST:PORT/eureka/."
+        yield link.refusal("security/no-key", "lacks the peer's credentials", fix)
+    elif link.password != password.text:
+        require_variables([link.part(link.password), password])
+        # An escaped or hashed password may still be the same.
+        if not re.search("[%{]", link.password + password.text):
+            yield link.refusal(
+                "security/key-mismatch", "has another password than the peer", "Use the peer's."
+            )
 
 
-def _unavailable(
+@rule(APART)
+def _peer_requires_tls(link: _Link, peer: Server) -> Iterator[Diagnostic]:
+    """A peer with a key store does not answer plain HTTP."""
+    if (
+        link.scheme == "http"
+        and peer.find(names.KEY_STORE)
+        and peer.text(names.TLS) in ("", "true")
+    ):
+        yield link.refusal(
+            "security/tls-mismatch", "uses http, but the peer serves TLS", "Use https."
+        )
+
+
+@rule(NOT_A_QUESTION)
+def _peer_shown_as_unavailable(
     place: Place, address: Address, caller: Server, peer: Server
 ) -> Iterator[Diagnostic]:
     """The dashboard looks for a peer's host name among the instances of its own application."""

@@ -3,8 +3,15 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import LOSES_DATA, NOT_A_QUESTION
-from splitbrain.configuration.rules.pitfalls import HARMFUL, amount, plain
+from splitbrain.configuration.rules.assumptions import (
+    LOSES_DATA,
+    NOT_A_QUESTION,
+)
+from splitbrain.configuration.rules.inputs import (
+    known_text,
+)
+from splitbrain.configuration.rules.pitfalls import HARMFUL, amount
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.models.systems.eureka.servers import Server
 from splitbrain.models.systems.eureka.settings import PRESERVATION
 
@@ -18,31 +25,48 @@ _NEVER = "so self-preservation stays on and failed instances are never evicted"
 def warnings(servers: Sequence[Server]) -> Iterator[Diagnostic]:
     """Compare each server's own lease with what the servers expect."""
     for server in servers:
-        renewal, expiry, expected = (
-            amount(plain(setting)) if (setting := server.find(name)) else default
-            for name, default in ((_RENEWAL, 30), (_EXPIRY, 90), (_EXPECTED, 30))
+        yield from _lease_expires_before_renewal(server)
+        if server.text(PRESERVATION) != "false":
+            yield from _renewals_are_rarer_than_expected(server)
+            yield from _threshold_is_never_reached(server)
+
+
+def _seconds(server: Server, name: str, default: int) -> int:
+    setting = server.find(name)
+    return amount(known_text(setting)) if setting else default
+
+
+@rule(LOSES_DATA)
+def _lease_expires_before_renewal(server: Server) -> Iterator[Diagnostic]:
+    """A running instance is evicted between two heartbeats."""
+    renewal = _seconds(server, _RENEWAL, 30)
+    expiry = _seconds(server, _EXPIRY, 90)
+    line = server.find(_EXPIRY) or server.find(_RENEWAL)
+    if line and 0 < expiry <= renewal:
+        message = f"a lease lasts {expiry} s but is renewed every {renewal} s, so it can expire"
+        yield Diagnostic(
+            HARMFUL, "warning", line.place, message, f"Raise {_EXPIRY}.", denies=LOSES_DATA
         )
-        if 0 < expiry <= renewal and (line := server.find(_EXPIRY) or server.find(_RENEWAL)):
-            message = f"a lease lasts {expiry} s but is renewed every {renewal} s, so it can expire"
-            yield Diagnostic(
-                HARMFUL, "warning", line.place, message, f"Raise {_EXPIRY}.", denies=LOSES_DATA
-            )
-        if server.text(PRESERVATION) == "false":
-            continue
-        if 0 < expected < renewal and (line := server.find(_RENEWAL) or server.find(_EXPECTED)):
-            message = (
-                f"leases are renewed every {renewal} s but expected every {expected} s, {_NEVER}"
-            )
-            yield Diagnostic(
-                HARMFUL,
-                "warning",
-                line.place,
-                message,
-                f"Set {_EXPECTED} to match.",
-                denies=NOT_A_QUESTION,
-            )
-        if (line := server.find(_THRESHOLD)) and amount(plain(line).partition(".")[0]):
-            message = f"{_THRESHOLD} is a fraction, and {line.text} is never exceeded, {_NEVER}"
-            yield Diagnostic(
-                HARMFUL, "warning", line.place, message, "Use 0.85.", denies=NOT_A_QUESTION
-            )
+
+
+@rule(NOT_A_QUESTION)
+def _renewals_are_rarer_than_expected(server: Server) -> Iterator[Diagnostic]:
+    """The server takes the normal rate of heartbeats for a partition, and evicts nothing."""
+    renewal = _seconds(server, _RENEWAL, 30)
+    expected = _seconds(server, _EXPECTED, 30)
+    line = server.find(_RENEWAL) or server.find(_EXPECTED)
+    if line and 0 < expected < renewal:
+        message = f"leases are renewed every {renewal} s but expected every {expected} s, {_NEVER}"
+        fix = f"Set {_EXPECTED} to match."
+        yield Diagnostic(HARMFUL, "warning", line.place, message, fix, denies=NOT_A_QUESTION)
+
+
+@rule(NOT_A_QUESTION)
+def _threshold_is_never_reached(server: Server) -> Iterator[Diagnostic]:
+    """A percentage in place of a fraction keeps the server from evicting anything."""
+    line = server.find(_THRESHOLD)
+    if line and amount(known_text(line).partition(".")[0]):
+        message = f"{_THRESHOLD} is a fraction, and {line.text} is never exceeded, {_NEVER}"
+        yield Diagnostic(
+            HARMFUL, "warning", line.place, message, "Use 0.85.", denies=NOT_A_QUESTION
+        )

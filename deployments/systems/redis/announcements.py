@@ -7,9 +7,16 @@ from attrs import frozen
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place, Severity
 from splitbrain.configuration.facts import Address
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import (
+    require_address,
+)
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import are_apart, is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.redis.roles import (
     is_cluster_node,
@@ -70,16 +77,17 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     names = {name for node in cluster.servers for name in node.workload.names}
     for listener in listeners:
         if listener.host_line and not is_unresolved(listener.host_line):
-            yield from _announced(listener, names, servers)
+            yield from _announced_address_misses_node(listener, names, servers)
         elif not listener.host_line:
-            yield from _translated(listener, names, cluster.servers)
-            yield from _behind_virtual_ip(listener.node, servers)
-    yield from filter(None, map(_bus_as_client_port, servers))
+            yield from _container_announces_inner_address(listener, names, cluster.servers)
+            yield from _replica_hidden_by_virtual_ip(listener.node, servers)
+    for node in servers:
+        yield from _bus_and_client_ports_swapped(node)
     for command in (node for node in cluster.nodes if node.fragment == "command"):
         for line in named(command, HOSTS):
             members = [node for node in servers if is_cluster_node(node)]
             if members:
-                yield from _creation(line, command, members, names)
+                yield from _created_nodes_never_meet(line, command, members, names)
 
 
 def announced(node: Node) -> Iterator[Address]:
@@ -121,9 +129,11 @@ def _is_docker_host(host: str, names: set[str]) -> bool:
     return host not in names and (is_remote_ip(host) or host.endswith(".docker.internal"))
 
 
-def _announced(
+@rule(APART)
+def _announced_address_misses_node(
     listener: _Listener, names: set[str], servers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
+    """Peers that use the announced address reach another node, or none."""
     host = listener.host
     port = listener.announced
     node = listener.node
@@ -154,10 +164,11 @@ def _announced(
         yield finding("network/unpublished-port", listener.place, message, fix, "warning")
 
 
-def _translated(
+@rule(APART)
+def _container_announces_inner_address(
     listener: _Listener, names: set[str], servers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
-    """Warn of a container that meets its peers through the host, but announces its own address."""
+    """A container meets its peers through the host, but announces its own address."""
     node = listener.node
     if node.workload.published is None or is_cluster_node(node):
         return
@@ -187,7 +198,9 @@ def _translated(
         )
 
 
-def _behind_virtual_ip(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
+@rule(APART)
+def _replica_hidden_by_virtual_ip(node: Node, servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The sentinels learn the load balancer's address in place of the replica's."""
     host = (master_of(node) or ("",))[0]
     balanced = any(other.workload.virtual_ip and host in other.workload.names for other in servers)
     if balanced and not host.startswith("tasks."):
@@ -199,10 +212,12 @@ def _behind_virtual_ip(node: Node, servers: Sequence[Node]) -> Iterator[Diagnost
         yield finding("network/source-address", node.place, message, fix, "warning")
 
 
-def _bus_as_client_port(node: Node) -> Diagnostic | None:
+@rule(APART)
+def _bus_and_client_ports_swapped(node: Node) -> Iterator[Diagnostic]:
+    """Peers speak the bus protocol to the client port, or the reverse."""
     port = text_of(node, "tls-port" if _line(node, "tls-port") else "port", "6379")
     if not (is_cluster_node(node) and port.isdecimal() and len(port) <= 5):
-        return None
+        return
     bus = text_of(node, "cluster-port", "0").lstrip("0") or str(int(port) + _BUS_OFFSET)
     swapped = {"port": bus, "tls-port": bus, "bus-port": port}
     for name, other in swapped.items():
@@ -210,14 +225,15 @@ def _bus_as_client_port(node: Node) -> Diagnostic | None:
         if line and line.text == other and not node.workload.published:
             message = f"{line.name} is {other}, which confuses the client port with the bus port"
             fix = f"Announce {port} for clients and {bus} for the cluster bus."
-            return finding("network/wrong-advertised", line.place, message, fix, "warning")
-    return None
+            yield finding("network/wrong-advertised", line.place, message, fix, "warning")
+            return
 
 
-def _creation(
+@rule(APART)
+def _created_nodes_never_meet(
     line: Setting, command: Node, members: Sequence[Node], names: set[str]
 ) -> Iterator[Diagnostic]:
-    """Check the addresses that `--cluster create` passes to CLUSTER MEET."""
+    """The addresses that `--cluster create` passes to CLUSTER MEET lead to no peer."""
     addresses = [parse_address(word.lower()) for word in words(line) if not is_placeholder(word)]
     hosts = [host for host, _ in addresses]
     together = command.workload.scope == members[0].workload.scope
@@ -246,3 +262,4 @@ def _creation(
                 f"Publish port {bus.port}.",
                 severity,
             )
+    require_address(command, line)

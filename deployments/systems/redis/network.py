@@ -5,9 +5,18 @@ from collections.abc import Iterator, Sequence
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic, Severity
 from splitbrain.configuration.facts import Address, Facts
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    NO_FAILOVER,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import (
+    known_text,
+    require_comparable,
+)
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import are_apart, is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.configuration.system import Values
 from splitbrain.models.systems.redis import (
@@ -27,8 +36,10 @@ from splitbrain.models.systems.redis.sentinel.instances import monitored_replica
 from splitbrain.models.systems.redis.settings import (
     HOSTS,
     MONITOR,
+    argument,
     is_placeholder,
     is_unresolved,
+    last,
     named,
     text_of,
     words,
@@ -82,8 +93,23 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             advertised=announced,
             peers=(*peers, *created * is_cluster_node(node)),
             remote=remote,
+            address_settings=tuple(_address_settings(node)),
             directories=() if is_sentinel(node) else tuple(state_files.data_files(node)),
         )
+
+
+def _address_settings(node: Node) -> Iterator[Setting | None]:
+    for name in ("bind", "port", "tls-port", "cluster-port"):
+        yield last(node, name)
+    if master := last(node, "replicaof"):
+        yield argument(master, 0)
+        yield argument(master, 1)
+    for line in node.document.settings.values():
+        if line.name.endswith(("announce-ip", "announce-port", "announce-bus-port")):
+            yield line
+    for line in named(node, MONITOR):
+        yield argument(line, 1)
+        yield argument(line, 2)
 
 
 def _is_remote(cluster: Cluster) -> bool:
@@ -95,19 +121,20 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     servers = _members(cluster.servers)
     if are_apart(servers) or _is_remote(cluster):
         for node in servers:
-            yield from _listener(node)
-            yield from _protected_by_default(node)
-    yield from _other_loopback(servers)
+            yield from _old_node_connects_from_loopback(node)
+            yield from _protected_mode_rejects_peers(node)
+            yield from _default_protected_mode_rejects_peers(node)
+    yield from _node_connects_from_other_loopback(servers)
     sentinels = [node for node in servers if is_sentinel(node)]
     yield from announcements.findings(cluster, servers)
     yield from targets.findings(cluster)
     yield from state_files.findings(cluster, servers)
     yield from replication.findings(servers)
     yield from pitfalls.findings(cluster, servers)
-    yield from _tls(servers)
-    yield from _master_names(sentinels)
-    yield from _stale_sentinels(sentinels)
-    yield from _monitored_replicas(servers)
+    yield from _node_connects_without_tls(servers)
+    yield from _master_has_several_names(sentinels)
+    yield from _retired_sentinels_still_count(sentinels)
+    yield from _replica_monitored_as_second_master(servers)
     yield from _no_master_monitored(sentinels, servers)
 
 
@@ -126,8 +153,9 @@ def _members(servers: Sequence[Node]) -> list[Node]:
     ]
 
 
-def _monitored_replicas(servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Warn of a second monitored address that has no replica while the first has some."""
+@rule(APART)
+def _replica_monitored_as_second_master(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A second monitored address has no replica, so it may be a replica of the first."""
     followed = {address for node in servers if (address := master_of(node))}
     for node in servers:
         lines = [line for line in named(node, MONITOR) if not is_unresolved(line)]
@@ -143,10 +171,11 @@ def _monitored_replicas(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             yield Diagnostic("redis/sentinel-address", "warning", line.place, message, fix)
 
 
+@rule(APART)
 def _no_master_monitored(
     sentinels: Sequence[Node], servers: Sequence[Node]
 ) -> Iterator[Diagnostic]:
-    """Report sentinels that all start with a replica's address. The model covers a single one."""
+    """All sentinels start with a replica's address. The model covers a single one that does."""
     instances = [node for node in servers if not is_sentinel(node)]
     lines = [s for node in sentinels for s in named(node, MONITOR) if len(words(s)) > 2]
     for name in dict.fromkeys(words(line)[0] for line in lines):
@@ -173,7 +202,11 @@ def _no_master_monitored(
             )
 
 
-def _master_names(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
+@rule(APART)
+def _master_has_several_names(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Sentinels that name one master differently do not vote together."""
+    for lines in zip(*(named(node, MONITOR) for node in sentinels), strict=False):
+        require_comparable([argument(line, 0) for line in lines])
     names: dict[tuple[str, ...], str] = {}
     for line in (line for node in sentinels for line in named(node, MONITOR)):
         name, *address = words(line)[:3]
@@ -186,8 +219,9 @@ def _master_names(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
             yield Diagnostic("redis/sentinel-address", "warning", line.place, message, fix)
 
 
-def _tls(servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Report nodes that connect without TLS to servers that only accept it."""
+@rule(APART)
+def _node_connects_without_tls(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A node connects without TLS to servers that only accept it."""
     instances = [node for node in servers if not is_sentinel(node)]
     if not instances or any(text_of(node, "port") != "0" for node in instances):
         return
@@ -198,13 +232,17 @@ def _tls(servers: Sequence[Node]) -> Iterator[Diagnostic]:
         if scripted or node.volume:
             continue
         for name in needed:
-            if text_of(node, name, "no").lower() == "no":
+            if known_text(node.document.settings.get(name)) in ("", "no"):
                 message = f"the instances only accept TLS, but without {name} this node omits it"
                 yield finding("security/tls-mismatch", node.place, message, f"Set {name} yes.")
 
 
-def _stale_sentinels(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Plain files do not show whether the sentinels that they remember still run."""
+@rule(NO_FAILOVER)
+def _retired_sentinels_still_count(sentinels: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Remembered sentinels raise the majority.
+
+    Plain files do not show whether the sentinels that they remember still run.
+    """
     for node in (node for node in sentinels if not node.count):
         lines = named(node, "sentinel known-sentinel")
         known = 1 + len({words(line)[1:3] for line in lines})
@@ -230,29 +268,47 @@ def _last(node: Node, *names: str) -> Setting | None:
     return lines[-1] if lines and not is_unresolved(lines[-1]) else None
 
 
-def _listener(node: Node) -> Iterator[Diagnostic]:
-    bind = _last(node, "bind")
-    protected = _last(node, "protected-mode")
-    local = [is_loopback(host.lstrip("-")) for host in " ".join(words(bind)).split()]
-    # Redis 7 changed the source address of outgoing connections, and protected mode.
-    version = node.workload.version
-    recent = bool(version) and node.workload.release >= (7,)
-    if bind and local and all(local):
+def _bound_to_loopback(node: Node) -> list[bool]:
+    return [is_loopback(host.lstrip("-")) for host in " ".join(words(_last(node, "bind"))).split()]
+
+
+def _is_redis_7(node: Node) -> bool:
+    """Redis 7 changed the source address of outgoing connections, and protected mode."""
+    return bool(node.workload.version) and node.workload.release >= (7,)
+
+
+@rule(APART)
+def _old_node_connects_from_loopback(node: Node) -> Iterator[Diagnostic]:
+    """A node connects from the first address that it binds, which reaches no other host."""
+    if _is_redis_7(node) or not (is_sentinel(node) or is_cluster_node(node)):
         return
-    if bind and any(local[:1]) and not recent and (is_sentinel(node) or is_cluster_node(node)):
+    bind = _last(node, "bind")
+    local = _bound_to_loopback(node)
+    if bind and not all(local) and local[0]:
         message = "before Redis 7, connections to other nodes fail if bind starts with loopback"
         fix = "Put this node's own address first."
-        yield finding(
-            "network/source-address", bind.place, message, fix, "error" if version else "warning"
-        )
-    elif protected and protected.text.lower() == "yes" and (recent or not named(node, "bind")):
-        users = [line for line in named(node, "user") if "nopass" not in words(line)]
-        if not (users or text_of(node, "requirepass") or named(node, "aclfile")):
-            message = "protected mode without a password rejects every node on another host"
-            yield finding("security/protected-mode", protected.place, message, "Set requirepass.")
+        severity: Severity = "error" if node.workload.version else "warning"
+        yield finding("network/source-address", bind.place, message, fix, severity)
 
 
-def _other_loopback(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+@rule(APART)
+def _protected_mode_rejects_peers(node: Node) -> Iterator[Diagnostic]:
+    """A node without a password accepts only local connections."""
+    local = _bound_to_loopback(node)
+    if (local and all(local)) or (named(node, "bind") and not _is_redis_7(node)):
+        return
+    users = [line for line in named(node, "user") if "nopass" not in words(line)]
+    if users or text_of(node, "requirepass") or named(node, "aclfile"):
+        return
+    protected = last(node, "protected-mode")
+    if protected and known_text(protected) == "yes":
+        message = "protected mode without a password rejects every node on another host"
+        yield finding("security/protected-mode", protected.place, message, "Set requirepass.")
+
+
+@rule(APART)
+def _node_connects_from_other_loopback(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Peers look for a node at 127.0.0.1, although it binds another loopback address."""
     for node in filter(is_cluster_node, servers):
         bind = _last(node, "bind")
         other = all(host.startswith("127.") and host != "127.0.0.1" for host in words(bind))
@@ -264,8 +320,12 @@ def _other_loopback(servers: Sequence[Node]) -> Iterator[Diagnostic]:
             )
 
 
-def _protected_by_default(node: Node) -> Iterator[Diagnostic]:
-    """Only versions before 5 write `known-slave`. The official image turns the default off."""
+@rule(APART)
+def _default_protected_mode_rejects_peers(node: Node) -> Iterator[Diagnostic]:
+    """A node that sets neither bind nor a password accepts only local connections.
+
+    Only versions before 5 write `known-slave`. The official image turns the default off.
+    """
     if node.image or node.volume or named(node, "bind", "protected-mode", "requirepass"):
         return
     outside_container = text_of(node, "daemonize") == "yes"

@@ -2,16 +2,15 @@
 
 import re
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
-
-from attrs import evolve
 
 from splitbrain.configuration.cluster import Cluster, Node
-from splitbrain.configuration.diagnostics import Diagnostic, InputError
+from splitbrain.configuration.diagnostics import Diagnostic
 from splitbrain.configuration.rules.assumptions import (
+    APART,
     LOSES_DATA,
     NO_COPY,
     NO_FAILOVER,
+    NO_KNOWN_EFFECT,
     NO_RECOVERY,
     NO_REJOIN,
     ONLY_DELAYS,
@@ -31,6 +30,7 @@ from splitbrain.configuration.rules.pitfalls import (
 )
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_bridged, is_machine, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Setting
 from splitbrain.models.systems.redis import data, snapshots
 from splitbrain.models.systems.redis.roles import (
@@ -38,7 +38,15 @@ from splitbrain.models.systems.redis.roles import (
     is_sentinel,
     is_service_name,
 )
-from splitbrain.models.systems.redis.settings import HOSTS, is_valkey, last, named, release, words
+from splitbrain.models.systems.redis.settings import (
+    HOSTS,
+    argument,
+    is_valkey,
+    last,
+    named,
+    release,
+    words,
+)
 
 _FACTOR = "cluster-replica-validity-factor"
 _TIMEOUT = "cluster-node-timeout"
@@ -88,7 +96,7 @@ _FEWER_DATABASES = "a replica with fewer cannot load its master's data"
 
 def _master_option(node: Node, name: str) -> Setting | None:
     line = last(node, f"sentinel {name}")
-    return evolve(line, value="".join(words(line)[1:])) if line else None
+    return argument(line, 1) if line else None
 
 
 def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
@@ -97,16 +105,17 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from harmful(instances, _PITFALLS, last)
     yield from disagreements(instances, _AGREEMENTS, last)
     yield from _replica_lacks_databases(instances)
-    yield from snapshots.findings(instances)
+    yield from snapshots.replica_cannot_load_snapshot(instances)
     sentinels = [node for node in servers if is_sentinel(node)]
     yield from harmful(sentinels, [long_timeout("down-after-milliseconds")], _master_option)
-    yield from _host_names(sentinels, servers)
+    yield from _sentinels_ignore_announced_name(sentinels, servers)
     created = [word for node in cluster.nodes for s in named(node, HOSTS) for word in words(s)]
     for node in servers:
         if is_cluster_node(node):
-            yield from _validity(node)
-            with suppress(InputError):
-                yield from _bridged(node, servers, [parse_address(w)[0] for w in created])
+            yield from _stale_replica_never_takes_over(node)
+            yield from _peers_keep_container_addresses(
+                node, servers, [parse_address(w)[0] for w in created]
+            )
 
 
 def _replica_lacks_databases(instances: Sequence[Node]) -> Iterator[Diagnostic]:
@@ -123,7 +132,10 @@ def _replica_lacks_databases(instances: Sequence[Node]) -> Iterator[Diagnostic]:
     yield from disagreements([*filter(is_cluster_node, instances)], [in_cluster], last)
 
 
-def _host_names(sentinels: Sequence[Node], servers: Sequence[Node]) -> Iterator[Diagnostic]:
+@rule(APART)
+def _sentinels_ignore_announced_name(
+    sentinels: Sequence[Node], servers: Sequence[Node]
+) -> Iterator[Diagnostic]:
     """Since 6.2, Sentinel ignores an instance or a sentinel that announces a name, by default."""
     strict = (n for n in sentinels if release(n) >= (6, 2) and not (n.volume or n.fragment))
     if all(named(node, "sentinel resolve-hostnames") for node in strict):
@@ -139,8 +151,12 @@ def _host_names(sentinels: Sequence[Node], servers: Sequence[Node]) -> Iterator[
             yield Diagnostic("redis/sentinel-address", "warning", line.place, message, fix)
 
 
-def _validity(node: Node) -> Iterator[Diagnostic]:
-    """The default is the vendor's choice, and so no warning."""
+@rule(NO_KNOWN_EFFECT)
+def _stale_replica_never_takes_over(node: Node) -> Iterator[Diagnostic]:
+    """A replica that was out of contact does not replace its master.
+
+    The default is the vendor's choice, and so no warning.
+    """
     factor = last(node, _FACTOR)
     timeout = last(node, _TIMEOUT)
     times = amount(plain(factor)) if factor else 10
@@ -154,7 +170,11 @@ def _validity(node: Node) -> Iterator[Diagnostic]:
         yield Diagnostic(HARMFUL, "note", (factor or node).place, message, fix)
 
 
-def _bridged(node: Node, servers: Sequence[Node], created: Sequence[str]) -> Iterator[Diagnostic]:
+@rule(APART)
+def _peers_keep_container_addresses(
+    node: Node, servers: Sequence[Node], created: Sequence[str]
+) -> Iterator[Diagnostic]:
+    """Nodes record addresses that other hosts cannot reach, or that Docker assigns anew."""
     announces = named(node, "cluster-announce-ip", "cluster-announce-hostname")
     if announces or not is_bridged(node) or (node.image and node.image.settings):
         return

@@ -12,6 +12,10 @@ from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
 from splitbrain.configuration.formats.directives import read_directives
 from splitbrain.configuration.process import Process
+from splitbrain.configuration.rules.assumptions import (
+    FORGETS,
+)
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.models.systems.redis.command import TOOLS, command_line, server_program
 from splitbrain.models.systems.redis.images import file_kept_by_script, script_asks_sentinels
@@ -31,6 +35,7 @@ _NEW_MASTER = "new-master.invalid"
 _SAVED = "saved-after-failover yes"
 
 
+@rule(FORGETS)
 def role_lost_in_restart(node: Node) -> Iterator[Diagnostic]:
     """After a failover, a restarted node returns to the original master, which lacks later writes."""
     # An operator assigns the roles, and the start scripts of the known charts ask the sentinels.

@@ -6,6 +6,8 @@ Follows config.c and sentinelHandleConfiguration of Redis 8.0.
 import re
 from collections.abc import Callable
 
+from attrs import evolve
+
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import InputError, UnknownValueError
 from splitbrain.configuration.schema import Schema, SettingSpec
@@ -56,6 +58,12 @@ def is_placeholder(word: str) -> bool:
 def is_unresolved(setting: Setting) -> bool:
     """Whether a directive is conditional or has a placeholder."""
     return bool(setting.missing) or any(map(is_placeholder, words(setting)))
+
+
+def argument(setting: Setting, index: int) -> Setting:
+    """Return one argument of a directive, without the unset variables of the other arguments."""
+    word = "".join(words(setting)[index:][:1])
+    return evolve(setting, value=word, missing=setting.missing if is_placeholder(word) else ())
 
 
 def rejected(setting: Setting, problem: str, fix: str = "") -> InputError:

@@ -7,8 +7,15 @@ from attrs import field, frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic, Place
-from splitbrain.configuration.rules.assumptions import NO_COPY_BACK
+from splitbrain.configuration.rules.assumptions import (
+    NO_COPY,
+    NO_COPY_BACK,
+)
+from splitbrain.configuration.rules.inputs import (
+    require_comparable,
+)
 from splitbrain.configuration.rules.pitfalls import DIFFER
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.versions import Release, release_of
 from splitbrain.models.systems.redis.roles import at_address, is_cluster_node, master_of
 from splitbrain.models.systems.redis.settings import is_valkey, newest_release
@@ -53,8 +60,9 @@ class _Build:
         return master.rdb_version <= self.rdb_version
 
 
-def findings(instances: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Warn of a master that is too new now, or else of one that would be after a failover."""
+@rule(NO_COPY)
+def replica_cannot_load_snapshot(instances: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A master is too new for its replica now, or would be after a failover."""
     if found := newer_master(instances):
         yield found
     elif pair := _mismatch(instances, instances):
@@ -71,6 +79,9 @@ def findings(instances: Sequence[Node]) -> Iterator[Diagnostic]:
             (new.place,),
             denies=NO_COPY_BACK,
         )
+    # A variable in the registry's name leaves the release known.
+    images = (node.workload.version or node.process.image for node in instances if node.process)
+    require_comparable([*filter(None, images)])
 
 
 def newer_master(instances: Sequence[Node]) -> Diagnostic | None:
@@ -85,8 +96,14 @@ def newer_master(instances: Sequence[Node]) -> Diagnostic | None:
                 f" {new.name}, so it can discard its data and be promoted empty"
             )
             fix = "Upgrade the replicas to the master's release."
-            rule = "version/master-newer-than-replica"
-            return Diagnostic(rule, "warning", old.place, message, fix, (new.place,))
+            return Diagnostic(
+                "version/master-newer-than-replica",
+                "warning",
+                old.place,
+                message,
+                fix,
+                (new.place,),
+            )
     return None
 
 

@@ -2,14 +2,21 @@
 
 import posixpath
 from collections.abc import Iterator, Sequence
-from contextlib import suppress
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Denial, Diagnostic, InputError, Place
 from splitbrain.configuration.facts import Directory
 from splitbrain.configuration.process import Storage
-from splitbrain.configuration.rules.assumptions import NO_RECOVERY, SHARES_FILES
+from splitbrain.configuration.rules.assumptions import (
+    FORGETS,
+    NO_RECOVERY,
+    SHARES_FILES,
+)
 from splitbrain.configuration.rules.causes import finding
+from splitbrain.configuration.rules.inputs import (
+    require_address,
+)
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform
 from splitbrain.models.systems.redis import data
 from splitbrain.models.systems.redis.command import server_program
@@ -36,10 +43,9 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
         for node in watched:
             yield from role_lost_in_restart(node)
         yield from _nodes_share_settings_file([*sentinels, *watched])
-    yield from _shared_data(instances)
+    yield from _servers_share_data_files(instances)
     for node in filter(is_cluster_node, instances):
-        with suppress(InputError):
-            yield from _nodes_file(node)
+        yield from _restarted_node_loses_its_cluster(node)
 
 
 def _warning(place: Place, message: str, fix: str, denies: Denial | None = None) -> Diagnostic:
@@ -51,6 +57,7 @@ def _settings_storage(node: Node) -> Storage | None:
     return node.storage(path) if path and node.contained else None
 
 
+@rule()
 def _sentinel_loses_state(node: Node) -> Iterator[Diagnostic]:
     """A sentinel cannot save its id and its master, or does not find them after a restart."""
     storage = _settings_storage(node)
@@ -59,10 +66,11 @@ def _sentinel_loses_state(node: Node) -> Iterator[Diagnostic]:
         yield finding("storage/read-only", storage.place, message, OWN_FILE)
         return
     if storage and storage.kind == "ephemeral":
-        yield from _forgetful(node, storage.place)
+        yield from _sentinel_returns_with_new_id(node, storage.place)
     yield from role_lost_in_restart(node)
 
 
+@rule(SHARES_FILES)
 def _nodes_share_settings_file(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """Containers rewrite one file, so one restarts with the id or the role of another."""
     writers: dict[object, Node] = {}
@@ -89,7 +97,9 @@ def _nodes_share_settings_file(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
             yield _warning(storage.place, message, OWN_FILE)
 
 
-def _forgetful(node: Node, place: Place) -> Iterator[Diagnostic]:
+@rule(FORGETS)
+def _sentinel_returns_with_new_id(node: Node, place: Place) -> Iterator[Diagnostic]:
+    """Every restart adds a voter that never answers again."""
     address = named(node, "sentinel announce-ip")
     if not named(node, "sentinel myid") and (not address or is_unresolved(address[-1])):
         message = (
@@ -100,8 +110,12 @@ def _forgetful(node: Node, place: Place) -> Iterator[Diagnostic]:
         yield _warning(place, message, fix)
 
 
-def _nodes_file(node: Node) -> Iterator[Diagnostic]:
+@rule(FORGETS)
+def _restarted_node_loses_its_cluster(node: Node) -> Iterator[Diagnostic]:
+    """A node loses nodes.conf, or finds only stale addresses in it."""
     path = text_of(node, "cluster-config-file", "nodes.conf")
+    if node.contained and path.startswith("$"):
+        require_address(node, *named(node, "cluster-config-file"))
     storage = node.storage(path) if posixpath.isabs(path) else data.storage(node)
     announced = named(node, "cluster-announce-ip")
     if storage.kind == "ephemeral":
@@ -138,19 +152,36 @@ def _file_option(node: Node) -> tuple[str, str]:
 def data_files(node: Node) -> Iterator[Directory]:
     """Yield that file, unless the instance stores nothing."""
     name, file = _file_option(node)
-    with suppress(InputError):
-        stores = is_cluster_node(node) or data.persistence(node, {}).value != "none"
-        if stores and not any(map(is_unresolved, named(node, name, "dir"))):
-            path = posixpath.normpath(posixpath.join(data.directory(node), file))
-            yield Directory(path, SCHEMA.find(node, "dir"))
+    if not _may_store(node):
+        return
+    for line in named(node, "dir")[-1:] + named(node, name)[-1:]:
+        if is_unresolved(line):
+            # The shared rules report it if it can matter.
+            yield Directory(posixpath.join(text_of(node, "dir", "."), file), line)
+            return
+    path = posixpath.normpath(posixpath.join(data.directory(node), file))
+    yield Directory(path, SCHEMA.find(node, "dir"))
 
 
-def _shared_data(instances: Sequence[Node]) -> Iterator[Diagnostic]:
-    """Warn of settings files with different ports that name the same files."""
+def _may_store(node: Node) -> bool:
+    try:
+        return is_cluster_node(node) or data.persistence(node, {}).value != "none"
+    except InputError:
+        return True
+
+
+@rule(SHARES_FILES)
+def _servers_share_data_files(instances: Sequence[Node]) -> Iterator[Diagnostic]:
+    """Servers with different ports name the same files, and overwrite them if they share a host."""
     groups: dict[object, list[Node]] = {}
     for node in (node for node in instances if not node.contained):
-        for directory in (d for d in data_files(node) if d.setting and d.path.startswith("/")):
-            groups.setdefault(directory.path, []).append(node)
+        for directory in data_files(node):
+            if (
+                directory.setting
+                and not is_unresolved(directory.setting)
+                and directory.path.startswith("/")
+            ):
+                groups.setdefault(directory.path, []).append(node)
     for nodes in groups.values():
         if len({text_of(node, "port") for node in nodes}) == len(nodes) > 1:
             message = (

@@ -4,9 +4,13 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Cluster, Node
 from splitbrain.configuration.diagnostics import Diagnostic
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+)
 from splitbrain.configuration.rules.causes import finding
 from splitbrain.configuration.rules.quorum import parse_address
 from splitbrain.configuration.rules.reachability import is_loopback, is_remote_ip
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.settings import Platform, Setting
 from splitbrain.models.systems.redis.roles import at_address, is_cluster_node, is_sentinel
 from splitbrain.models.systems.redis.settings import (
@@ -27,7 +31,13 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     for node in instances:
         for line in named(node, "replicaof", "slaveof")[-1:]:
             if not is_unresolved(line) and len(words(line)) == 2 and (address := upstream(line)):
-                yield from _own_address(node, line, *address, monitors)
+                yield from _instance_replicates_itself(node, line, *address, monitors)
+    yield from _member_lacks_cluster_mode(cluster, instances)
+
+
+@rule(APART)
+def _member_lacks_cluster_mode(cluster: Cluster, instances: Sequence[Node]) -> Iterator[Diagnostic]:
+    """`--cluster create` fails on a listed server that is no cluster node."""
     for line in (line for node in cluster.nodes for line in named(node, HOSTS)):
         for host, port in (parse_address(word.lower()) for word in words(line)):
             found = at_address(instances, (host, str(port)))
@@ -42,9 +52,11 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
                 )
 
 
-def _own_address(
+@rule(APART)
+def _instance_replicates_itself(
     node: Node, line: Setting, host: str, port: str, monitors: Sequence[Setting]
 ) -> Iterator[Diagnostic]:
+    """An instance waits for itself as its master, and rejects writes."""
     own = {*words(node.document.settings.get("bind")), *node.workload.names}
     remote = any(is_remote_ip("".join(words(monitor)[1:2])) for monitor in monitors)
     local = is_loopback(host) and (remote or node.workload.private_network)

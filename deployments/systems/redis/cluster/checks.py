@@ -9,7 +9,13 @@ from attrs import evolve
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.conclusions import Choice
 from splitbrain.configuration.diagnostics import Diagnostic, UnknownValueError
+from splitbrain.configuration.rules.assumptions import (
+    BUGGY,
+    NOT_A_QUESTION,
+    SEARCHED,
+)
 from splitbrain.configuration.rules.quorum import is_local
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.schema import Value, assumed, derived
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.configuration.system import CheckSpec, Values
@@ -18,8 +24,8 @@ from splitbrain.models.systems.redis.cluster.mentions import require_all_members
 from splitbrain.models.systems.redis.cluster.topology import (
     Member,
     Topology,
+    cluster_is_unsettled,
     members,
-    state_warnings,
     topologies,
 )
 from splitbrain.models.systems.redis.command import make_node
@@ -337,7 +343,15 @@ def _with_members(
 
 
 def _warnings(shape: Topology, spec: CheckSpec, servers: Sequence[Node]) -> Iterator[Diagnostic]:
-    yield from state_warnings(shape)
+    yield from cluster_is_unsettled(shape)
+    yield from _node_votes_twice(servers)
+    yield from _all_nodes_share_host(shape)
+    yield from _replaced_master_serves_reads(spec)
+
+
+@rule(BUGGY)
+def _node_votes_twice(servers: Sequence[Node]) -> Iterator[Diagnostic]:
+    """An old release forgets its vote in a crash."""
     oldest = min(servers, key=release)
     if release(oldest) < (3, 2, 12) or (4,) <= release(oldest) < (4, 0, 9):
         message = (
@@ -350,12 +364,22 @@ def _warnings(shape: Topology, spec: CheckSpec, servers: Sequence[Node]) -> Iter
             message,
             "Upgrade to the latest patch of a maintained series.",
         )
+
+
+@rule(SEARCHED)
+def _all_nodes_share_host(shape: Topology) -> Iterator[Diagnostic]:
+    """The failure of one host stops the whole cluster."""
     hosts = [member.address[0] for shard in shape.shards for member in shard]
     if len(hosts) > 1 and (len(set(hosts)) == 1 or all(map(is_local, hosts))):
         message = f"all {len(hosts)} nodes run on the host {hosts[0]} and fail with it"
         yield Diagnostic(
             "quorum/shared-host", "warning", shape.place, message, "Use separate hosts."
         )
+
+
+@rule(NOT_A_QUESTION)
+def _replaced_master_serves_reads(spec: CheckSpec) -> Iterator[Diagnostic]:
+    """Clients of a master that is cut off read old data."""
     reads = spec.parameters.get("cluster_allow_reads_when_down")
     if reads and reads.value and reads.place:
         message = "a master that is cut off and replaced keeps answering reads with old data"

@@ -9,6 +9,8 @@ from attrs import evolve, frozen
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import ContradictionError, Diagnostic, InputError, Place
+from splitbrain.configuration.rules import runner
+from splitbrain.configuration.rules.assumptions import UNSETTLED
 from splitbrain.configuration.settings import Guess, Setting
 from splitbrain.models.systems.redis.cluster import mentions
 from splitbrain.models.systems.redis.data import bounded
@@ -263,8 +265,9 @@ def _created(node: Node, hosts: Setting, replicas: int) -> Topology:
     return Topology(node, hosts.place, rule, count, replicas, shards, notes)
 
 
-def state_warnings(topology: Topology) -> Iterator[Diagnostic]:
-    """Yield the problems of a running cluster at the time of its output."""
+@runner.rule(UNSETTLED)
+def cluster_is_unsettled(topology: Topology) -> Iterator[Diagnostic]:
+    """A failure, a migration or a conflict of epochs is under way at the time of the output."""
     listed = members(topology.source)
     epochs = Counter(member.epoch for member in listed if member.owns_slots and member.epoch)
     for member in listed:

@@ -5,8 +5,21 @@ from itertools import islice, permutations, starmap
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
-from splitbrain.configuration.rules.assumptions import NO_COPY_BACK, NO_FAILOVER, NOT_A_QUESTION
+from splitbrain.configuration.rules.assumptions import (
+    APART,
+    NO_COPY,
+    NO_COPY_BACK,
+    NO_FAILOVER,
+    NOT_A_QUESTION,
+    SEARCHED,
+    SECOND_WRITER,
+)
+from splitbrain.configuration.rules.inputs import (
+    known_text,
+    require_comparable,
+)
 from splitbrain.configuration.rules.quorum import Member, is_local, voter_warnings
+from splitbrain.configuration.rules.runner import rule
 from splitbrain.configuration.scenarios import STABLE_LEADER, TWO_DOWN, Violation
 from splitbrain.configuration.settings import ON_DOCKER
 from splitbrain.configuration.system import CheckSpec, Fix, Values
@@ -23,7 +36,7 @@ from splitbrain.models.systems.redis.roles import is_service_name
 from splitbrain.models.systems.redis.searches import profiles
 from splitbrain.models.systems.redis.sentinel.monitors import Monitor
 from splitbrain.models.systems.redis.sentinel.scenarios import votes_needed
-from splitbrain.models.systems.redis.settings import MONITOR, named, release, text_of, words
+from splitbrain.models.systems.redis.settings import MONITOR, argument, last, named, release, words
 
 #: The interval, in milliseconds, at which a sentinel polls the replica that it promotes.
 _INFO_PERIOD = 1000
@@ -151,23 +164,67 @@ def warnings(
         members = [Member(host, port, place) for host, port in known]
         members += [Member("", "", place)] * sentinels
         yield from voter_warnings(members[:sentinels], "sentinels")
+    yield from _one_sentinel_starts_failover(first, sentinels, quorum)
+    yield from _masters_share_epoch(first)
+    yield from _failover_times_out(first)
+    yield from _former_master_cannot_authenticate(nodes)
+    yield from _replicas_reject_each_other(nodes)
+    yield from _passwords_differ(views, nodes)
+    yield from _sentinels_never_meet(first, nodes[0])
+    yield from _master_has_loopback_address(first)
+    yield from _sentinel_rejects_host_name(first)
+    yield from _stopped_master_loses_its_name(first)
+    yield from _master_is_its_own_replica(views)
+
+
+@rule(SEARCHED)
+def _one_sentinel_starts_failover(
+    first: Monitor, sentinels: int, quorum: int
+) -> Iterator[Diagnostic]:
+    """A single sentinel that loses contact replaces a healthy master."""
+    place = first.line.place
     if quorum == 1 and sentinels != 1:
         yield Diagnostic("redis/sentinel-low-quorum", "warning", place, _LOW_QUORUM)
+
+
+@rule(SECOND_WRITER)
+def _masters_share_epoch(first: Monitor) -> Iterator[Diagnostic]:
+    """Votes for the failover of one master count for that of another."""
+    place = first.line.place
     if len(masters := named(first.node, MONITOR)) > 1 and masters[0] is first.line:
         message = (
             f"{len(masters)} masters share one epoch, so simultaneous failovers can elect two leaders"
             " (redis-sentinel/votes-of-another-epoch)"
         )
         yield Diagnostic("redis/sentinel-shared-epoch", "warning", place, message)
+
+
+@rule(NO_FAILOVER)
+def _failover_times_out(first: Monitor) -> Iterator[Diagnostic]:
+    """A sentinel abandons each failover before it sees the promotion."""
     timeout = first.option("failover-timeout")
-    if timeout and words(timeout)[1].isdecimal() and int(words(timeout)[1]) <= _INFO_PERIOD:
+    if (
+        timeout
+        and known_text(argument(timeout, 1)).isdecimal()
+        and int(words(timeout)[1]) <= _INFO_PERIOD
+    ):
         message = "failover-timeout can expire before the promotion is observed"
         yield Diagnostic("redis/sentinel-timeout", "warning", timeout.place, message, "Set 180000.")
+
+
+@rule(NO_COPY_BACK)
+def _former_master_cannot_authenticate(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """The first master never replicates its successor."""
     if line := replication_denied(nodes[0], nodes[1]):
         message = "the master has no matching masterauth, so it cannot replicate after a failover"
         yield Diagnostic(
             "redis/replication-auth", "warning", line.place, message, denies=NO_COPY_BACK
         )
+
+
+@rule(NO_COPY)
+def _replicas_reject_each_other(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
+    """A promoted replica gets no replicas."""
     for line in islice(filter(None, starmap(replication_denied, permutations(nodes[1:], 2))), 1):
         message = (
             "the replicas' masterauth does not match their requirepass, so none can replicate the"
@@ -175,19 +232,37 @@ def warnings(
         )
         fix = "Set both on every instance."
         yield Diagnostic("redis/replication-auth", "warning", line.place, message, fix)
-    if line := without_channel(nodes[0], first.option("auth-user")):
+
+
+@rule()
+def _passwords_differ(views: Sequence[Monitor], nodes: Sequence[Node]) -> list[Diagnostic]:
+    """An instance rejects a replica or a sentinel. The search covers this for known passwords."""
+    offered = [last(node, "masterauth") for node in nodes if not named(node, "masteruser")]
+    offered += [view.option("auth-pass") for view in views if not view.option("auth-user")]
+    for required in filter(None, (last(node, "requirepass") for node in nodes)):
+        for password in filter(None, offered):
+            require_comparable([argument(required, -1), argument(password, -1)])
+    return []
+
+
+@rule(APART)
+def _sentinels_never_meet(first: Monitor, master: Node) -> Iterator[Diagnostic]:
+    """The sentinels may not use the channel on which they announce themselves."""
+    if line := without_channel(master, first.option("auth-user")):
         message = (
             "since Redis 7, this user may not use the channel __sentinel__:hello, so the sentinels"
             " never discover each other"
         )
         fix = "Add &__sentinel__:hello."
         yield Diagnostic("redis/sentinel-access", "warning", line.place, message, fix)
-    yield from _address_warnings(first)
-    yield from _own_replica(views)
 
 
-def _own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]:
-    """Sentinel never records this itself: it is left over when only the monitor line is edited."""
+@rule(APART)
+def _master_is_its_own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]:
+    """A sentinel lists the master among its replicas.
+
+    Sentinel never records this itself: it is left over when only the monitor line is edited.
+    """
     for view in views:
         for line in view.options("known-replica", "known-slave"):
             if tuple(word.lower() for word in words(line)[1:]) == view.address:
@@ -198,18 +273,31 @@ def _own_replica(views: Sequence[Monitor]) -> Iterator[Diagnostic]:
                 yield Diagnostic("redis/sentinel-address", "warning", line.place, message, fix)
 
 
-def _address_warnings(monitor: Monitor) -> Iterator[Diagnostic]:
+@rule(NOT_A_QUESTION)
+def _master_has_loopback_address(monitor: Monitor) -> Iterator[Diagnostic]:
+    """The sentinels send remote clients to their own hosts."""
     host = monitor.address[0]
-    node = monitor.node
     place = monitor.line.place
     if is_local(host):
         message = (
             f"the master's address {host} is unusable for clients and sentinels on other hosts"
         )
         yield Diagnostic("redis/sentinel-address", "warning", place, message, denies=NOT_A_QUESTION)
-    resolves = text_of(node, "sentinel resolve-hostnames", "no").lower() != "no"
-    exempt = resolves or node.fragment or node.volume or release(node) < (6, 2)
-    if (is_service_name(host) or host == "localhost") and not exempt:
+
+
+def _resolves_names(node: Node) -> bool:
+    return known_text(last(node, "sentinel resolve-hostnames")) not in ("", "no")
+
+
+@rule(APART)
+def _sentinel_rejects_host_name(monitor: Monitor) -> Iterator[Diagnostic]:
+    """A sentinel exits because its master's address is a name."""
+    host = monitor.address[0]
+    node = monitor.node
+    place = monitor.line.place
+    if node.fragment or node.volume or release(node) < (6, 2):
+        return
+    if (is_service_name(host) or host == "localhost") and not _resolves_names(node):
         message = (
             "since 6.2, Sentinel does not start with a host name unless resolve-hostnames is on"
         )
@@ -219,8 +307,16 @@ def _address_warnings(monitor: Monitor) -> Iterator[Diagnostic]:
             yield Diagnostic("network/name-not-resolved", "error", place, message, fix)
         else:
             yield Diagnostic("redis/sentinel-address", "warning", place, message, fix)
+
+
+@rule(NO_FAILOVER)
+def _stopped_master_loses_its_name(monitor: Monitor) -> Iterator[Diagnostic]:
+    """The sentinels block on the name of the failed master."""
+    host = monitor.address[0]
+    node = monitor.node
+    place = monitor.line.place
     docker = node.workload.private_network and node.workload.platform in ON_DOCKER
-    if docker and resolves and is_service_name(host) and release(node) >= (6, 2):
+    if docker and is_service_name(host) and release(node) >= (6, 2) and _resolves_names(node):
         message = (
             f"Docker removes the name {host} when its container stops; Sentinel's look-ups of it"
             " then block, which can keep it in TILT mode and prevent the failover"
