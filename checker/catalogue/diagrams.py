@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from splitbrain.catalogue.catalogue import Row
 from splitbrain.catalogue.regression import RowResult
 from splitbrain.traces.files import write_whole
 from splitbrain.traces.html import templates
@@ -11,8 +12,11 @@ from splitbrain.traces.render import render
 INDEX = "index.html"
 
 
-def write_diagrams(folder: Path, results: Sequence[RowResult]) -> None:
-    """The index lists every row, and links only to the files of this run. Raises TraceError."""
+def write_diagrams(folder: Path, results: Sequence[RowResult], unfinished: Sequence[Row]) -> None:
+    """The index lists every row, and links only to the files of this run. Raises TraceError.
+
+    unfinished: the rows that have no result, because the run was interrupted.
+    """
     stems = {}
     for result in results:
         if result.counterexample:
@@ -20,4 +24,6 @@ def write_diagrams(folder: Path, results: Sequence[RowResult]) -> None:
             for suffix in (".svg", ".html"):
                 render(result.counterexample, folder / f"{stems[result.name]}{suffix}")
     page = templates("splitbrain.catalogue").get_template(INDEX)
-    write_whole(folder / INDEX, page.render(results=results, stems=stems).encode())
+    write_whole(
+        folder / INDEX, page.render(results=results, stems=stems, unfinished=unfinished).encode()
+    )

@@ -1,6 +1,8 @@
 """`splitbrain regress` and `bless`: the rows of the catalogue, run with their controls."""
 
+import os
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +21,7 @@ from splitbrain.cli.output import json_option, print_json, reader_left
 from splitbrain.errors import UsageError
 from splitbrain.host.processors import cores
 from splitbrain.traces.console import open_console
+from splitbrain.traces.errors import TraceError
 from splitbrain.traces.files import read_text, write_whole
 from splitbrain.traces.schedule import load
 from splitbrain.traces.scope import counted
@@ -99,6 +102,7 @@ def regress(
     rows = _selected(names, model, slow)
     if out:
         _make_folder(out)
+    _outdate_reports(junit, out, rows)
     # With --json, the rows are progress.
     console = open_console(stderr=as_json)
     width = max(len(catalogue.full_name(row)) for catalogue, row in rows)
@@ -111,10 +115,14 @@ def regress(
             if reader_left():
                 raise BrokenPipeError
     finally:
+        unfinished = rows[len(results) :]
         if junit:
-            unwritten = attempt(lambda: write_whole(junit, _junit(results)))
+            unwritten = attempt(lambda: write_whole(junit, _junit(results, unfinished)))
         if out:
-            unwritten = attempt(lambda: _draw(console, out, results)) or unwritten
+            unwritten = attempt(lambda: _draw(console, out, results, unfinished)) or unwritten
+        if unfinished:
+            missing = f"no result for {len(unfinished)} of {counted(len(rows), 'rows')}"
+            console.print(f"\n[bold yellow]The run was interrupted:[/] {missing}")
     failed = sum(not result.ok for result in results)
     code = UNEXPECTED if failed else unwritten
     if as_json:
@@ -134,8 +142,21 @@ def _make_folder(folder: Path) -> None:
     writable_place(str(folder / INDEX))
 
 
-def _draw(console: Console, folder: Path, results: Sequence[RowResult]) -> None:
-    write_diagrams(folder, results)
+def _outdate_reports(junit: str | None, out: Path | None, rows: Sequence[Row]) -> None:
+    """Overwrite the reports of an earlier run, which would pass for this one's if it is killed."""
+    # The final reports are written to the same files, and tell the user of any failure.
+    if junit and os.path.isfile(junit):
+        with suppress(TraceError):
+            write_whole(junit, _junit([], rows))
+    if out and os.path.isfile(out / INDEX):
+        with suppress(TraceError):
+            write_diagrams(out, [], rows)
+
+
+def _draw(
+    console: Console, folder: Path, results: Sequence[RowResult], unfinished: Sequence[Row]
+) -> None:
+    write_diagrams(folder, results, unfinished)
     console.print(f"written: {escape(str(folder / INDEX))}", soft_wrap=True)
 
 
@@ -171,7 +192,7 @@ def _print(console: Console, result: RowResult, width: int) -> None:
         console.print(f"    {escape(problem)}", soft_wrap=True)
 
 
-def _junit(results: Sequence[RowResult]) -> bytes:
+def _junit(results: Sequence[RowResult], unfinished: Sequence[Row]) -> bytes:
     cases = [
         Case(
             classname=f"splitbrain.{result.model}",
@@ -182,6 +203,16 @@ def _junit(results: Sequence[RowResult]) -> bytes:
             seconds=result.seconds,
         )
         for result in results
+    ]
+    # CI servers show a suite with skipped cases as passed.
+    cases += [
+        Case(
+            classname=f"splitbrain.{catalogue.model.name}",
+            name=catalogue.full_name(row),
+            status="error",
+            message="no result: the run was interrupted",
+        )
+        for catalogue, row in unfinished
     ]
     return junit_xml("splitbrain", cases).encode()
 
