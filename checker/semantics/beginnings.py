@@ -16,6 +16,7 @@ from splitbrain.semantics.invoke import FAULTS, accept, call, misused, place, ra
 from splitbrain.semantics.memoised_call import MemoisedCall
 from splitbrain.semantics.nested_durability import check_nested_durability, durable_names
 from splitbrain.semantics.storage import memory
+from splitbrain.spec.added_fields import extended
 from splitbrain.spec.protocol import Cluster, Envelope, Protocol
 from splitbrain.spec.values import Exact, Id, Interned, has_fields, order_key, volatile_fields
 
@@ -51,7 +52,7 @@ class Beginnings:
         self._anonymous = anonymous
         start = partial(memoise, is_start=True)
         self._initial = start("initial", partial(self._started, protocol.initial))
-        self._boot = start("boot", partial(self._started, protocol.boot))
+        self._boot = start("boot", self._booted)
         self._clusters = start("clusters", self._begun)
         self._components = {
             id: start(id.kind, partial(self._started, getattr(protocol, id.kind)))
@@ -124,6 +125,13 @@ class Beginnings:
             [accept(method, states[id], self._value) for id in self._ids],
             [accept(method, envelope, self._value) for envelope in anonymous],
         )
+
+    def _booted(self, id: Id) -> tuple[Any, ...]:
+        """A subclass that adds fields to the initial state need not override `boot` too."""
+        starts = [local for local in self.locals() if local.id == id]
+        boots = self._started(self._protocol.boot, id)
+        states = (self._value(state) for boot in boots for state in extended(boot, starts))
+        return tuple(state for (state,) in dict.fromkeys(Exact([state]) for state in states))
 
     def _started(self, start: Callable[[Id], Any], id: Id) -> tuple[Any, ...]:
         made = call(start, id)

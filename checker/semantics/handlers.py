@@ -118,6 +118,7 @@ class ModelCache:
                 anonymous,
                 write_back,
                 keys,
+                self.beginnings.boot if handler.kind == "disk-lost" else None,
             )
 
         #: Handlers of messages and reports, each with the event that it takes.

@@ -15,6 +15,7 @@ import attrs
 from splitbrain.errors import CallError, ModelError, is_engine
 from splitbrain.semantics.storage import memory, stuck, written
 from splitbrain.semantics.watchdog import calls_model
+from splitbrain.spec.added_fields import extended
 from splitbrain.spec.protocol import Envelope, Handler, Outcome, Protocol, Send
 from splitbrain.spec.signatures import takes_sender
 from splitbrain.spec.values import Id, Interned, Parts, held, order_key, same
@@ -210,12 +211,15 @@ class HandlerCall:
         anonymous: frozenset[type] = frozenset(),
         lags: bool = True,
         keys: dict[int, tuple[Any, Any]] | None = None,
+        boot: Callable[[Id], tuple[Any, ...]] | None = None,
     ) -> None:
         """value: the interning table. fresh: returns a process's state after a crash; None unless a
         disk can lag behind memory. lags: whether it lags without a fault. held: the contents of
         interned values when a handler first received them, by `id()`; shared by a protocol's
         handlers. anonymous: the message types whose sender is irrelevant. keys: a shared cache of
-        local states and their sort keys, by `id()`."""
+        local states and their sort keys, by `id()`. boot: if the event erases the whole state, this
+        provides the fields that a subclass has added and the outcome lacks."""
+        self._boot = boot
         self._keys = {} if keys is None else keys
         self._method = getattr(protocol, handler.name)
         self.shares = handler.shares
@@ -296,6 +300,12 @@ class HandlerCall:
             raise ModelError(
                 f"{place(method)} is not deterministic: for the same state and event it returned"
                 f" first {first} and then {again}. Return all choices as a tuple of outcomes."
+            )
+        if self._boot:
+            first = tuple(
+                attrs.evolve(outcome, state=state)
+                for outcome in first
+                for state in extended(outcome.state, self._boot(local.id))
             )
         if len(first) < 2:
             return (self._effect(local, first[0], partners, peers),) if first else NOTHING

@@ -58,8 +58,10 @@ class Clock:
 
     def cancel(self, owner: Id, *names: str) -> "Clock":
         """Return the clock without the timers and TTLs of `owner` that have these `names`, or all."""
-        return Clock(
-            self.id, _without(self.timers, owner, *names), _without(self.ttls, owner, *names)
+        return evolve(
+            self,
+            timers=_without(self.timers, owner, *names),
+            ttls=_without(self.ttls, owner, *names),
         )
 
 
@@ -84,7 +86,7 @@ class Timed(Protocol[Any]):
             return ()
         timers = frozenset((id, name, max(left - seconds, OVERDUE)) for id, name, left in s.timers)
         ttls = frozenset((id, name, left - seconds) for id, name, left in s.ttls if left > seconds)
-        return Outcome(Clock(s.id, timers, ttls), label=f"{seconds} s")
+        return Outcome(evolve(s, timers=timers, ttls=ttls), label=f"{seconds} s")
 
     @upon(Expire)
     def miss_timers(self, s: Clock, peer: Id) -> Outcomes:

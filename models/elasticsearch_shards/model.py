@@ -46,6 +46,7 @@ from splitbrain import (
     to,
     upon,
 )
+from splitbrain.spec.added_fields import rebuilt
 from splitbrain.spec.properties import Situation
 
 Documents = frozenset[str]
@@ -213,7 +214,7 @@ class ElasticsearchShards(Protocol[Copy]):
         """A started replica stores the document, unless it knows a later primary term."""
         if not 0 < s.term <= msg.term:
             return Outcome(s)
-        replica = Copy(s.id, s.documents, msg.term)
+        replica = rebuilt(s, Copy(s.id, s.documents, msg.term))
         return self.stored(replica, msg.document, [Send(src, Replicated(msg.document))])
 
     @upon(Replicated)
@@ -260,7 +261,7 @@ class ElasticsearchShards(Protocol[Copy]):
     @upon(DiskFailed)
     def disk_fails(self, s: Copy) -> Outcomes:
         """The engine fails at its next write, and with it the copy."""
-        return Outcome(Copy(s.id, s.documents, stalled=True))
+        return Outcome(rebuilt(s, Copy(s.id, s.documents, stalled=True)))
 
     @upon(ReadinessProbe)
     def is_started(self, s: Copy) -> Outcomes:
@@ -280,9 +281,12 @@ class ElasticsearchShards(Protocol[Copy]):
             master = evolve(master, primary=s.id, term=master.term + 1, started=frozenset({s.id}))
         if master.primary == s.id and s.term < master.term:
             return Outcome(
-                Copy(s.id, s.documents, master.term, True, master.in_sync), master=master
+                rebuilt(s, Copy(s.id, s.documents, master.term, True, master.in_sync)),
+                master=master,
             )
-        return Outcome(Copy(s.id, s.documents)) if s.term and s.id not in master.started else ()
+        if s.term and s.id not in master.started:
+            return Outcome(rebuilt(s, Copy(s.id, s.documents)))
+        return ()
 
     @meet(when=lambda s: not (s.term or s.stalled), link="round-trip")
     def recover(self, s: Copy, source: Copy, master: Routing) -> Outcomes:
@@ -290,7 +294,7 @@ class ElasticsearchShards(Protocol[Copy]):
         if s.id in master.started or (master.primary, master.term) != (source.id, source.term):
             return ()
         return Outcome(
-            Copy(s.id, source.documents, source.term),
+            rebuilt(s, Copy(s.id, source.documents, source.term)),
             sync=True,
             source=evolve(source, in_sync=source.in_sync | {s.id}, waiting=source.waiting - {s.id}),
             master=evolve(master, started=master.started | {s.id}, in_sync=master.in_sync | {s.id}),

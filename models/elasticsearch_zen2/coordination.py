@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 
 from splitbrain import Id, Protocol
 from splitbrain.models.elasticsearch_zen2.state import NOBODY, Age, ClusterState, Join, Node, Voters
+from splitbrain.spec.added_fields import rebuilt
 
 
 def majority(votes: Voters, config: Voters) -> bool:
@@ -38,7 +39,7 @@ class Coordination(Protocol[Node]):
     def step_down(self, s: Node) -> Node:
         """Become a candidate, which can lead again only in a later term."""
         voted = None if s.won else s.voted
-        return Node(
+        candidate = Node(
             s.id,
             s.name,
             s.term,
@@ -48,6 +49,7 @@ class Coordination(Protocol[Node]):
             attempts=s.attempts,
             stalled=s.stalled,
         )
+        return rebuilt(s, candidate)
 
     def enter_term(self, s: Node, term: int, candidate: Id) -> Node | None:
         """handleStartJoin: vote once in each term."""

@@ -24,6 +24,7 @@ from splitbrain import (
 from splitbrain.errors import UsageError
 from splitbrain.models.etcd.layout import Layout, layout_of, selected
 from splitbrain.models.raft.server import NOBODY, NOOP, Entry, Role, Server
+from splitbrain.spec.added_fields import rebuilt
 
 
 @frozen
@@ -189,8 +190,9 @@ class Members(Protocol[Member]):
         peers = [replies[id] for id in sorted(listed) if replies.get(id)]
         if self.has(self.existing, s.id):
             clusters = sorted({peer.cluster for peer in peers if peer.voters == listed})
-            return tuple(self.saved(Member(s.id, cluster=id), "joins") for id in clusters)
-        new = Member(s.id, cluster=self.layout.bootstrap_id(s.id.number), voters=listed)
+            joiners = [rebuilt(s, Member(s.id, cluster=id)) for id in clusters]
+            return tuple(self.saved(joiner, "joins") for joiner in joiners)
+        new = rebuilt(s, Member(s.id, cluster=self.layout.bootstrap_id(s.id.number), voters=listed))
         if not (s.wiped and any(p.cluster == new.cluster and s.id in p.voters for p in peers)):
             return self.saved(new)
         refused = Outcome(fatal(s), label="already bootstrapped")

@@ -44,6 +44,7 @@ from splitbrain.models.etcd.member import Member, Put, Replies, fatal, named
 from splitbrain.models.etcd.model import Etcd
 from splitbrain.models.raft.model import Entry
 from splitbrain.models.raft_membership.model import majority
+from splitbrain.spec.added_fields import rebuilt
 
 
 @frozen
@@ -204,7 +205,7 @@ class EtcdMembership(Etcd):
 
     def restart(self, s: Member) -> Outcome:
         if s.departed:
-            return self.saved(Member(s.id, departed=True), "deletes its data")
+            return self.saved(rebuilt(s, Member(s.id, departed=True)), "deletes its data")
         return super().restart(s)
 
     def snapshot(self, s: Member) -> Member | None:

@@ -110,7 +110,7 @@ class EurekaPreservation(Protocol[Server | Instance]):
     def register(self, s: Instance, server: Server) -> Outcomes:
         """Register or re-register an instance. Only a new one raises the expected count."""
         new = s.id not in server.listed
-        after = Server(server.id, server.listed | {s.id}, server.expected + new)
+        after = evolve(server, listed=server.listed | {s.id}, expected=server.expected + new)
         return Outcome(evolve(s, registered=True), server=after)
 
     def renew(self, s: Instance) -> bool:

@@ -149,7 +149,14 @@ class KafkaIsr(Protocol[Controller | Broker]):
         """A broker learns the leader from the controller, and ignores a repeated request."""
         if s.epoch is not None and controller.epoch <= s.epoch:
             return ()
-        new = Broker(s.id, controller.epoch, controller.leader, ready=True)
+        new = evolve(
+            s,
+            epoch=controller.epoch,
+            leader=controller.leader,
+            ready=True,
+            caught_up=frozenset(),
+            asked=None,
+        )
         known = controller.known or new.leads
         return (Outcome(new, controller=evolve(controller, known=known)), *self.interrupted(s, new))
 

@@ -45,6 +45,7 @@ from splitbrain.properties.election import a_leader_is_elected, one_leader
 from splitbrain.properties.fencing import fencing
 from splitbrain.properties.views.leaders import LeaderView
 from splitbrain.properties.views.stores import StoreView
+from splitbrain.spec.added_fields import rebuilt
 from splitbrain.spec.properties import Event
 
 JITTER_FACTOR = 1.2
@@ -211,7 +212,7 @@ class KubernetesLease(Timed):
         transitions = apiserver.transitions + (not renews)
         clock = clock.cancel(s.id).start(s.id, "retry", self.retry_period)
         return Outcome(
-            Candidate(s.id, "leading", transitions),
+            rebuilt(s, Candidate(s.id, "leading", transitions)),
             clock=clock.set_ttl(APISERVER, "lease", self.lease_duration),
             apiserver=evolve(apiserver, holder=s.id, transitions=transitions),
         )
@@ -264,7 +265,7 @@ class KubernetesLease(Timed):
         self, s: Candidate, clock: Clock, apiserver: ApiServer | None, delay: int = 0
     ) -> Outcome:
         """Release the Lease if so configured, and let the application stop."""
-        stopping = Candidate(s.id, "stopping", s.transitions)
+        stopping = rebuilt(s, Candidate(s.id, "stopping", s.transitions))
         clock = clock.cancel(s.id).start(s.id, "exit", delay + self.reaction_time)
         if apiserver is None or not self.releases(s, apiserver):
             return Outcome(stopping, clock=clock)
@@ -298,7 +299,7 @@ class KubernetesLease(Timed):
     @upon(Restart)
     def restart(self, s: Candidate, clock: Clock) -> Outcomes:
         """A new process starts as a candidate."""
-        return Outcome(Candidate(s.id), clock=clock.cancel(s.id))
+        return Outcome(rebuilt(s, Candidate(s.id)), clock=clock.cancel(s.id))
 
     @upon(Drift)
     def drift(self, s: Clock) -> Outcomes:

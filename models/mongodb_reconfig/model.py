@@ -43,6 +43,7 @@ from splitbrain.models.mongodb.guarantees import (
 )
 from splitbrain.models.mongodb.oplog import Entry, Log, last, synced
 from splitbrain.properties.election import election_safety
+from splitbrain.spec.added_fields import rebuilt
 from splitbrain.spec.properties import Property
 
 Voters = frozenset[Id]
@@ -77,7 +78,7 @@ def majority(voters: Voters) -> int:
 
 
 def in_term(s: Member, term: int) -> Member:
-    return Member(s.id, s.config, term, s.log)
+    return rebuilt(s, Member(s.id, s.config, term, s.log))
 
 
 @frozen
@@ -153,7 +154,7 @@ class MongodbReconfig(Protocol[Member]):
         ]
         return tuple(
             Outcome(
-                Member(s.id, self.rewritten(s.config, term), term, s.log, leads=True),
+                rebuilt(s, Member(s.id, self.rewritten(s.config, term), term, s.log, leads=True)),
                 peers={id: in_term(peers[id], term) for id in quorum},
                 note=f"term {term}",
             )

@@ -1,6 +1,6 @@
 """Faulty variants of Multi-Paxos. Each class breaks one rule; `bugs.toml` has the sources."""
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Outcomes
 from splitbrain.models.multi_paxos.model import MultiPaxos, Replica, Vote, highest
@@ -47,4 +47,4 @@ class LosesDisk(MultiPaxos[Replica]):
     """A replica restarts without its disk, and votes at once."""
 
     def restart(self, s: Replica) -> Outcomes:
-        return Outcome(self.boot(s.id))
+        return Outcome(evolve(s, promised=0, votes=frozenset(), chosen=frozenset()))

@@ -145,7 +145,7 @@ class NonBlockingCommit(Protocol[Process]):
         return Outcome(s if s.decision else self.decided(s, ABORT))
 
     def decided(self, s: Coordinator, decision: str) -> Coordinator:
-        return Coordinator(s.id, decision=decision)
+        return evolve(s, told=frozenset(), yes=frozenset(), decision=decision)
 
     def known(self, s: Process) -> str:
         """Reply to a poll with the decision received. A unilateral abort does not count, because no

@@ -57,6 +57,7 @@ from splitbrain.properties.writes import (
     writes_acknowledged,
     writes_are_taken,
 )
+from splitbrain.spec.added_fields import rebuilt
 
 #: The owner of the leader key's TTL.
 DCS = Id("dcs", 0)
@@ -541,7 +542,8 @@ class Patroni(Timed):
     def restart(self, s: Node, clock: Clock) -> Outcome:
         """PostgreSQL starts as a replica."""
         return Outcome(
-            Node(s.id, wal=s.wal, commits=s.commits, disk=s.disk), clock=clock.cancel(s.id)
+            rebuilt(s, Node(s.id, wal=s.wal, commits=s.commits, disk=s.disk)),
+            clock=clock.cancel(s.id),
         )
 
     @upon(DiskFailed)

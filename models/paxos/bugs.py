@@ -44,7 +44,7 @@ class LosesDisk(Paxos):
     """An acceptor restarts with an empty disk and rejoins at once."""
 
     def restart(self, s: Acceptor) -> Outcomes:
-        return Outcome(Acceptor(s.id))
+        return Outcome(evolve(s, promised=0, vote=None))
 
 
 @frozen

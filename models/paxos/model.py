@@ -49,6 +49,7 @@ from splitbrain.errors import UsageError
 from splitbrain.models.paxos import specifications as specs
 from splitbrain.properties import consensus as promised
 from splitbrain.properties.views.consensus import ConsensusView
+from splitbrain.spec.added_fields import rebuilt
 
 #: A value and the ballot in which it was accepted.
 Vote = tuple[int, str]
@@ -225,7 +226,7 @@ class Paxos(Protocol[Proposer | Acceptor]):
     def begin_ballot(self, s: Proposer) -> Outcomes:
         """Start a new ballot while no value is known to be chosen (2.2, phase 1a)."""
         ballot = self.next_ballot(s)
-        s = Proposer(s.id, ballot, preparing=True)
+        s = rebuilt(s, Proposer(s.id, ballot, preparing=True))
         return Outcome(s, to(self.acceptors(), Prepare(ballot)))
 
     @upon(Prepare)
@@ -260,7 +261,7 @@ class Paxos(Protocol[Proposer | Acceptor]):
         note = (
             f"promised by {len(s.promises)}, {f'reported {heard}' if heard else 'nothing reported'}"
         )
-        s = Proposer(s.id, s.ballot, value=value, learned=s.learned)
+        s = rebuilt(s, Proposer(s.id, s.ballot, value=value, learned=s.learned))
         return Outcome(s, to(self.acceptors(), Accept(s.ballot, value)), note)
 
     # -- phase 2 ---------------------------------------------------------------------------

@@ -86,6 +86,11 @@ class Acceptor:
     vote: Vote | None = durable(None)
 
 
+def _idle(s: Proposer) -> Proposer:
+    """A proposer that remembers only its ballot."""
+    return evolve(s, quorum=frozenset(), highest=None, value=None, active=False, learned=None)
+
+
 @frozen
 class PaxosElection(Protocol[Proposer | Acceptor]):
     #: Number of proposers.
@@ -126,7 +131,8 @@ class PaxosElection(Protocol[Proposer | Acceptor]):
         if not promises or (s.active and max(known) == s.ballot):
             return ()
         ballot = max(known).next(s.id)
-        return Outcome(Proposer(s.id, ballot, active=True), to(self.acceptors(), Prepare(ballot)))
+        s = evolve(_idle(s), ballot=ballot, active=True)
+        return Outcome(s, to(self.acceptors(), Prepare(ballot)))
 
     @upon(Prepare)
     def prepare(self, s: Acceptor, msg: Prepare, src: Id) -> Outcome:
@@ -145,7 +151,7 @@ class PaxosElection(Protocol[Proposer | Acceptor]):
         if not self.is_quorum(s.quorum):
             return Outcome(s)
         value = highest[1] if highest else f"v{s.id.number}"
-        s = Proposer(s.id, s.ballot, value=value, active=True)
+        s = evolve(_idle(s), value=value, active=True)
         return Outcome(s, to(self.acceptors(), Accept(msg.ballot, value)))
 
     @upon(Accept)
@@ -153,7 +159,7 @@ class PaxosElection(Protocol[Proposer | Acceptor]):
         """Phase 2b: accept, unless a higher ballot is promised."""
         if msg.ballot < s.promised or s.vote == (msg.ballot, msg.value):
             return Outcome(s)
-        s = Acceptor(s.id, msg.ballot, (msg.ballot, msg.value))
+        s = evolve(s, promised=msg.ballot, vote=(msg.ballot, msg.value))
         return Outcome(s, [Send(src, Accepted(msg.ballot))])
 
     @upon(Accepted)
@@ -162,7 +168,7 @@ class PaxosElection(Protocol[Proposer | Acceptor]):
         if not s.active or msg.ballot != s.ballot or s.value is None:
             return Outcome(s)
         s = evolve(s, quorum=s.quorum | {src})
-        return Outcome(Proposer(s.id, s.ballot, learned=s.value) if self.is_quorum(s.quorum) else s)
+        return Outcome(evolve(_idle(s), learned=s.value) if self.is_quorum(s.quorum) else s)
 
     def view(self, s: Proposer | Acceptor) -> ConsensusView:
         if isinstance(s, Acceptor):

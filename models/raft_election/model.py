@@ -149,7 +149,9 @@ class RaftElection(Protocol[Server]):
 
     def update_term(self, s: Server, term: Epoch) -> Server:
         """Section 5.1: a server that sees a higher term adopts it and becomes a follower."""
-        return Server(s.id, term) if term > s.term else s
+        if term <= s.term:
+            return s
+        return evolve(s, term=term, voted=None, role=Role.FOLLOWER, votes=frozenset(), leader=None)
 
     def would_vote(self, s: Server) -> bool:
         """Dissertation, section 9.6: a server that hears a leader refuses a pre-vote."""
@@ -167,7 +169,9 @@ class RaftElection(Protocol[Server]):
 
     def campaign(self, s: Server) -> Outcome:
         """Section 5.2: start an election in the next term."""
-        s = Server(s.id, s.term.next(), s.id, Role.CANDIDATE)
+        s = evolve(
+            s, term=s.term.next(), voted=s.id, role=Role.CANDIDATE, votes=frozenset(), leader=None
+        )
         return self.count(s, s.id, to(self.others(s), RequestVote(s.term)))
 
     @upon(RequestVote)

@@ -9,6 +9,7 @@ from splitbrain.models.raft_membership.model import (
     RaftMembership,
     majority,
 )
+from splitbrain.spec.added_fields import rebuilt
 
 
 @frozen
@@ -70,4 +71,4 @@ class RemovedLosesDisk(RaftMembership):
     @upon(Restart)
     def restart(self, s: Member) -> Outcome:
         """A server whose own log has removed it restarts with an empty disk."""
-        return Outcome(s if self.member(s) else Member(s.id))
+        return Outcome(s if self.member(s) else rebuilt(s, Member(s.id)))

@@ -171,7 +171,9 @@ class RocketMQController(Store):
         if s.id not in candidates or not self.ranks_first(offsets[s.id] or 0, rivals):
             return ()
         note = "unclean election" if controller.epoch and not members else ""
-        controller = Controller(controller.id, s.id, controller.epoch + 1, frozenset({s.id}))
+        controller = evolve(
+            controller, master=s.id, epoch=controller.epoch + 1, sync_state_set=frozenset({s.id})
+        )
         return Outcome(self.informed(s, controller), note=note, controller=controller)
 
     @poll(reply=Store.report, when=lambda s: s.leads and not s.proposed)

@@ -26,6 +26,7 @@ from splitbrain import (
 )
 from splitbrain.errors import ParameterError
 from splitbrain.models.zab.quorums import is_quorum, read_groups, read_weights
+from splitbrain.spec.added_fields import rebuilt
 
 Txn = tuple[int, tuple[int, Id]]
 Zxid = tuple[int, int]
@@ -223,7 +224,7 @@ class Ensemble(Protocol[S]):
         The database catches up with the log (ZKDatabase.fastForwardDataBase).
         """
         return evolve(
-            self.boot(s.id),
+            rebuilt(s, self.boot(s.id)),
             accepted=s.accepted,
             current=s.current,
             log=s.log,

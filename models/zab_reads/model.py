@@ -262,7 +262,7 @@ class ZabReads(Protocol[Server | Session]):
         epoch = leader.current_epoch
         if leader.leader != leader.id or epoch < s.accepted_epoch or follows(s, leader):
             return ()
-        s = Server(s.id, epoch, epoch, leader.log, leader=leader.id)
+        s = evolve(looking(s, epoch), current_epoch=epoch, log=leader.log, leader=leader.id)
         leader = self.process_ack(leader, s)
         return Outcome(evolve(s, applied=leader.applied, serving=leader.serving), leader=leader)
 

@@ -2,7 +2,7 @@
 
 from typing import Literal
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from splitbrain import Id, durable
 from splitbrain.models.zab_reads.guarantees import Children
@@ -86,4 +86,13 @@ def request_of(server: Server, session: Id) -> Request | None:
 
 def looking(server: Server, epoch: int) -> Server:
     """Return a server that has accepted an epoch, and closed the connections of its clients."""
-    return Server(server.id, epoch, server.current_epoch, server.log)
+    return evolve(
+        server,
+        accepted_epoch=epoch,
+        applied=0,
+        leader=None,
+        serving=False,
+        voters=frozenset(),
+        acknowledged=frozenset(),
+        requests=frozenset(),
+    )

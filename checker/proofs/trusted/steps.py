@@ -191,6 +191,13 @@ class StepEncoder:
         cx = self._cx
         booted = one_of(cx, self._interpreter.call_hook("boot", Term(SELF, Id)))
         booted = expect(cx, booted, None, "the result of boot")
+        if booted.cls in cls.__mro__[1:]:
+            # A check completes such a state from the initial one, so this crash does occur.
+            raise RefusedError(
+                location_of(type(self._model)),
+                f"boot returns a {booted.cls.__name__}: for a proof, override it to return a"
+                f" {cls.__name__}",
+            )
         if booted.cls is not cls:
             raise DeadEndError  # A crash only uses the choices of the process's own class.
         volatile = {field.name: booted.fields[field.name] for field in volatile_fields(cls)}
