@@ -18,6 +18,7 @@ from splitbrain.errors import UsageError
 from splitbrain.host.signals import deferring_termination
 from splitbrain.host.undo import restoring
 from splitbrain.loading.registry import Model, model_of
+from splitbrain.runs.accept_advice import advice_for_call, has_findings
 from splitbrain.runs.comparison import record_compared
 from splitbrain.runs.controls import Controls, control_plan
 from splitbrain.runs.saved_findings import hunt_with_findings
@@ -42,6 +43,8 @@ class CheckReport:
     #: All details of the search.
     report: Report
     _controls: Controls | None = None
+    #: How to accept the findings of a hunt that has saved some.
+    _accept_advice: str = ""
 
     def __repr__(self) -> str:
         size = f"{self.distinct:,} distinct states"
@@ -146,6 +149,8 @@ class CheckReport:
         if reasons:
             traces = map(trace_text, self.traces.values())
             notes = [note for note in self.report.notes if note not in reasons]
+            if self._accept_advice:
+                notes.append(self._accept_advice)
             raise AssertionError("\n".join([*reasons, *traces, *notes]))
 
     def raise_if_violated(self) -> None:
@@ -293,7 +298,11 @@ def check_model(
     controls = None if compare is None else _control(plan, compare)
     with deferring_termination():
         if folder := _directory("findings", findings):
-            return CheckReport(hunt_with_findings(plan, folder=folder), controls)
+            report = hunt_with_findings(plan, folder=folder)
+            advice = ""
+            if has_findings(report):
+                advice = advice_for_call(plan, model, folder, world, properties, all_properties)
+            return CheckReport(report, controls, advice)
         return CheckReport(check(plan), controls)
 
 

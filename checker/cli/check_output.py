@@ -61,7 +61,7 @@ def _print_json(outcome: CheckOutcome, arguments: CheckArguments) -> None:
         if gate.shortfall:
             facts["ci"]["shortfall"] = gate.shortfall
     print_json(outcome.exit_code, {"command": "check", **facts})
-    _print_advice(outcome, arguments.named)
+    _print_advice(outcome, arguments)
 
 
 def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
@@ -74,17 +74,27 @@ def _print_text(outcome: CheckOutcome, arguments: CheckArguments) -> None:
     if report.verdict is Verdict.HOLDS and not selected.configuration:
         _print_nearby_bugs(outcome.plan)
     outcome.long_check.print_ways_on(report)
-    _print_advice(outcome, arguments.named)
+    _print_advice(outcome, arguments)
     if outcome.gate:
         print_gate(outcome.gate)
     print_verdict(report, selected, outcome.sweep)
 
 
-def _print_advice(outcome: CheckOutcome, named: set[str]) -> None:
-    """Print on stderr which files are missing, and how to continue the search."""
+def _print_advice(outcome: CheckOutcome, arguments: CheckArguments) -> None:
+    """Print on stderr which files are missing, and how to continue the search or accept a finding."""
     outcome.pictures.report()
-    _suggest_spill(outcome.plan, named, outcome.report)
+    _suggest_spill(outcome.plan, arguments.named, outcome.report)
     _print_resumption(outcome.plan, outcome.report)
+    if arguments.hunting.findings and not arguments.hunting.accept:
+        _print_acceptance(outcome.report)
+
+
+def _print_acceptance(report: Report) -> None:
+    # Imported late, for the start-up time of other checks.
+    from splitbrain.runs.accept_advice import advice_for_command, has_findings
+
+    if has_findings(report):
+        click.echo(advice_for_command(click.get_current_context().meta[WORDS]), err=True)
 
 
 def _print_nearby_bugs(plan: Plan) -> None:

@@ -1,9 +1,13 @@
 """A released folder of findings keeps its effect. test_programs.py has longer hunts with each."""
 
+import re
+import shlex
 import shutil
 from importlib import import_module
 
 import pytest
+
+from tests.compatibility.hunts import assert_new_findings_replay, assert_stay_accepted
 
 pytestmark = pytest.mark.parametrize("release", ["894fc0d9"])
 
@@ -33,10 +37,19 @@ def test_an_open_finding_fails_until_it_is_accepted(adapter, violated, project, 
 
 
 @pytest.mark.slow
-def test_the_generated_test_passes_only_with_its_accepted_findings(project, monkeypatch):
+def test_the_generated_test_passes_only_with_its_accepted_findings(project, command, monkeypatch):
     monkeypatch.syspath_prepend(project / "my_raft")
     generated_test = import_module("test_my_raft").test_a_hunt_finds_nothing_new
-    generated_test()
-    shutil.rmtree(project / "my_raft/findings")
+    folder = project / "my_raft/findings"
+    try:
+        generated_test()
+    except AssertionError as failure:
+        # A corrected result: other walks have found another violation.
+        assert_stay_accepted(folder, str(failure))
+        assert_new_findings_replay(command, folder, "my_raft/adapter.py")
+        advised = re.search("splitbrain (check .* --accept)", str(failure))[1]
+        command(*shlex.split(advised))
+        generated_test()
+    shutil.rmtree(folder)
     with pytest.raises(AssertionError):
         generated_test()

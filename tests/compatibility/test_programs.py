@@ -9,6 +9,7 @@ import pytest
 from splitbrain.configuration.discovery.registry import installed_platforms
 from splitbrain.reproduce import jobs, staging, symptoms, waiting
 from tests.compatibility.frozen import recorded
+from tests.compatibility.hunts import assert_new_findings_replay, assert_stay_accepted
 from tests.compatibility.interface import key_paths
 
 EXTENDED = re.compile(
@@ -58,7 +59,9 @@ def test_command(release, old, project, command, monkeypatch, request):
         request.addfinalizer(installed_platforms.cache_clear)
     if re.search("postgres_locks|my_job", old["command"]):
         request.getfixturevalue("installed")
-    exit_code = command(*old["command"].split())
+    words = old["command"].split()
+    exit_code = command(*words)
+    output = command.out
     if "examples/infrastructure" in old["command"] and "--baseline" in old["command"]:
         # A corrected result: a rollout of the cluster `logs`, which has no volumes, loses its data.
         clusters = json.loads(command.out)["clusters"]
@@ -72,12 +75,20 @@ def test_command(release, old, project, command, monkeypatch, request):
         # A corrected result: two contenders did not show that the job deletes its successor's lock.
         pause = next(row for row in json.loads(command.out)["faults"] if row["fault"] == "pause")
         assert (exit_code, pause["cells"]["exclusive"]["grade"]) == (12, "bug")
+    elif "--findings" in words:
+        assert exit_code in (0, 12, 13), output
+        folder = words[words.index("--findings") + 1]
+        assert_stay_accepted(folder, output)
+        if exit_code:
+            # A corrected result: other walks have found another violation.
+            assert "--accept" in command.err
+            assert_new_findings_replay(command, folder, words[1])
     else:
         assert exit_code == old["exit_code"], command.out + command.err
     if old["keys"]:
         # These objects are keyed by the events of the search and the model's current parameters.
         exempt = ("/coverage/", "/knobs/", "/settings/") if release == "34e2fff" else ()
-        missing = set(old["keys"]) - key_paths(json.loads(command.out))
+        missing = set(old["keys"]) - key_paths(json.loads(output))
         assert sorted(key for key in missing if not key.startswith(exempt)) == []
 
 
