@@ -133,8 +133,8 @@ ELASTICSEARCH = Size(
     title="Elasticsearch, 3 nodes, minimum_master_nodes 2",
     model="elasticsearch",
     options=("--set", "discovery.zen.minimum_master_nodes=2"),
-    distinct=65_998,
-    transitions=147_461,
+    distinct=63_880,
+    transitions=143_434,
 )
 
 LARGE = (raft(5, 2), raft(3, 4), raft(3, 5), two_phase(8), paxos(3), ELASTICSEARCH)

@@ -11,7 +11,7 @@ from attrs import evolve, frozen
 from splitbrain import Id, Outcome, Outcomes, Send, durable, timeout, to, upon
 from splitbrain.models.elasticsearch.model import Elasticsearch, Join, PingResponse
 from splitbrain.models.elasticsearch.node import NOBODY, Cluster, Node
-from splitbrain.models.elasticsearch.publishing import Commit
+from splitbrain.models.elasticsearch.publishing import Commit, Followed
 from splitbrain.properties.views.commits import UpdateView
 
 
@@ -35,7 +35,7 @@ class HidesVersion(Elasticsearch):
 class NeverPublishesUnasked(Elasticsearch):
     """A master publishes only on client requests."""
 
-    def background_update(self, s: Node, replies: dict[Id, Id | None]) -> Outcomes:
+    def background_update(self, s: Node, replies: dict[Id, Followed]) -> Outcomes:
         return ()
 
 

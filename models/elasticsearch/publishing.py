@@ -9,11 +9,16 @@ a master in truth applies its state after the others have answered or publish_ti
 applies it at once, as it does when they do not answer.
 """
 
+from typing import Literal
+
 from attrs import evolve, frozen
 
 from splitbrain import Id, Outcome, Outcomes, Send, poll, request, timeout, to, upon
 from splitbrain.models.elasticsearch.node import NOBODY, Cluster, N, Publication
 from splitbrain.models.elasticsearch.rules import Rules
+
+#: A node's master, or False if it has none. A poll would take None as no reply.
+Followed = Id | Literal[False]
 
 
 @frozen
@@ -152,17 +157,18 @@ class Publisher(Rules[N]):
         update = (s.id, s.term, s.cluster.version + 1)
         return self.publish(s, s.cluster.nodes, frozenset({update}))
 
-    def follows(self, s: N) -> Id | None:
-        return s.master
+    def follows(self, s: N) -> Followed:
+        return s.master or False
 
     @poll(reply=follows, when=lambda s: s.leads and not s.busy)
-    def background_update(self, s: N, replies: dict[Id, Id | None]) -> Outcomes:
+    def background_update(self, s: N, replies: dict[Id, Followed]) -> Outcomes:
         """The master publishes without a client request, for example when a shard moves.
 
         It is one step and creates no version. Its only effect is to fail if too few nodes would
         accept a state from this master.
         """
-        keep = [id for id in s.cluster.nodes & replies.keys() if replies[id] in (None, s.id)]
+        accepting = {id for id, master in replies.items() if not master or master == s.id}
+        keep = s.cluster.nodes & accepting
         if not self.two_phase or len(keep) >= self.on(s).others_needed():
             return ()
         note = f"cannot publish and steps down; {self.on(s).quorum_text(len(keep) + 1)}"

@@ -97,19 +97,15 @@ def test_an_edit_with_the_same_transitions_outdates_no_checkpoint(model, release
     [
         ("eba818e2", "raft", "raft"),
         ("eba818e2", "paxos", "paxos"),
-        ("eba818e2", "elasticsearch", "elasticsearch"),
         ("8ef3e11b", "raft", "raft"),
         ("8ef3e11b", "paxos", "paxos"),
-        ("8ef3e11b", "elasticsearch", "elasticsearch"),
-        ("8ef3e11b", "memory", "counters.py"),
-        ("8ef3e11b", "refinement", "transaction_commit.py"),
         ("894fc0d9", "memory", "counters.py"),
         pytest.param("894fc0d9", "raft", "raft", marks=pytest.mark.extended),
         pytest.param("894fc0d9", "paxos", "paxos", marks=pytest.mark.slow),
-        pytest.param("894fc0d9", "elasticsearch", "elasticsearch", marks=pytest.mark.slow),
         ("b48d6fca", "selecting", "selecting.py"),
         ("b48d6fca", "raft", "raft"),
         ("b48d6fca", "kafka", "kafka"),
+        ("b48d6fca", "refinement", "transaction_commit.py"),
     ],
 )
 def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, project, command):
@@ -122,3 +118,23 @@ def test_a_checkpoint_since_0_4_0_resumes_without_starting_again(name, model, pr
         whole["distinct"],
         whole["transitions"],
     )
+
+
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize(
+    ("release", "name", "model"),
+    [
+        ("eba818e2", "elasticsearch", "elasticsearch"),
+        ("8ef3e11b", "elasticsearch", "elasticsearch"),
+        ("894fc0d9", "elasticsearch", "elasticsearch"),
+        # The process that wrote these had loaded that model too, so they list its files.
+        ("8ef3e11b", "memory", "counters.py"),
+        ("8ef3e11b", "refinement", "transaction_commit.py"),
+    ],
+)
+def test_a_checkpoint_of_a_corrected_model_starts_again(name, model, project, command):
+    """In these releases, a master of Elasticsearch did not hear the nodes that have no master."""
+    check = ("check", model, "--depth", 6)
+    resumed = command.json(*check, "--resume", project / "checkpoints" / name)
+    assert "searching again" in command.err
+    assert resumed["distinct"] == command.json(*check)["distinct"]

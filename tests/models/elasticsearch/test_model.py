@@ -322,7 +322,7 @@ def test_a_cluster_in_operation_that_is_cut_once(search: Search) -> None:
     asked = Question(model, model.environment, model.promises(), search, until="explored")
     exploration, _ = asked.tables()
     assert exploration.complete
-    assert (exploration.counts.distinct, exploration.counts.transitions) == (2228, 4178)
+    assert (exploration.counts.distinct, exploration.counts.transitions) == (2087, 3907)
 
 
 def test_the_default_properties_are_the_documented_guarantees() -> None:

@@ -8,6 +8,7 @@ from attrs import evolve
 from splitbrain.models.elasticsearch.model import Elasticsearch
 from splitbrain.models.elasticsearch.node import Cluster, Node, Publication
 from splitbrain.models.elasticsearch.publishing import Ack, Commit, Publish, RejoinRequest
+from splitbrain.semantics.system import System
 from splitbrain.spec.protocol import Outcome, Send
 from splitbrain.spec.values import Id
 
@@ -144,6 +145,19 @@ def test_a_commit_of_an_unknown_or_outdated_state_changes_nothing_else() -> None
     assert zen().commit(s, Commit(1, 4), N1) == Outcome(s)
     assert zen().commit(s, Commit(1, 2), N1) == Outcome(s)
     assert zen().commit(s, Commit(1, 2), N2) == Outcome(node(N3, master=N1))
+
+
+@pytest.mark.parametrize(("master", "steps_down"), [(None, False), (N1, False), (N2, True)])
+def test_a_poll_hears_a_node_without_a_master(master: Id | None, steps_down: bool) -> None:
+    system = System(zen(), zen().world())
+    nodes = node(N1, master=N1), node(N2, master=N2), node(N3, master=master)
+    start = evolve(
+        next(system.initial_states()), locals=tuple(map(system.model_cache.value, nodes))
+    )
+    updates = [
+        after for step, after in system.successors(start) if step.name == "background_update"
+    ]
+    assert any(not after.locals[0].leads for after in updates) == steps_down
 
 
 def test_a_background_update_fails_where_too_few_would_keep_it() -> None:
