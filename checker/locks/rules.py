@@ -31,6 +31,10 @@ RECORDED_LOGS = Rule(2)
 RECURSION_AS_LOOP = Rule(2)
 #: Two threads or tasks of one process can be rival holders.
 RIVAL_THREADS = Rule(2)
+#: A missing module, or a missing name in the harness, stops the check instead of counting as a bug.
+HARNESS_ERRORS = Rule(3)
+#: A site has a line of each file between `main` and the client, and not only of the innermost one.
+LINE_OF_EACH_FILE = Rule(3)
 
 # Stores.
 
@@ -38,6 +42,8 @@ RIVAL_THREADS = Rule(2)
 STRICT_STORES = Rule(2)
 #: A failover has the further effects of `Store.promoted`.
 PROMOTED_REPLICAS = Rule(2)
+#: It is an error if a connection returns to its pool while its session has a lock.
+POOLED_LOCKS = Rule(3)
 
 # Faults and choices.
 

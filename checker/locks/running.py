@@ -4,7 +4,8 @@ from splitbrain.locks.holding import Holding
 from splitbrain.locks.listener import Listener, announce
 from splitbrain.locks.program import Program
 from splitbrain.locks.rules import RIVAL_THREADS
-from splitbrain.locks.runtime.calls import Input
+from splitbrain.locks.runtime.calls import Input, SessionId
+from splitbrain.locks.runtime.sites import Site
 from splitbrain.locks.serving import Serving
 from splitbrain.locks.state import (
     CRASHED,
@@ -71,6 +72,8 @@ class Running:
             elif uncaught.library:
                 self._program.escaped.setdefault(uncaught.library, uncaught.text)
             announce(self._listener, state, contender, f"raises {uncaught.text}")
+        for session, site in observation.pooled:
+            self._check_pooled(state, contender, session, site)
         if observation.outlives_main:
             contender.skips_work = True
             contender.is_waiting = False
@@ -82,6 +85,20 @@ class Running:
             if index == state.newcomer and not (is_used or contender.skips_work):
                 self._holding.refuse_newcomer(state)
         self._serving.close_sessions(state, index)
+
+    def _check_pooled(
+        self, state: LockState, contender: Contender, session: SessionId, site: Site
+    ) -> None:
+        """A harness's pool has too few connections and users to show the harm of a lock in it."""
+        for name, store in self._program.session_stores.items():
+            if lock := store.lasting_lock(state.data[name], session):
+                text = f"returns session {session} to its pool with {lock} ({site})"
+                announce(self._listener, state, contender, text)
+                if not state.error:
+                    state.error = (
+                        f"{contender.identity.name} {text}. The pool can close that connection, or"
+                        " lend it and its lock to another request: keep it until you have unlocked"
+                    )
 
     def launch(self, contender: Contender) -> None:
         """Give a contender a new process."""

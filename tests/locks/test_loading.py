@@ -233,6 +233,16 @@ def test_a_thread_stays_guarded_after_loading(client, address, monkeypatch, capf
     assert "warning: job.py:2: in " in capfd.readouterr().err
 
 
+def test_a_library_that_main_imports_starts_no_real_thread(address, command, monkeypatch):
+    Path("site-packages").mkdir()
+    source = f"def connect(): {connecting(address)}Thread(target=connect).start()"
+    Path("site-packages/shop.py").write_text(f"from threading import Thread\n{source}")
+    monkeypatch.syspath_prepend(Path("site-packages").resolve())
+    Path("job.py").write_text(LOCK + "        import shop")
+    assert command("check", "job.py", "--property=no_error") == ModelError.exit_code
+    assert "starts a real thread" in command.err
+
+
 def run(*arguments):
     """Run a new Python, which has not yet imported any client."""
     return subprocess.run([sys.executable, *arguments], capture_output=True, text=True)

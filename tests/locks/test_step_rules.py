@@ -497,7 +497,6 @@ def test_a_contender_waits_although_its_abandoned_request_is_slow():
         (OSError, False),
         (AssertionError, True),
         (AttributeError, True),
-        (ImportError, True),
         (NameError, True),
         (TypeError, True),
     ],

@@ -1,35 +1,29 @@
-"""Collects the garbage of processes with sessions only inside the sandbox.
+"""Collects the garbage of processes only inside the sandbox.
 
-The finaliser of a database connection closes it, rolls it back or connects again. At an arbitrary time,
-that would change a suspended process, wait for ever, or reach a real server.
+A finaliser may release a lock, roll a transaction back or connect again. At an arbitrary time, that
+would change a suspended process, wait for ever, reach a real server, or print into the report.
 """
 
 import gc
-import sys
 
-from splitbrain.host.undo import catch_warnings, restoring, set_attribute
+from splitbrain.host.undo import catch_warnings, restoring
 from splitbrain.locks.runtime.process import Identity, Process
-
-#: The processes after which all are discarded and collected. Their drivers keep real descriptors.
-MAX_UNCOLLECTED = 500
 
 
 class Garbage:
-    """The processes with sessions that have started since the last collection."""
+    """The processes that have started since the last collection."""
 
     def __init__(self) -> None:
-        self._count = 0
+        self.count = 0
+        self._has_sessions = False
         self._collector: Process | None = None
 
     def add(self, process: Process) -> None:
         """Count a new process."""
-        self._count += 1
-        if self._collector is None:
+        self.count += 1
+        self._has_sessions |= any(store.has_sessions for store in process.stores.values())
+        if self._collector is None or self._collector.sites is not process.sites:
             self._collector = Process(Identity("a finaliser"), {}, process.sites, process.rules)
-
-    def is_due(self) -> bool:
-        """Whether it is time to discard all processes."""
-        return self._count >= MAX_UNCOLLECTED
 
     def hide(self) -> None:
         """Exempt all present objects from collections, until `collect_all`."""
@@ -41,19 +35,26 @@ class Garbage:
         """Collect the objects since `hide`. Their finalisers can reach nothing, and stay silent."""
         if self._collector is None:
             return
-        set_attribute(sys, "unraisablehook", lambda error: None)
         catch_warnings(action="ignore")
         self._collector.refusal = None
         self._collector.enter()
         gc.collect()
 
     def collect_all(self) -> None:
-        """Collect everything. No process may be suspended."""
+        """Collect the hidden objects too."""
         if self._collector:
             gc.unfreeze()
             self.collect_new()
-        self._count = 0
-        self._collector = None
+        self.count = 0
+
+    def finish(self) -> None:
+        """End a search. No process may be suspended."""
+        # A full collection takes longer than a small search, so garbage that has no real descriptors
+        # stays hidden until there is enough of it.
+        if self._has_sessions:
+            self.collect_all()
+            self._has_sessions = False
+            self._collector = None
 
 
 garbage = Garbage()

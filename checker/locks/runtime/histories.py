@@ -25,6 +25,9 @@ from splitbrain.locks.units import seconds_text
 
 #: The most processes that stay suspended, to be continued without repeating their inputs.
 MAX_SUSPENDED = 1000
+#: The processes after which their garbage is collected. Database drivers keep real descriptors.
+MAX_UNCOLLECTED = 2000
+MAX_UNCOLLECTED_WITH_SESSIONS = 500
 
 
 class History:
@@ -62,7 +65,7 @@ def close_processes(keep: int = 0) -> None:
     while len(processes) > keep:
         processes.pop(next(iter(processes))).close()
     if not keep:
-        garbage.collect_all()
+        garbage.finish()
 
 
 class InputTree:
@@ -139,8 +142,17 @@ class InputTree:
         finally:
             if process is not None:
                 process.close()
-        close_processes(keep=0 if garbage.is_due() else MAX_SUSPENDED)
+        self._discard_processes()
         return child
+
+    def _discard_processes(self) -> None:
+        if self._has_sessions and garbage.count >= MAX_UNCOLLECTED_WITH_SESSIONS:
+            # A collection could close a connection of a suspended process.
+            close_processes()
+            return
+        close_processes(keep=MAX_SUSPENDED)
+        if garbage.count >= MAX_UNCOLLECTED:
+            garbage.collect_all()
 
     def _audit(self, parent: History, child: History) -> None:
         """Repeat the first step between each two sites, and watch it for real clocks."""
@@ -164,8 +176,7 @@ class InputTree:
     def _start(self, identity: Identity) -> Process:
         process = Process(identity, self._stores, self.sites, self._rules)
         process.routes = self._routes
-        if self._has_sessions:
-            garbage.add(process)
+        garbage.add(process)
         if SEPARATE_MACHINES.is_in(self._rules):
             process.modules = Modules(self._application, process.overrides)
 
@@ -218,4 +229,5 @@ class InputTree:
 def _behaviour(observation: Observation) -> Observation:
     """An observation without its sites and log, which a cache in a library may change."""
     sent = tuple(call._replace(site=Site(0, "")) for call in observation.sent)
-    return observation._replace(sent=sent, path=0, logged=())
+    pooled = tuple((session, Site(0, "")) for session, _ in observation.pooled)
+    return observation._replace(sent=sent, path=0, logged=(), pooled=pooled)

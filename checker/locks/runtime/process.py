@@ -15,10 +15,16 @@ from attrs import define
 from greenlet import GreenletExit, getcurrent, greenlet
 
 from splitbrain.errors import ModelError, UsageError
-from splitbrain.host.undo import UndoScope, on_exit, restoring, set_profile
+from splitbrain.host.undo import UndoScope, catch_warnings, on_exit, restoring, set_profile
 from splitbrain.implementation.isolation import START_SECONDS, Isolation, set_current
-from splitbrain.locks.rules import FRACTIONAL_CLOCK, WORK_OUTLASTS_MAIN
-from splitbrain.locks.runtime.calls import Call, Input, Observation, Reply, Uncaught
+from splitbrain.locks.rules import (
+    FRACTIONAL_CLOCK,
+    HARNESS_ERRORS,
+    POOLED_LOCKS,
+    WORK_OUTLASTS_MAIN,
+)
+from splitbrain.locks.runtime import missing_names
+from splitbrain.locks.runtime.calls import Call, Input, Observation, Reply, SessionId, Uncaught
 from splitbrain.locks.runtime.claims import Claims
 from splitbrain.locks.runtime.modules import Modules
 from splitbrain.locks.runtime.overrides import Overrides
@@ -134,6 +140,7 @@ class Process(Isolation):
         self._uncaught: list[Uncaught] = []
         self._path: list[int] = []
         self._logged: list[str] = []
+        self._pooled: list[tuple[SessionId, Site]] = []
         self._piece_ms = 0
         self._outlives_main = False
 
@@ -161,6 +168,8 @@ class Process(Isolation):
     def close(self) -> None:
         """Unwind all threads and tasks, so that their `finally` blocks run inside the sandbox."""
         self._is_closed = True
+        # Discarded tasks leave coroutines that were never awaited.
+        catch_warnings(action="ignore")
         self.enter()
         try:
             for strand in list(self._strands):
@@ -233,6 +242,8 @@ class Process(Isolation):
         sessions = self.sessions.open_ids()
         for loop in self.loops:
             loop.report_failed_tasks(self._has_exited)
+        if self.refusal:
+            raise self.refusal
         next_timer_ms = NEVER
         holds_until_ms = 0
         doubly_holds_until_ms = 0
@@ -257,7 +268,9 @@ class Process(Isolation):
             sessions,
             self._piece_ms,
             self._outlives_main,
+            tuple((session, site) for session, site in self._pooled if session in sessions),
         )
+        self._pooled.clear()
         self._piece_ms = 0
         self._outlives_main = False
         for output in (self._sent, self._abandoned, self._uncaught, self._path, self._logged):
@@ -374,8 +387,22 @@ class Process(Isolation):
             return
         stack = reversed(list(walk_tb(error.__traceback__)))
         site = self.sites.of_stack(stack, origin or self.sites.start)
+        if self.lacks_name(error, has_called=self.call_count > 0):
+            self.reject(f"raises {summary(error)}. {missing_names.ADVICE}", site)
+            return
         text = f"{summary(error)} ({site})"
         self._uncaught.append(Uncaught(text, isinstance(error, DEFECTS), library_of(error)))
+
+    def lacks_name(self, error: BaseException, *, has_called: bool) -> bool:
+        """See `is_missing_name`."""
+        if not HARNESS_ERRORS.is_in(self.rules):
+            return False
+        return missing_names.is_missing_name(error, self.sites.file, has_called=has_called)
+
+    def note_pooled(self, session: SessionId) -> None:
+        """Record that a pool has taken a connection back."""
+        if POOLED_LOCKS.is_in(self.rules):
+            self._pooled.append((session, self.site()))
 
     def log(self, text: str) -> None:
         """Record a warning or an error of the code's log."""
@@ -410,10 +437,11 @@ class Process(Isolation):
         self._has_exited = True
         self.wait(never)
 
-    def reject(self, problem: str) -> Exception:
+    def reject(self, problem: str, site: Site | None = None) -> Exception:
         """Make the current step end in a ModelError. problem: a verb phrase, with its fix."""
         if self.refusal is None:
-            self.refusal = ModelError(f"{self.site().prefix} {self.identity.name} {problem}")
+            site = site or self.site()
+            self.refusal = ModelError(f"{site.prefix} {self.identity.name} {problem}")
         return self.refusal
 
     def reject_unless_probe(self, error: AttributeError, problem: str) -> None:

@@ -50,6 +50,7 @@ from splitbrain.locks.runtime import (
     machine,
     pools,
     psycopg_drivers,
+    session_pools,
     sockets,
     threads,
 )
@@ -224,7 +225,7 @@ _STANDARD_MODULES = (
 )  # fmt: skip
 _PATCHES = Patches(
     _functions,
-    lambda: _METHODS | pools.methods() | psycopg_drivers.methods(),
+    lambda: _METHODS | pools.methods() | session_pools.methods() | psycopg_drivers.methods(),
     _STANDARD_MODULES,
     covers_definitions=True,
 )
@@ -252,6 +253,7 @@ def sandbox() -> Iterator[None]:
         with Timer("wall", guards.StepWatch()) as timer, UndoScope():
             set_attribute(sys, "stdout", _Discard())
             set_attribute(sys, "stderr", _Discard())
+            set_attribute(sys, "unraisablehook", lambda error: None)
             bar_libpq()
             psycopg_drivers.wait_in_python()
             _PATCHES.apply()

@@ -8,7 +8,7 @@ from traceback import walk_stack
 from types import CodeType, FrameType
 from typing import NamedTuple
 
-from splitbrain.locks.rules import RECURSION_AS_LOOP
+from splitbrain.locks.rules import LINE_OF_EACH_FILE, RECURSION_AS_LOOP
 from splitbrain.locks.runtime.packages import TRANSPORT
 
 
@@ -19,7 +19,7 @@ class Site(NamedTuple):
     number: int
     #: The innermost line in the file of `main`, such as "job.py:12".
     user_line: str
-    #: The innermost line of other code that this line has called, if any.
+    #: The innermost line of each other file that this line has called, such as "lock.py:7 > db.py:3".
     library_line: str = ""
 
     @property
@@ -45,10 +45,10 @@ class Sites:
 
     def __init__(self, main: CodeType, rules: int) -> None:
         self._rules = rules
-        self._file = main.co_filename
-        self.folder = dirname(abspath(self._file))
+        self.file = main.co_filename
+        self.folder = dirname(abspath(self.file))
         #: The definition of `main`.
-        self.start = Site(0, f"{basename(self._file)}:{main.co_firstlineno}")
+        self.start = Site(0, f"{basename(self.file)}:{main.co_firstlineno}")
         #: The lines that lead to each site, the outermost first.
         self._lines: dict[int, tuple[str, ...]] = {self.start.number: ()}
         self._known: dict[tuple[int, ...], Site] = {}
@@ -73,24 +73,33 @@ class Sites:
     def of_stack(self, stack: Iterable[tuple[FrameType, int]], origin: Site) -> Site:
         """The site of some frames and their line numbers, the innermost first."""
         user_line = ""
-        library_line = ""
+        called: dict[str, str] = {}
         lines = []
         for frame, number in stack:
             module = frame.f_globals.get("__name__", "")
             code = frame.f_code
             # The backward jump of a loop may have no line.
             line = f"{basename(code.co_filename)}:{number or code.co_firstlineno}"
-            if code.co_filename == self._file:
+            if code.co_filename == self.file:
                 user_line = user_line or line
             elif module.partition(".")[0] in sys.stdlib_module_names:
                 continue
-            elif not (user_line or library_line or TRANSPORT.match(module)):
-                library_line = line.replace("__init__.py", module)
+            elif not (user_line or TRANSPORT.match(module)):
+                called.setdefault(code.co_filename, line.replace("__init__.py", module))
             lines.append(line)
+        library_line = self._library_line(called)
         if not user_line:
             user_line = origin.user_line
             library_line = library_line or origin.library_line
         return Site(self._number(origin, lines), user_line, library_line)
+
+    def _library_line(self, called: dict[str, str]) -> str:
+        """called: a line of each file, the innermost first."""
+        if not LINE_OF_EACH_FILE.is_in(self._rules):
+            return next(iter(called.values()), "")
+        # Any of them may be the lock's: an application calls it, and it may call a cache or an ORM.
+        # Generated code, such as "<string>", has no file to look at.
+        return " > ".join(called[file] for file in reversed(called) if not file.startswith("<"))
 
     def _number(self, origin: Site, lines: list[str]) -> int:
         if not RECURSION_AS_LOOP.is_in(self._rules):

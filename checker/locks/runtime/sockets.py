@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from splitbrain.implementation.isolation import current
 from splitbrain.locks.rules import SEPARATE_MACHINES
-from splitbrain.locks.runtime.calls import Failure, Reply, Session, UnsupportedError
+from splitbrain.locks.runtime.calls import Failure, Reply, Session, SessionId, UnsupportedError
 from splitbrain.locks.runtime.process import OpenCall, Process
 from splitbrain.locks.runtime.routes import host_of
 from splitbrain.locks.runtime.sites import Site
@@ -107,7 +107,12 @@ class Socket:
 
     def _fail(self, failure: Failure) -> None:
         self._failure = failure
-        self._process.sessions.close(getattr(self._session, "id", None))
+        self._process.sessions.close(self.session_id)
+
+    @property
+    def session_id(self) -> SessionId | None:
+        """None unless it leads to a store with sessions."""
+        return getattr(self._session, "id", None)
 
     def is_readable(self) -> bool:
         """Whether `recv` would not block."""

@@ -125,6 +125,10 @@ class SessionStore(Store):
     def lock_owners(self, data: Any) -> list[SessionId]:
         """The sessions for which others may have to wait."""
 
+    def lasting_lock(self, data: Any, session: SessionId) -> str:
+        """The name of a session's lock that outlasts its transactions, or "" if it has none."""
+        return ""
+
     @abstractmethod
     def end_session(self, data: Any, session: SessionId, now_ms: int) -> Any:
         """The data after the end of a session. Its later requests are reset."""

@@ -8,6 +8,8 @@ from functools import partial
 from typing import Any, NamedTuple, NoReturn
 
 from splitbrain.errors import ModelError
+from splitbrain.implementation.isolation import current
+from splitbrain.locks.runtime import missing_names
 from splitbrain.locks.runtime.calls import Failure, Reply, UnsupportedError
 from splitbrain.locks.runtime.process import DEFECTS, OpenCall, Process, summary
 from splitbrain.locks.stores.base import Served, Store, abbreviated
@@ -107,6 +109,11 @@ class Plain(Store):
             if is_gap and refusing_process():
                 raise UnsupportedError(
                     f"calls {request.method}, which uses what is not simulated: {error}"
+                ) from error
+            process = current()
+            if isinstance(process, Process) and process.lacks_name(error, has_called=True):
+                raise UnsupportedError(
+                    f"calls {request.method}, which raises {summary(error)}. {missing_names.ADVICE}"
                 ) from error
             result = error
             if isinstance(error, DEFECTS):

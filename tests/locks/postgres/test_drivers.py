@@ -121,8 +121,11 @@ def django_connection(node, sql):
     ],
 )
 def test_only_the_lock_of_a_session_outlasts_a_commit(run):
-    correct = program(lambda node: run(node, LOCK), STORES, lost_calls=1)
-    assert check(correct).verdict == "holds"
+    lasting = program(lambda node: run(node, LOCK), STORES, lost_calls=1)
+    assert check(lasting, properties=["exclusive", "taken_over"]).verdict == "holds"
+    keeps_connection = run in (psycopg2_pool, asyncpg_pool, django_connection)
+    error = violations(lasting).get("no_error")
+    assert error is None if keeps_connection else "to its pool" in error
     faulty = program(lambda node: run(node, "SELECT pg_advisory_xact_lock(1)"), STORES)
     assert "exclusive" in violations(faulty)
 

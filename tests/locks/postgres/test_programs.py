@@ -101,8 +101,15 @@ async def psycopg_job(node, is_careful):
             await connection.execute(UNLOCK)
 
 
-@pytest.mark.parametrize("job", [asyncpg_job, psycopg_job])
-@pytest.mark.parametrize(("is_careful", "expected"), [(True, set()), (False, {"taken_over"})])
+@pytest.mark.parametrize(
+    ("job", "is_careful", "expected"),
+    [
+        (asyncpg_job, True, set()),
+        (asyncpg_job, False, {"taken_over"}),
+        (psycopg_job, True, set()),
+        (psycopg_job, False, {"taken_over", "no_error"}),
+    ],
+)
 def test_a_cancellation_leaks_a_lock_into_a_pool(job, is_careful, expected):
     async def main(node):
         await job(node, is_careful)

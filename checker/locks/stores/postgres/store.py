@@ -216,6 +216,12 @@ class Postgres(SessionStore):
     def lock_owners(self, data: Data) -> list[SessionId]:
         return [each.session for each in data.state.backends if each.strong_locks]
 
+    def lasting_lock(self, data: Data, session: SessionId) -> str:
+        for backend in data.state.backends:
+            if backend.session == session and backend.session_locks:
+                return f"advisory lock {backend.session_locks[0].target}"
+        return ""
+
     def session_of(self, request: Request) -> SessionId:
         return request.session
 
