@@ -2,6 +2,7 @@
 
 from splitbrain.checks.plan import Plan
 from splitbrain.search.api import Exploration
+from splitbrain.semantics.event_names import handler_label
 from splitbrain.semantics.storage import FLUSH
 from splitbrain.semantics.system import System
 from splitbrain.spec.properties import Property
@@ -16,6 +17,10 @@ def is_idle(plan: Plan, system: System, exploration: Exploration) -> bool:
         return False
     for handler, name in system.event_names.of_handlers.items():
         is_written = handler is not FLUSH and handler.kind not in system.subject.supplied_faults
+        # A restart is a step even if its handler does nothing.
+        may_have_acted = system.model_cache.has_acted.get(handler_label(handler), True)
+        if handler.kind == "restart" and not may_have_acted:
+            continue
         if is_written and exploration.counts.coverage.get(name):
             return False
     return True

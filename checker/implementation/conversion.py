@@ -3,11 +3,12 @@
 import re
 from collections import deque
 from collections.abc import Mapping, MutableSequence, Set
+from contextlib import suppress
 from enum import Enum
 from typing import Any
 
 from splitbrain.errors import ModelError
-from splitbrain.implementation.shapes import UNDECLARED, Shape, field_types
+from splitbrain.implementation.shapes import AS_GIVEN, UNDECLARED, Shape, field_types
 from splitbrain.implementation.view_values import (
     BytesText,
     Entries,
@@ -16,9 +17,9 @@ from splitbrain.implementation.view_values import (
     NamedId,
     Number,
     NumberText,
+    PairEntries,
     Pairs,
 )
-from splitbrain.spec.frozen_dict import FrozenDict
 from splitbrain.spec.values import Id, inspect, is_record, same_items, value_type
 
 #: The deepest nesting of a value. The engine compares and prints values recursively.
@@ -55,9 +56,9 @@ class Converter:
             return self._mapping(data.items(), shape, has_ids, depth)
         if isinstance(data, bytes | bytearray):
             text = repr(bytes(data))
-            return BytesText(text) if shape.kind is bytes else text
+            return BytesText(text) if shape.kind in (bytes, Any) else text
         if isinstance(data, float):
-            return Number(data) if shape.kind is float else NumberText(repr(data))
+            return Number(data) if shape.kind in (float, Any) else NumberText(repr(data))
         if isinstance(data, Id):
             return self.ids.get(str(data), data)
         return self._other(data, depth)
@@ -66,7 +67,7 @@ class Converter:
         """The collection of converted items. JSON has only arrays, so the shape chooses it."""
         if shape.kind is Set:
             return self._set(items)
-        return Items(items) if shape.kind is MutableSequence else tuple(items)
+        return Items(items) if shape.kind in (MutableSequence, Any) else tuple(items)
 
     def _items(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> list[Any]:
         return [
@@ -81,15 +82,17 @@ class Converter:
     def _mapping(self, data: Any, shape: Shape, has_ids: bool, depth: int) -> Any:
         # In a record, a mapping has never been turned into pairs, also not in stored traces.
         is_in_record = self is self._for_records
-        if shape.kind is not Mapping and not is_in_record:
+        if shape.kind not in (Mapping, Any) and not is_in_record:
             return Pairs(self._items(data, shape, has_ids, depth))
+        if shape.item(1) == UNDECLARED:
+            shape = Shape(Mapping, items=(shape.item(0), AS_GIVEN))
         pairs = []
         for key, value in data:
             # JSON has only text as keys.
             if shape.item(0).kind is int and re.fullmatch(r"-?[0-9]+", str(key)):
                 key = int(key)
             pairs.append(self._items((key, value), shape, has_ids, depth + 1))
-        return FrozenDict(pairs) if is_in_record else Entries(pairs)
+        return Entries(pairs) if is_in_record else PairEntries(pairs)
 
     def _other(self, data: Any, depth: int) -> Any:
         """A record follows its own annotations. Anything else must be a value already."""
@@ -115,8 +118,10 @@ def _is_pair(item: object) -> bool:
 
 
 def _member(enum: type[Enum], data: str | int) -> Any:
-    """The member with this value or name. Other data stays, and equals no member."""
-    for member in enum:
-        if data == member.value:
+    """The member with this value, or else with this name in any case."""
+    with suppress(ValueError):
+        return enum(data)
+    for name, member in enum.__members__.items():
+        if name.casefold() == str(data).casefold():
             return member
-    return enum.__members__.get(str(data), data)
+    raise ModelError(f"{data!r} is no member of {enum.__name__}: add one, or change the annotation")

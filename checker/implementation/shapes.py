@@ -33,6 +33,8 @@ class Shape(NamedTuple):
 
     def item(self, index: int) -> "Shape":
         """The shape of the part at this position."""
+        if self.kind is Any:
+            return self
         if len(self.items) == 1:
             return self.items[0]
         return self.items[index] if index < len(self.items) else UNDECLARED
@@ -43,6 +45,8 @@ class Shape(NamedTuple):
 
 
 UNDECLARED = Shape()
+#: The undeclared values of a declared mapping, in which lists, floats and mappings stay what they are.
+AS_GIVEN = Shape(Any)
 
 
 class FieldType(NamedTuple):

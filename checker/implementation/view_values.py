@@ -5,6 +5,7 @@ false. Traces store and print each of them as the plain value of its base class,
 """
 
 import operator
+from ast import literal_eval
 from typing import Any
 
 from splitbrain.spec.frozen_dict import FrozenDict
@@ -40,6 +41,10 @@ class Items(_Equality, tuple[Any, ...]):
 
     def __eq__(self, other: object) -> bool:
         return tuple.__eq__(self, tuple(other) if isinstance(other, list) else other)
+
+    def __getitem__(self, index: Any) -> Any:
+        item = tuple.__getitem__(self, index)
+        return Items(item) if isinstance(index, slice) else item
 
 
 class Members(frozenset[Any]):
@@ -90,6 +95,12 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
     def __repr__(self) -> str:
         return repr(dict(self._pairs))
 
+
+class PairEntries(Entries):
+    """Such a mapping outside a record, which traces store as a set of pairs."""
+
+    _is_frozen_dict = True
+
     @property
     def stored_form(self) -> frozenset[Any]:
         return frozenset(self._pairs)
@@ -127,6 +138,9 @@ class NumberText(_Equality, str):
     def __eq__(self, other: object) -> bool:
         return other == (float(self) if isinstance(other, int | float) else str(self))
 
+    def __bool__(self) -> bool:
+        return bool(float(self))
+
     def __lt__(self, other: Any) -> bool:
         return bool(operator.lt(*self._operands(other)))
 
@@ -151,5 +165,5 @@ class BytesText(_Equality, str):
             return str(self) == repr(other)
         return str.__eq__(self, other)
 
-    def __bool__(self) -> bool:
-        return self != b""
+    def __len__(self) -> int:
+        return len(literal_eval(str(self)))

@@ -11,7 +11,7 @@ import attrs
 
 from splitbrain.implementation.caches import BoundedCache
 from splitbrain.implementation.conversion import UNCHANGED_TYPES, Converter
-from splitbrain.implementation.earlier_conversion import earlier_use
+from splitbrain.implementation.earlier_conversion import reading_of
 from splitbrain.implementation.shapes import UNDECLARED, FieldType, Shape, field_types
 from splitbrain.implementation.view_values import Number
 from splitbrain.loading.unlisted import users_modules
@@ -110,13 +110,10 @@ def _types_in(adapter: type, cls: type) -> dict[str, FieldType]:
     modules = users_modules((*adapter.__mro__, cls), properties) if properties else []
     types = dict(field_types(cls))
     for name, field_type in types.items():
-        if location := earlier_use(modules, name, field_type.shape):
-            form = "a set of pairs" if field_type.shape.kind is Mapping else "plain data"
-            print(
-                f"warning: {location}: this reads {cls.__name__}.{name} as {form}, so every property"
-                " gets it in that form: make this line and the annotation agree",
-                file=sys.stderr,
-            )
+        reading = reading_of(modules, cls, name, field_type.shape)
+        if reading.warning:
+            print(f"warning: {reading.warning}", file=sys.stderr)
+        if reading.needs_earlier_form:
             types[name] = field_type._replace(shape=UNDECLARED)
     return types
 

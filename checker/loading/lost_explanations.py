@@ -1,6 +1,6 @@
 """Finds the explanations that a property takes for true, as in `all(ok or "reason" for ...)`.
 
-A property fails by returning a string. Inside `all`, or before `and`, that string is only a true value.
+A property fails by returning a string. Inside `all`, `if` or `and`, that string is only a true value.
 """
 
 import ast
@@ -44,8 +44,16 @@ def _conditions(tree: ast.AST) -> Iterator[tuple[ast.expr, str]]:
                 for item in _items(tree, argument):
                     yield item, f"inside {name}()"
             case ast.BoolOp(ast.And(), [*operands, _]):
-                for operand in operands:
-                    yield operand, "before `and`"
+                yield from _unsaved(operands, "before `and`")
+            case ast.UnaryOp(ast.Not(), operand):
+                yield from _unsaved([operand], "after `not`")
+            case ast.If(test) | ast.IfExp(test) | ast.comprehension(ifs=[test]):
+                yield from _unsaved([test], "after `if`")
+
+
+def _unsaved(operands: list[ast.expr], context: str) -> list[tuple[ast.expr, str]]:
+    """The explanation in a variable can still be returned afterwards."""
+    return [(each, context) for each in operands if isinstance(each, ast.Call | ast.BoolOp)]
 
 
 def _items(tree: ast.AST, collection: ast.expr) -> list[ast.expr]:
@@ -53,7 +61,9 @@ def _items(tree: ast.AST, collection: ast.expr) -> list[ast.expr]:
         case ast.GeneratorExp(item) | ast.ListComp(item) | ast.SetComp(item):
             return [item]
         case ast.List(items) | ast.Tuple(items):
-            return items
+            calls = [each for each in ast.walk(tree) if isinstance(each, ast.Call) and each.args]
+            append = f"{ast.unparse(collection)}.append"
+            return [*items, *(call.args[0] for call in calls if ast.unparse(call.func) == append)]
         case ast.Call(ast.Name("map"), [function, *_]):
             return [ast.copy_location(ast.Call(function, [], []), function)]
     return []
@@ -77,8 +87,18 @@ def _results(
     """The expressions whose value an expression can have."""
     branches: list[ast.expr] = []
     if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or):
+        # In a helper, `node.name or "unknown"` is a default. An explanation has several words.
+        is_word = " " not in ast.unparse(node.values[-1])
+        is_default = depth and is_word and isinstance(node.values[0], ast.Attribute | ast.Subscript)
         # Its other operands are its value only if they are true.
-        branches = [ast.Constant(True), node.values[-1]]
+        branches = [] if is_default else [ast.Constant(True), node.values[-1]]
+    elif isinstance(node, ast.BoolOp):
+        branches = node.values[-1:]
+    elif isinstance(node, ast.Tuple) and len(node.elts) == 2:
+        # As in an `assert` with parentheses.
+        branches = node.elts
+    elif isinstance(node, ast.Name) and type(text := value_of(model, function, node)) is str:
+        branches = [ast.Constant(text)]
     elif isinstance(node, ast.IfExp):
         branches = [node.body, node.orelse]
     elif value := _assigned_value(tree_of(function), node):

@@ -145,10 +145,15 @@ def _names_used(name: str) -> frozenset[str]:
 
 @_for_each_module
 def names_in_functions(name: str) -> frozenset[str]:
-    """The variables that the bodies of a module's functions use."""
-    statements = [each for function in _functions(name).values() for each in function.body]
-    parts = [part for statement in statements for part in ast.walk(statement)]
-    return frozenset(part.id for part in parts if isinstance(part, ast.Name))
+    """The global variables that the bodies of a module's functions read."""
+    found: set[str] = set()
+    for function in set(_functions(name).values()):
+        parts = [part for statement in function.body for part in ast.walk(statement)]
+        variables = [part for part in parts if isinstance(part, ast.Name)]
+        local = {each.id for each in variables if isinstance(each.ctx, ast.Store)}
+        local.update(parameter.arg for parameter in function.args.args)
+        found.update(each.id for each in variables if each.id not in local)
+    return frozenset(found)
 
 
 def definition_of(module: str, code: CodeType) -> ast.FunctionDef | None:

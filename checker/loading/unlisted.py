@@ -27,7 +27,7 @@ def unlisted(model: type[Protocol], offered: Iterable[Property] = ()) -> dict[st
     for module in modules:
         for member in vars(module).values():
             # isinstance would evaluate a lazy object, such as Django's settings.
-            if issubclass(type(member), type):
+            if issubclass(type(member), type) and _is_model(member):
                 listed |= _with_preconditions(_listed_by(member))
     for module in modules:
         for name, prop in _properties_in(module):
@@ -45,6 +45,11 @@ def users_modules(classes: Iterable[type], properties: Iterable[Property]) -> li
     for prop in properties:
         names.add(getattr(inspect.unwrap(prop.function), "__module__", None) or "")
     return [sys.modules[name] for name in sorted(names) if is_users_module(name)]
+
+
+def _is_model(cls: type) -> bool:
+    # The list of a mixin counts only in a model that inherits it.
+    return Protocol in cls.__mro__ or hasattr(cls, "__protocol__")
 
 
 def _properties_in(namespace: object) -> Iterator[tuple[str, Property]]:

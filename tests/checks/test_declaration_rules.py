@@ -218,6 +218,9 @@ def with_condition(write, condition):
         'all([f"{n.id} leads" if n.leads else True for n in nodes])',
         "all(follows(n) for n in nodes)",
         "all(map(follows, nodes))",
+        "not [n for n in nodes if not follows(n)]",
+        "all(not n.leads or __name__ for n in nodes)",
+        'all((n.leads is False, "leads") for n in nodes)',
         '(not nodes[0].leads or "leads") and len(nodes) > 1',
     ],
 )
@@ -296,6 +299,7 @@ def test_a_hunt_takes_further_walks_for_evidence(command, write):
         ('any(job == "db" for job in v.jobs)', False),
         ('("db", 1) in v.jobs', False),
         ('any(job == "db" for job, _ in v.jobs)', True),
+        ('any(job == "db" for job, _ in v.jobs | v.jobs)', True),
         ('v.jobs >= {("db", 1)}', True),
     ],
 )
@@ -303,3 +307,23 @@ def test_a_mapping_is_read_as_the_property_expects(command, write, owns, is_earl
     prop = f"@invariant\ndef one_owner(views):\n    return sum({owns} for v in views) < 2"
     assert command("check", write(prop, "properties = [one_owner]", WORKER)) == 12
     assert ("reads View.jobs as a set of pairs" in command.err) == is_earlier_form
+
+
+def test_an_iteration_that_changed_its_meaning_gets_a_warning(command, write):
+    prop = "@invariant\ndef few(views):\n    return len(set(views[0].jobs)) < 2"
+    assert command("check", write(prop, "properties = [few]", WORKER)) == 0
+    assert "write .keys() or .items()" in command.err
+
+
+def test_a_restart_that_does_nothing_is_no_step(command, write):
+    body = """
+        def may_claim(self, s): return False
+        @upon(Restart)
+        def recover(self, s): return Outcome(s)
+    """
+    assert command("check", write(body=body), "--crashes=1", "--restarts=1") == 21
+
+
+def test_a_property_that_compares_an_id_with_its_name_is_named(command, write):
+    assert command("check", with_condition(write, 'not any(n.id == "n2" for n in nodes)')) == 0
+    assert "compare str(id) at mine.py:" in command.out

@@ -123,12 +123,16 @@ def test_the_parts_of_a_field_follow_their_annotations(converted):
     assert converted(Role | None, "leader") is Role.LEADER
     assert converted(bytes, b"x") == b"x"
     assert not converted(bytes, b"")
+    assert converted(list, [1, 2])[:1] == [1]
+    assert converted(dict, {"a": [1.5]})["a"][0] * 2 == 3
+    with pytest.raises(ModelError, match="no member of Role"):
+        converted(Role, "chief")
 
 
 def test_a_record_follows_its_own_annotations(converted):
     vote = converted(Any, Vote("n1", FrozenDict(a=1)))
     assert vote.voter in {N1}
-    assert type(vote.weights) is FrozenDict
+    assert plain(vote.weights) == {"#map": [["a", 1]]}
 
 
 @pytest.mark.parametrize("annotation", [float, int | float | None, Any], ids=str)
