@@ -116,7 +116,8 @@ def _lines(text: str) -> dict[_Keys, int]:
             word = next(iter(word), "") if isinstance(word, dict) else str(word)
             at = max(at, code.find(word, at))
             lines.setdefault((*table, *keys), first + code.count("\n", 0, at))
-            at += len(word) * (isinstance(keys[-1], str) or isinstance(value, str))
+            if isinstance(keys[-1], str) or isinstance(value, str):
+                at += len(word)
     return lines
 
 
@@ -138,7 +139,10 @@ def _statements(text: str) -> Iterator[tuple[int, str, dict[str, Any]]]:
 
 
 def _nested(value: Any, keys: _Keys = ()) -> Iterator[tuple[_Keys, Any]]:
-    children = value.items() if isinstance(value, dict) else ()
-    for key, child in enumerate(value) if isinstance(value, list) else children:
+    if isinstance(value, list):
+        value = dict(enumerate(value))
+    if not isinstance(value, dict):
+        return
+    for key, child in value.items():
         yield (*keys, key), child
         yield from _nested(child, (*keys, key))

@@ -46,9 +46,12 @@ def _details(judgement: Judgement) -> Iterator[str]:
     yield f"**{_text(title)}**: {_text(first_line(judgement))}\n"
     if judgement.caution:
         yield f"**Caution:** {_text(judgement.caution)}\n"
-    for table in (table for table in judgement.tables if table.cells):
-        cells = ((name, *(cell.label for cell in row)) for name, row in rows(table.cells).items())
-        yield from _table((_text(table.check.spec.subject) or "scenario", *HEADINGS), cells)
+    for table in judgement.tables:
+        if table.cells:
+            cells = (
+                (name, *(cell.label for cell in row)) for name, row in rows(table.cells).items()
+            )
+            yield from _table((_text(table.check.spec.subject) or "scenario", *HEADINGS), cells)
     if judgement.tables and judgement.answer:
         yield f"- result: {_text(judgement.answer)}"
     for group in grouped(judgement.findings):

@@ -31,13 +31,17 @@ def _hints(inventory: Inventory) -> Iterator[Diagnostic]:
     texts = {printable(str(path)): lower_text(path) for path in files if not path.is_symlink()}
     texts |= {source.file: source.text for source in inventory.sources if source.file not in texts}
     for model, module in readers_without_table().items():
-        for file in (file for file, text in texts.items() if module.SIGN.match(text)):
-            message = f"these are settings of {module.READER.system}, which has no failure table"
-            name = "-" if file == "standard input" else shlex.quote(file)
-            fix = f"Run: splitbrain check {model} --config {name}"
-            yield unknown(Place(file, 1), message, fix, cause=Cause.OTHER_CHECK)
-    for file in (f for f, text in texts.items() if any(word in text for word in _WORDS)):
-        yield from _unread_models(Source(file, texts[file]))
+        for file, text in texts.items():
+            if module.SIGN.match(text):
+                message = (
+                    f"these are settings of {module.READER.system}, which has no failure table"
+                )
+                name = "-" if file == "standard input" else shlex.quote(file)
+                fix = f"Run: splitbrain check {model} --config {name}"
+                yield unknown(Place(file, 1), message, fix, cause=Cause.OTHER_CHECK)
+    for file, text in texts.items():
+        if any(word in text for word in _WORDS):
+            yield from _unread_models(Source(file, texts[file]))
 
 
 def _unread_models(source: Source) -> Iterator[Diagnostic]:

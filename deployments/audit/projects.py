@@ -133,8 +133,9 @@ def read_projects(names: Sequence[str], request: Request) -> list[Project]:
     helm = [o for o in options if o in applied and not systems_taking(systems, *options[o])]
     if len(helm) < len(applied & options.keys()):
         projects = _read(names, request, helm)
-    for file in (file for file in request.values if str(file) not in applied):
-        raise UsageError(f"--values {printable(str(file))}: no Helm chart was found to render")
+    for file in request.values:
+        if str(file) not in applied:
+            raise UsageError(f"--values {printable(str(file))}: no Helm chart was found to render")
     own = [pair for option, pair in options.items() if option not in helm]
     return [evolve(project, rows=_rows(project, own, systems, request)) for project in projects]
 

@@ -28,9 +28,10 @@ def one_row_each(
     shown = {(p.location, p.message) for row in prepared for p in row.problems}
     unread = [p for p in inventory.found.problems if (p.location, p.message) not in shown]
     entries = [*rows, *filter(None, (of_problem(p, inventory.systems) for p in unread))]
-    for entry in (entry for entry in entries if entry.problems):
-        places = (entry.place, *(problem.location for problem in entry.problems))
-        entry.accepted = any(ospath.realpath(place.file) in accepted for place in places)
+    for entry in entries:
+        if entry.problems:
+            places = (entry.place, *(problem.location for problem in entry.problems))
+            entry.accepted = any(ospath.realpath(place.file) in accepted for place in places)
     # A problem names the files that are listed because of it, so that a baseline accepts them too.
     parts: dict[Diagnostic, list[Place]] = defaultdict(list)
     for link in related(entries):
@@ -43,7 +44,9 @@ def one_row_each(
         if link.relation.effect is Effect.NO_VERDICT:
             if row:
                 unread.append(problem)
-            for cause in link.owners[0].problems[:1]:
+            of_owner = link.owners[0].problems
+            if of_owner:
+                cause = of_owner[0]
                 parts[cause] += (problem.location, *parts[problem])
         elif not row:
             unread.remove(problem)
@@ -118,8 +121,9 @@ def _union(row: Prepared, variant: Prepared) -> Prepared:
 def _with_lone_servers(rows: Sequence[Prepared], inventory: Inventory) -> Iterator[Prepared]:
     """Add the guess that single nodes are separate, if they may be one cluster."""
     singles = defaultdict(list)
-    for row in (row for row in rows if row.checks and all(c.spec.single for c in row.checks)):
-        singles[row.target.system].append(row.target.cluster)
+    for row in rows:
+        if row.checks and all(c.spec.single for c in row.checks):
+            singles[row.target.system].append(row.target.cluster)
     guesses = {
         cluster.nodes: guess
         for system, clusters in singles.items()

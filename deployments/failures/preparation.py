@@ -205,8 +205,9 @@ def _prepare(target: Target) -> Prepared:
     """Apply the fail-closed rules, then ask the system what to check."""
     system = target.system
     cluster = target.cluster
-    for line in (seen for seen in observations_of(cluster) if isinstance(seen, Unread)):
-        return Prepared(target, problems=(unknown(line.place, line.problem, line.fix),))
+    for line in observations_of(cluster):
+        if isinstance(line, Unread):
+            return Prepared(target, problems=(unknown(line.place, line.problem, line.fix),))
     if cluster.nodes == cluster.replies:
         return Prepared(target, problems=(_unlisted(cluster),))
     if problems := blockers(cluster, system.schema, frozenset(target.given)):

@@ -154,8 +154,11 @@ def _peer_facts(peers: Sequence[_Server], alive: Sequence[_Server]) -> Iterator[
         yield Member(peer.place, peer.address, name, role, Terms("server"), lag=lag)
         yield Claim(peer.place, f"the address of {name}", peer.address)
     hosts = {peer.address.rpartition(":")[0] for peer in peers}
-    for server in (s for s in alive if peers and s.address.rpartition(":")[0] not in hosts):
-        yield contradiction(server.place, f"the server {server.name} is alive, but is no Raft peer")
+    for server in alive:
+        if peers and server.address.rpartition(":")[0] not in hosts:
+            yield contradiction(
+                server.place, f"the server {server.name} is alive, but is no Raft peer"
+            )
 
 
 def name_of(name: str, address: str) -> str:
@@ -164,8 +167,9 @@ def name_of(name: str, address: str) -> str:
 
 
 def _voters(source: Source, servers: Sequence[_Server]) -> Node:
-    for server in (server for server in servers if not server.address):
-        raise InputError(server.place, "this server has no address")
+    for server in servers:
+        if not server.address:
+            raise InputError(server.place, "this server has no address")
     voters = {s.address: Setting(s.address, s.name, s.place) for s in servers if s.votes}
     if not voters:
         raise InputError(source.place(), "this list of servers has no voter")
@@ -212,7 +216,9 @@ def _json(root: Tree) -> Iterator[_Entry]:
             fields.get("Leader") == "true" or fields.get("Status") == "leader",
             fields.get("LastIndex", ""),
         )
-    for agent in (agent for agent in root.elements if agent.get("Tags", "role").text == "consul"):
+    for agent in root.elements:
+        if agent.get("Tags", "role").text != "consul":
+            continue
         state = _SERF_STATES.get(agent.get("Status").text, "unknown")
         address = f"{agent.get('Addr').text}:{agent.get('Port').text}"
         yield _Server(agent.place, MEMBERS, agent.get("Name").text, address, state != "left", state)

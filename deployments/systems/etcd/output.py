@@ -97,8 +97,11 @@ def read_output(paste: Paste) -> list[Node] | None:
     # Of several replies about one member, one with an error counts.
     failing = (row for row in every if (row.error and not row.version) or _NO_LEADER in row.error)
     rows = [*{(row.command, row.id): row for row in (*every, *failing)}.values()]
-    for row in (row for row in rows if not (row.id and row.url)):
-        raise InputError(row.place, "this member has no ID or address: the output is incomplete")
+    for row in rows:
+        if not (row.id and row.url):
+            raise InputError(
+                row.place, "this member has no ID or address: the output is incomplete"
+            )
     status, health = ([r for r in rows if r.command == c] for c in (ENDPOINT_STATUS, _HEALTH))
     listed = max(_lists(every), key=len, default=[])
     facts = [
@@ -195,7 +198,9 @@ def _twins(answered: Sequence[_Row]) -> Iterator[Member]:
 def _lists(rows: Sequence[_Row]) -> list[list[_Row]]:
     """Divide the rows of several member lists."""
     lists: list[list[_Row]] = []
-    for row in (row for row in rows if row.command == MEMBER_LIST):
+    for row in rows:
+        if row.command != MEMBER_LIST:
+            continue
         last = lists[-1] if lists else []
         repeats = any(row.id == other.id or row.url == other.url for other in last)
         if not last or row.reply != last[0].reply or repeats:
@@ -227,9 +232,10 @@ def _state(status: Sequence[_Row], health: Sequence[_Row], members: int) -> Iter
         else:
             yield Down(row.place, printable(row.url), f"did not answer ({printable(row.error)})")
     yield from (Down(row.place, printable(row.url), "has no leader", fix=INSPECT) for row in lost)
-    for row in (row for row in answered if 0 < row.applied < row.index - _MAX_LAG):
-        problem = f"{printable(row.url)} has not applied {row.index - row.applied:,} entries"
-        yield Outage(row.place, Cause.BLOCKED, problem, "Check its disk and its load.")
+    for row in answered:
+        if 0 < row.applied < row.index - _MAX_LAG:
+            problem = f"{printable(row.url)} has not applied {row.index - row.applied:,} entries"
+            yield Outage(row.place, Cause.BLOCKED, problem, "Check its disk and its load.")
     if status[1:]:
         # Endpoints that failed are reported on standard error, which a pipe does not get.
         down = {row.url for row in (*failed, *lost)}

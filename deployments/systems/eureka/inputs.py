@@ -186,7 +186,10 @@ def _profiles(
         else None
     )
     nodes = []
-    for group in [group for group in groups if own in group] if own else chosen:
+    wanted = chosen
+    if own:
+        wanted = [group for group in groups if own in group]
+    for group in wanted:
         first = group[0].node
         scope = f"{ospath.abspath(first.place.file)}:{first.place.line} {first.workload.name}"
         for server in group:
@@ -223,9 +226,10 @@ def _runs(
     )
     runs: dict[tuple[str, ...], Server] = {}
     distinct: dict[object, Server] = {}
-    for run in dict.fromkeys(
-        [*([active] if active or stands_alone or not starts else []), *starts]
-    ):
+    choices = [*starts]
+    if active or stands_alone or not starts:
+        choices.insert(0, active)
+    for run in dict.fromkeys(choices):
         start = starts.get(run) or next(iter(relevant or parts), None)
         place = next(iter(start.settings.values())).place if start else source.place()
         node = node_of(application, run, Workload(place, name=",".join(run)), files)

@@ -57,7 +57,9 @@ class Module:
         """Whether it builds a Eureka server."""
         if (enabled := inputs.enables_server(self.files)) is not None:
             return enabled
-        for source in spring.folder_sources(self.files, ".")[:1]:
+        sources = spring.folder_sources(self.files, ".")
+        if sources:
+            source = sources[0]
             return any(
                 n.fragment != inputs.CLIENT for n in inputs.special(source, {}, self.files) or ()
             )
@@ -102,8 +104,10 @@ def _module(process: Process, workspace: Workspace) -> Module | None:
         by_name = [
             [m for f, m in folders.items() if canonical(f.name) == canonical(n)] for n in names
         ]
-        around = [folders[parent] for parent in command.parents if parent in folders][:1]
-        for candidates in (*by_name, around if process.program == "java" else []):
+        around = []
+        if process.program == "java":
+            around = [folders[parent] for parent in command.parents if parent in folders][:1]
+        for candidates in (*by_name, around):
             if len(candidates) == 1:
                 return candidates[0]
         if any(map(SERVER_NAME.fullmatch, names)) and (

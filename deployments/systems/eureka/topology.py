@@ -142,9 +142,10 @@ def _owner(address: Address, caller: Server, servers: Sequence[Server]) -> Serve
 def topology(servers: Sequence[Server]) -> Topology:
     """Resolve every listed address. Raises InputError."""
     edges = [(s, address, _owner(address, s, servers)) for s in servers for address in s.listed()]
-    for caller in (server for server in servers if not server.lists()):
-        default = [s for s in servers if s.address.port and s.is_at(_DEFAULT_URL, caller)]
-        edges += [(caller, _DEFAULT_URL, owner) for owner in default if owner is not caller]
+    for caller in servers:
+        if not caller.lists():
+            default = [s for s in servers if s.address.port and s.is_at(_DEFAULT_URL, caller)]
+            edges += [(caller, _DEFAULT_URL, owner) for owner in default if owner is not caller]
     # In a container, another port of localhost leads nowhere.
     edges = [
         (s, a, owner) for s, a, owner in edges if owner or not (s.is_container and is_local(a.host))

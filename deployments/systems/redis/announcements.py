@@ -83,11 +83,12 @@ def findings(cluster: Cluster, servers: Sequence[Node]) -> Iterator[Diagnostic]:
             yield from _replica_hidden_by_virtual_ip(listener.node, servers)
     for node in servers:
         yield from _bus_and_client_ports_swapped(node)
-    for command in (node for node in cluster.nodes if node.fragment == "command"):
-        for line in named(command, HOSTS):
-            members = [node for node in servers if is_cluster_node(node)]
-            if members:
-                yield from _created_nodes_never_meet(line, command, members, names)
+    for command in cluster.nodes:
+        if command.fragment == "command":
+            for line in named(command, HOSTS):
+                members = [node for node in servers if is_cluster_node(node)]
+                if members:
+                    yield from _created_nodes_never_meet(line, command, members, names)
 
 
 def announced(node: Node) -> Iterator[Address]:
@@ -248,9 +249,15 @@ def _created_nodes_never_meet(
         yield finding(
             "network/name-not-resolved", line.place, message, "Use IP addresses.", "warning"
         )
-    for client, *buses in (found for node in members if (found := list(_listeners(node)))):
+    for node in members:
+        listeners = list(_listeners(node))
+        if not listeners:
+            continue
+        client, *buses = listeners
         mapped = any(_is_docker_host(h, names) and str(p) in client.outer for h, p in addresses)
-        for bus in (bus for bus in buses if mapped and not bus.outer):
+        for bus in buses:
+            if bus.outer or not mapped:
+                continue
             message = (
                 "the nodes meet at the host's address, but their cluster bus ports (the port plus"
                 " 10000) are not published, so they wait forever to join"

@@ -198,10 +198,13 @@ def _with_creation(groups: list[Group]) -> list[Group]:
     """Move a stray `--cluster create` to the clusters above it that have the containers it names,
     or else to the only cluster in its folder or in those below."""
     sharded = defaultdict(list)
-    for group in (group for group in groups if "cluster" in _roles(group)):
-        for folder in Path(group[0].place.file).parents[:2]:
-            sharded[folder].append(group)
-    for group in (group for group in groups if "cluster" not in _roles(group)):
+    for group in groups:
+        if "cluster" in _roles(group):
+            for folder in Path(group[0].place.file).parents[:2]:
+                sharded[folder].append(group)
+    for group in groups:
+        if "cluster" in _roles(group):
+            continue
         for node in [node for node in group if named(node, HOSTS)]:
             folders = Path(node.place.file).parents
             hosts = {host.partition(":")[0] for line in named(node, HOSTS) for host in words(line)}
@@ -220,10 +223,13 @@ def _with_creation(groups: list[Group]) -> list[Group]:
 def _with_state(groups: list[Group]) -> list[Group]:
     """Join the nodes.conf files in data folders to the nearest cluster above that has their ports."""
     sharded = defaultdict(list)
-    for group in (group for group in groups if "cluster" in _roles(group)):
-        sharded[Path(group[0].place.file).parent].append(group)
+    for group in groups:
+        if "cluster" in _roles(group):
+            sharded[Path(group[0].place.file).parent].append(group)
     sharded_anywhere = bool(sharded)
-    for state in (group for group in groups if not _roles(group)):
+    for state in groups:
+        if _roles(state):
+            continue
         used = {member.address[1] for node in state for member in members(node)} - {"0"}
         folders = Path(state[0].place.file).parents[:4] if members(state[0]) else ()
         above = ([g for g in sharded[folder] if _may_listen(g, used)] for folder in folders)

@@ -87,7 +87,9 @@ def _identifies(address: str, fields: Record) -> bool:
 
 def _asked(text: str) -> str:
     """Return the address in the last command or prompt of a text."""
-    for prompt, command in _SERVER.findall(text)[-1:]:
+    servers = _SERVER.findall(text)
+    if servers:
+        prompt, command = servers[-1]
         host, port = ("".join(re.findall(rf"(?:^| )-{key} (\S+)", command)[:1]) for key in "hp")
         return printable(prompt or (f"{host or 'localhost'}:{port}" if port else host))
     return ""

@@ -76,6 +76,8 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             if address[0].lower() not in caches
             if (is_sentinel(node) and not sidecars if is_loopback(address[0]) else mastered)
         ]
+        if is_cluster_node(node):
+            peers += created
         own = {
             text_of(node, "port", "26379" if is_sentinel(node) else "6379"),
             text_of(node, "tls-port"),
@@ -91,7 +93,7 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
                 for host in hosts
             ),
             advertised=announced,
-            peers=(*peers, *created * is_cluster_node(node)),
+            peers=tuple(peers),
             remote=remote,
             address_settings=tuple(_address_settings(node)),
             directories=() if is_sentinel(node) else tuple(state_files.data_files(node)),
@@ -226,7 +228,9 @@ def _node_connects_without_tls(servers: Sequence[Node]) -> Iterator[Diagnostic]:
     if not instances or any(text_of(node, "port") != "0" for node in instances):
         return
     for node in servers:
-        needed = ("tls-replication", *(("tls-cluster",) if is_cluster_node(node) else ()))
+        needed = ["tls-replication"]
+        if is_cluster_node(node):
+            needed.append("tls-cluster")
         # Bitnami's images set these from variables that are not read.
         scripted = node.image and node.image.settings and not named(node, "tls-cert-file")
         if scripted or node.volume:
@@ -243,7 +247,9 @@ def _retired_sentinels_still_count(sentinels: Sequence[Node]) -> Iterator[Diagno
 
     Plain files do not show whether the sentinels that they remember still run.
     """
-    for node in (node for node in sentinels if not node.count):
+    for node in sentinels:
+        if node.count:
+            continue
         lines = named(node, "sentinel known-sentinel")
         known = 1 + len({words(line)[1:3] for line in lines})
         if 1 < len(sentinels) <= known // 2:

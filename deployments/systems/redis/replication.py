@@ -85,7 +85,9 @@ def _idle_link_times_out(node: Node) -> Iterator[Diagnostic]:
 def _replica_buffer_overflows(node: Node) -> Iterator[Diagnostic]:
     """The master disconnects a replica before it has synchronised."""
     limits = named(node, "client-output-buffer-limit")
-    for line in [s for s in limits if re.match(r"(?i)replica|slave", " ".join(words(s)))][-1:]:
+    of_replicas = [s for s in limits if re.match(r"(?i)replica|slave", " ".join(words(s)))]
+    if of_replicas:
+        line = of_replicas[-1]
         if 0 < _amount(line, 1) < _REPLICA_BUFFER // 2:
             message = (
                 "client-output-buffer-limit for replicas is far below the default of 256mb; under"

@@ -333,7 +333,9 @@ def _info(lines: Sequence[Setting]) -> Iterator[Setting]:
         yield Setting(
             REPLICAS, str(max(0, integer(known) // max(1, integer(size)) - 1)), known.place
         )
-    for count in state.replica_counts(lines)[-1:]:
+    replica_counts = state.replica_counts(lines)
+    if replica_counts:
+        count = replica_counts[-1]
         yield Setting("role", "master", count.place)
         yield Setting(OBSERVED, ("", str(max(0, integer(count))), "0"), count.place)
 

@@ -108,7 +108,8 @@ def _next_start_keeps_role(node: Node, process: Process, path: str) -> bool:
     if not process.restart:
         return True
     source = process.files.read(path)
-    for text, expected in _after_failover(node, source.text if source else ""):
+    original = source.text if source else ""
+    for text, expected in _after_failover(node, original):
         restarted = _servers(process.restart({path: f"{text}\n{_SAVED}\n"}))
         if not any(_has_saved_role(node, server, expected) for server in restarted):
             return False

@@ -60,9 +60,10 @@ def checks(cluster: Cluster, given: Values) -> list[CheckSpec]:
     if sentinels and cluster.model != "redis-cluster":
         found += sentinel_checks(others, given, facts_of(cluster))
     if cluster.model == "redis-cluster" and not cluster.size and not sentinels:
-        for node in (node for node in others if not (node.fragment or node.process)):
-            validate(node)
-            raise InputError(node.place, *_NOT_A_CLUSTER[cluster.model])
+        for node in others:
+            if not (node.fragment or node.process):
+                validate(node)
+                raise InputError(node.place, *_NOT_A_CLUSTER[cluster.model])
     client_only = all(node.fragment == "command" for node in cluster.nodes) and not cluster.model
     if members and cluster.model != "redis-sentinel" and not client_only:
         quoted = [node for node in others if node.fragment == mentions.MENTION]

@@ -82,7 +82,9 @@ def facts(
     yield from _slots(source, members)
     yield from _records(records)
     syncing = {line.name for line in info if re.search(r",state=(?!online)", line.text)}
-    for line in replica_counts(info)[-1:]:
+    reported_counts = replica_counts(info)
+    if reported_counts:
+        line = reported_counts[-1]
         yield Count(line.place, max(0, integer(line) - len(syncing)), REPLICAS, UNNAMED)
     role = ""
     for line in info:
@@ -174,7 +176,8 @@ def _records(records: Sequence[Record]) -> Iterator[Fact]:
         subject = next(filter(None, (*named[at::-1], *named[at:])), "") if role == REPLICAS else ""
         address = f"{text_of(record, 'ip')}:{text_of(record, 'port')}"
         if problem:
-            yield Down(place, address, problem, role, subject, INSPECT * (problem == _NO_LINK))
+            fix = INSPECT if problem == _NO_LINK else ""
+            yield Down(place, address, problem, role, subject, fix)
         priority = text_of(record, "slave-priority") or text_of(record, "replica-priority")
         value = None if problem else priority
         groups[role, subject][address] = Setting(address, value, place)

@@ -174,7 +174,9 @@ def _may_store(node: Node) -> bool:
 def _servers_share_data_files(instances: Sequence[Node]) -> Iterator[Diagnostic]:
     """Servers with different ports name the same files, and overwrite them if they share a host."""
     groups: dict[object, list[Node]] = {}
-    for node in (node for node in instances if not node.contained):
+    for node in instances:
+        if node.contained:
+            continue
         for directory in data_files(node):
             if (
                 directory.setting

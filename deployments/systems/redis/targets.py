@@ -17,6 +17,7 @@ from splitbrain.models.systems.redis.settings import (
     HOSTS,
     MONITOR,
     is_unresolved,
+    last,
     named,
     text_of,
     upstream,
@@ -29,9 +30,14 @@ def findings(cluster: Cluster) -> Iterator[Diagnostic]:
     instances = [node for node in cluster.servers if not is_sentinel(node)]
     monitors = [s for n in cluster.servers for s in named(n, MONITOR) if not is_unresolved(s)]
     for node in instances:
-        for line in named(node, "replicaof", "slaveof")[-1:]:
-            if not is_unresolved(line) and len(words(line)) == 2 and (address := upstream(line)):
-                yield from _instance_replicates_itself(node, line, *address, monitors)
+        line = last(node, "replicaof")
+        if (
+            line
+            and not is_unresolved(line)
+            and len(words(line)) == 2
+            and (address := upstream(line))
+        ):
+            yield from _instance_replicates_itself(node, line, *address, monitors)
     yield from _member_lacks_cluster_mode(cluster, instances)
 
 

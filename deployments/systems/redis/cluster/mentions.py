@@ -41,7 +41,9 @@ def references(source: Source) -> Iterator[Node]:
         return
     commands = list(_COMMAND.finditer(source.text))
     second = commands[1:2] if source.file.endswith(".sh") else []
-    for match in [*_LATER.finditer(source.text), *second][:1]:
+    later_changes = [*_LATER.finditer(source.text), *second]
+    if later_changes:
+        match = later_changes[0]
         place = source.place_at(match.start())
         added = "replicas" if _ATTACHES.search(source.text) else ""
         yield make_node(Workload(place), [Setting(LATER, added, place)], MENTION)

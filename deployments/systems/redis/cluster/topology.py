@@ -65,7 +65,8 @@ def members(node: Node) -> list[Member]:
     found = []
     for line in named(node, MEMBER):
         id, endpoint, flags, master, epoch, slots = words(line)
-        address, hostname, *_ = (*endpoint.split(","), "")
+        address, _, rest = endpoint.partition(",")
+        hostname = rest.partition(",")[0]
         address = address.partition("@")[0]
         member = Member(
             id, _address(address), hostname or address, line.place, (*flags.split(","),)
@@ -159,9 +160,14 @@ def _is_rejected(node: Node) -> bool:
 def _reject_copies(nodes: Sequence[Node]) -> None:
     """Raise ContradictionError if the nodes.conf of several nodes gives them one id."""
     owners: dict[str, Member] = {}
-    for node in (node for node in nodes if node.place.file.endswith(".conf")):
-        for own in (member for member in members(node) if "myself" in member.flags):
-            if (first := owners.setdefault(own.id, own)).place.file != own.place.file:
+    for node in nodes:
+        if not node.place.file.endswith(".conf"):
+            continue
+        for own in members(node):
+            if "myself" not in own.flags:
+                continue
+            first = owners.setdefault(own.id, own)
+            if first.place.file != own.place.file:
                 message = "several nodes have the same id; delete the copies of nodes.conf"
                 raise ContradictionError(message, own.place, first.place)
 

@@ -1,7 +1,7 @@
 """Explanations, fixes and warnings for Redis Sentinel."""
 
 from collections.abc import Iterator, Sequence
-from itertools import islice, permutations, starmap
+from itertools import permutations, starmap
 
 from splitbrain.configuration.cluster import Node
 from splitbrain.configuration.diagnostics import Diagnostic
@@ -225,7 +225,8 @@ def _former_master_cannot_authenticate(nodes: Sequence[Node]) -> Iterator[Diagno
 @rule(NO_COPY)
 def _replicas_reject_each_other(nodes: Sequence[Node]) -> Iterator[Diagnostic]:
     """A promoted replica gets no replicas."""
-    for line in islice(filter(None, starmap(replication_denied, permutations(nodes[1:], 2))), 1):
+    denials = starmap(replication_denied, permutations(nodes[1:], 2))
+    if line := next(filter(None, denials), None):
         message = (
             "the replicas' masterauth does not match their requirepass, so none can replicate the"
             " one that is promoted"

@@ -74,9 +74,13 @@ def _with_commanded_roles(nodes: Sequence[Node], groups: Sequence[Sequence[Monit
     """Return the instances, with the roles that REPLICAOF commands give them."""
     servers = [node for node in nodes if not (node.fragment or is_sentinel(node))]
     masters = [node for views in groups for node in at_address(servers, views[0].address)]
-    for command in (node for node in nodes if node.fragment == REPLICATE):
+    for command in nodes:
+        if command.fragment != REPLICATE:
+            continue
         host, port = words(command.document.settings["target"])
-        for node in at_address(servers, (host, port))[:1]:
+        addressed = at_address(servers, (host, port))
+        if addressed:
+            node = addressed[0]
             # Other scripts may test a failover, or change the roles after one.
             initial = not (master_of(node) or node in masters)
             if initial or (command.count and command.workload.scope == node.workload.scope):

@@ -106,10 +106,11 @@ def monitors(node: Node) -> list[Monitor]:
     if not found:
         message = "this sentinel has no sentinel monitor line, so its master and quorum are unknown"
         raise UnknownValueError(node.place, message, "Give the output of SENTINEL masters.")
-    for line in (line for line in lines if line.name.split()[-1] in MASTER_OPTIONS):
-        name = words(line)[0]
-        if name not in found and not any(map(is_placeholder, (name, *found))):
-            raise rejected(line, f"no such master{did_you_mean(name, tuple(found))}")
+    for line in lines:
+        if line.name.split()[-1] in MASTER_OPTIONS:
+            name = words(line)[0]
+            if name not in found and not any(map(is_placeholder, (name, *found))):
+                raise rejected(line, f"no such master{did_you_mean(name, tuple(found))}")
     return list(found.values())
 
 

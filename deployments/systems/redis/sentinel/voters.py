@@ -123,7 +123,9 @@ def check_peer_passwords(views: Sequence[Monitor]) -> None:
     for client in servers:
         own = client.document.settings
         password = own.get("sentinel sentinel-pass") or own.get("requirepass")
-        for server in (server for server in servers if server is not client):
+        for server in servers:
+            if server is client:
+                continue
             if line := denied(server, own.get("sentinel sentinel-user"), password, VOTING):
                 raise ContradictionError(
                     f"{line.name}: this locks out the sentinel at {client.place}, which cannot"
