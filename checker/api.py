@@ -171,10 +171,9 @@ class CheckReport:
 
     def _warn_of_unlisted(self) -> None:
         """A test that passes prints no report."""
-        from splitbrain.checks.summary import unlisted_properties
+        from splitbrain.checks.summary import unlisted_text
 
-        if names := unlisted_properties(self.report.plan):
-            text = f"not checked, because `properties` omits them: {', '.join(names)}"
+        if text := unlisted_text(self.report.plan):
             warnings.warn(text, stacklevel=3)
 
     def _raise_violation(self) -> None:

@@ -203,11 +203,17 @@ def unlisted_properties(plan: Plan) -> list[str]:
     return list(unlisted(type(model), (*model.properties, *model.promises(), *plan.properties)))
 
 
+def unlisted_text(plan: Plan) -> str:
+    """Names the `unlisted_properties`; "" if there are none."""
+    names = unlisted_properties(plan)
+    return f"not checked, because `properties` omits them: {', '.join(names)}" if names else ""
+
+
 def _omissions(report: Report) -> Iterator[str]:
     """Name the properties of the user that a check leaves out, although no option says so."""
     plan = report.plan
-    if names := unlisted_properties(plan):
-        yield f"not checked, because `properties` omits them: {', '.join(names)}"
+    if text := unlisted_text(plan):
+        yield text
     model = plan.protocol
     lister = next(cls for cls in type(model).__mro__ if "properties" in vars(cls))
     if is_shipped(lister) or not plan.subject.is_pure or report.verdict is not Verdict.HOLDS:

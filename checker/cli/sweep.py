@@ -18,7 +18,7 @@ from splitbrain.catalogue.grid import Grid, Point
 from splitbrain.checks.check import EXIT, Report, check
 from splitbrain.checks.plan import Plan
 from splitbrain.checks.planner import further_reductions, named_reductions
-from splitbrain.checks.summary import caveats, searched_scope
+from splitbrain.checks.summary import caveats, searched_scope, unlisted_text
 from splitbrain.cli.commands import Command
 from splitbrain.cli.failure import INTERRUPTED, attempt
 from splitbrain.cli.options import (
@@ -157,6 +157,8 @@ def _run(
     errors = [plan for plan in plans if not isinstance(plan, Plan)]
     if len(errors) == len(plans):
         raise errors[0]
+    if unlisted := unlisted_text(next(plan for plan in plans if isinstance(plan, Plan))):
+        click.echo(f"warning: {unlisted}", err=True)
     points: list[Point] = []
     try:
         with Status() as status:

@@ -96,7 +96,7 @@ class Converter:
 
     def _other(self, data: Any, depth: int) -> Any:
         """A record follows its own annotations. Anything else must be a value already."""
-        cls = type(data)
+        cls: Any = type(data)
         _, parts_of, build = value_type(cls)
         if parts_of and (is_record(cls) or hasattr(cls, "_fields")):
             old = list(parts_of(data))

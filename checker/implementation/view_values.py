@@ -96,7 +96,7 @@ class Entries(FrozenDict[Any, Any]):  # type: ignore[misc]
         return repr(dict(self._pairs))
 
 
-class PairEntries(Entries):
+class PairEntries(Entries):  # type: ignore[misc]
     """Such a mapping outside a record, which traces store as a set of pairs."""
 
     _is_frozen_dict = True

@@ -44,11 +44,13 @@ class RunState:
     key: str
 
 
-def _or_declared(takeover: int | None, model: Any) -> int | None:
-    return model.__takeover__ if takeover is None else takeover
+def _takeover_field() -> Any:
+    """A parameter whose default is the class's `__takeover__`."""
 
+    def or_declared(takeover: int | None, model: Any) -> int | None:
+        return model.__takeover__ if takeover is None else takeover
 
-_OR_DECLARED = Converter(_or_declared, takes_self=True)
+    return field(default=None, converter=Converter(or_declared, takes_self=True))
 
 
 @frozen
@@ -62,7 +64,7 @@ class LockModel(Protocol[RunState]):
     #: Seconds after a pause during which a contender may still overlap another; by default the lease.
     grace: Annotated[int | None, AtLeast(0)] = None
     #: Seconds for which the lock may be unused while a contender waits; by default no deadline.
-    takeover: Annotated[int | None, AtLeast(1)] = field(default=None, converter=_OR_DECLARED)
+    takeover: Annotated[int | None, AtLeast(1)] = _takeover_field()
     #: The horizon: the simulated seconds of a run. By default it follows from the lease and the work.
     seconds: Annotated[int | None, AtLeast(1)] = bound(None)
     #: How often the calls of an instant may leave their default order; none for no bound.

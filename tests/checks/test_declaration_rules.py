@@ -133,6 +133,8 @@ def test_a_property_that_no_model_lists_is_named(command, write, base, where):
     assert command("check", model, "--json") == 0
     (name,) = json.loads(command.out)["unlisted_properties"]
     assert name.endswith("forgotten")
+    assert command("sweep", model, "--over=nodes=2") == 0
+    assert "forgotten" in command.err
     assert command("lint", model) == 1
     assert "forgotten is never checked" in command.out
     with pytest.warns(UserWarning, match="forgotten"):
