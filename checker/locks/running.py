@@ -56,6 +56,8 @@ class Running:
         if may_skip and turn(contender.history) in self._habits.skipping_turns:
             contender.skips_work = True
             contender.is_waiting = False
+        for session, site in observation.pooled:
+            self._check_pooled(state, contender, session, site)
         if contender.holds or observation.holds_until_ms:
             self._holding.update(state, contender)
         for call in observation.sent:
@@ -72,8 +74,6 @@ class Running:
             elif uncaught.library:
                 self._program.escaped.setdefault(uncaught.library, uncaught.text)
             announce(self._listener, state, contender, f"raises {uncaught.text}")
-        for session, site in observation.pooled:
-            self._check_pooled(state, contender, session, site)
         if observation.outlives_main:
             contender.skips_work = True
             contender.is_waiting = False
