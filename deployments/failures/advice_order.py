@@ -75,7 +75,9 @@ def _hazard(finding: Finding, table: FailureTable, required: Collection[str]) ->
         return _Hazard(rule, _SPLIT, Stage.SPLIT_BRAIN)
     procedures = finding.procedures
     if table.fix and _is_fixed(finding):
-        procedures = table.fix.procedures
+        # A fix may combine this remedy with others that need a restart.
+        own = tuple(procedure for procedure in table.fix.procedures if procedure.has_rule(rule))
+        procedures = own or table.fix.procedures
     cells = [cell for cell in finding.cells if cell.severity != "known limit"]
     if not procedures:
         # `--require` also makes errors of the known limits, for whose remedy one would wait in vain.
@@ -154,8 +156,16 @@ class _Order:
     ) -> tuple[Procedure, ...]:
         """Adapt the procedures of one remedy, which resolves these findings."""
         stage = min(map(self._stage, resolved), default=Stage.NO_HAZARD)
-        earlier = [hazard.rule for hazard in self.hazards if hazard.stage < stage]
-        return tuple(self._procedure(procedure, earlier) for procedure in procedures)
+        rules = {finding.diagnostic.rule for finding in resolved}
+        adapted = []
+        for procedure in procedures:
+            own = stage
+            # The parts of a combined fix that restart a node do not share the rank of its first part.
+            if stage in (Stage.ONLINE, Stage.STORAGE):
+                own = Stage.STORAGE if procedure.risk is Risk.STORAGE else Stage.OTHER_HAZARD
+            earlier = [h.rule for h in self.hazards if h.stage < own and h.rule not in rules]
+            adapted.append(self._procedure(procedure, earlier))
+        return tuple(adapted)
 
     def _procedure(self, procedure: Procedure, earlier: Sequence[str]) -> Procedure:
         if not procedure.restarts:

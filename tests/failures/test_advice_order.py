@@ -1,5 +1,6 @@
 """No advice restarts a node before the remedy of a split brain or of an unsafe restart."""
 
+import shutil
 from functools import partial
 
 import pytest
@@ -20,6 +21,7 @@ from splitbrain.failures.table import FailureTable, Finding
 from splitbrain.search.monitor import Verdict
 from tests.failures.ledger import SYSTEM
 from tests.failures.scripted import PLACE, finding, judged, ledger
+from tests.systems.etcd.etcd_servers import Members
 
 etcd_runbook = partial(read_runbook, "splitbrain.models.systems.etcd")
 
@@ -129,3 +131,26 @@ def test_every_format_has_the_caution_before_the_advice(split):
     audit = Audit([split])
     for text in (to_html(audit, {}), *(write(12, audit) for _, write in REPORTS.values())):
         assert text.index("a split brain exists") < text.index("Use the default")
+
+
+def test_each_part_of_a_combined_fix_has_its_own_turn():
+    fix = VerifiedFix((), (), procedures=FLAG.procedures + TIMEOUT.procedures)
+    caution, (own,) = in_safe_order([table(FLAG, STORAGE, fix=fix)])
+    assert "etcd/force-new-cluster, then etcd/ephemeral-storage" in caution
+    assert ["not yet" in procedure.summary for procedure in own.fix.procedures] == [False, True]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("etcd"), reason="etcd is not installed")
+@pytest.mark.parametrize(("flags", "size"), [([], 3), (["--force-new-cluster"], 1)])
+def test_real_members_stay_together_only_if_the_flag_goes_first(tmp_path, flags, size):
+    members = Members(tmp_path)
+    try:
+        members.form(["--force-new-cluster"])
+        for number in (1, 2, 3):
+            members.kill(number)
+            members.start(number, flags=flags)
+            assert members.ask(number, "put", "a", "1") == "OK"
+            assert len(members.ask(number, "member", "list").splitlines()) == size
+    finally:
+        members.kill(*members.running)

@@ -32,6 +32,7 @@ from splitbrain.models.systems.redis.roles import (
     is_sentinel,
     master_of,
 )
+from splitbrain.models.systems.redis.saved_roles import looks_up_master
 from splitbrain.models.systems.redis.sentinel.instances import monitored_replica
 from splitbrain.models.systems.redis.settings import (
     HOSTS,
@@ -103,12 +104,15 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
 def _address_settings(node: Node) -> Iterator[Setting | None]:
     for name in ("bind", "port", "tls-port", "cluster-port"):
         yield last(node, name)
-    if master := last(node, "replicaof"):
-        yield argument(master, 0)
-        yield argument(master, 1)
     for line in node.document.settings.values():
         if line.name.endswith(("announce-ip", "announce-port", "announce-bus-port")):
             yield line
+    # No file could show an address that the sentinels give at run time.
+    if not is_cluster_node(node) and looks_up_master(node):
+        return
+    if master := last(node, "replicaof"):
+        yield argument(master, 0)
+        yield argument(master, 1)
     for line in named(node, MONITOR):
         yield argument(line, 1)
         yield argument(line, 2)

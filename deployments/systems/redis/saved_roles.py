@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 
 from splitbrain.configuration.cluster import Node
-from splitbrain.configuration.diagnostics import Diagnostic, Place
+from splitbrain.configuration.diagnostics import Diagnostic, InputError, Place
 from splitbrain.configuration.formats.directives import read_directives
 from splitbrain.configuration.process import Process
 from splitbrain.configuration.rules.assumptions import (
@@ -143,6 +143,20 @@ def _master_in(line: Setting) -> str:
     return next(iter(address), "")
 
 
+def looks_up_master(node: Node) -> bool:
+    """Whether the start commands are known to get the master's address from a sentinel."""
+    if not (node.process and node.process.restart):
+        return False
+    try:
+        return any(map(_is_question, node.process.restart({})))
+    except InputError:
+        return False
+
+
+def _is_question(process: Process) -> bool:
+    return bool(_ASKS_FOR_MASTER.search(" ".join(word.text for word in process.argv)))
+
+
 def _asks_sentinels(node: Node) -> bool:
     """Whether a later start asks for the master, and decides the role at run time."""
     if script_asks_sentinels(node):
@@ -151,7 +165,7 @@ def _asks_sentinels(node: Node) -> bool:
         return False
     started = node.process.restart({})
     for position, process in enumerate(started):
-        if _ASKS_FOR_MASTER.search(" ".join(word.text for word in process.argv)):
+        if _is_question(process):
             later = _servers(started[position:])
             own = [server for server in later if server.workload.place == node.place]
             lines = (line for server in own for line in _directives(server))
