@@ -11,7 +11,13 @@ from splitbrain.configuration.facts import Address, Facts
 from splitbrain.configuration.formats.spring import canonical
 from splitbrain.configuration.rules.quorum import is_local, shared_hosts
 from splitbrain.configuration.schema import Value, derived
-from splitbrain.configuration.settings import Guess, refuse_misspelt, require_variables, with_id
+from splitbrain.configuration.settings import (
+    Guess,
+    Setting,
+    refuse_misspelt,
+    require_variables,
+    with_id,
+)
 from splitbrain.configuration.system import CheckSpec, Values
 from splitbrain.models.systems.eureka import advice, links
 from splitbrain.models.systems.eureka import settings as names
@@ -64,13 +70,18 @@ def facts(cluster: Cluster, given: Values) -> Iterator[Facts]:
             listener = Address("", server.address.port, server.node.place, names.PORT)
             listed = server.known_peers() if len(group) > 1 else ()
             peers = tuple(Address(a.host, a.port, server.place, "serviceUrl") for a in listed)
-            own = (
-                server.find(names.PORT),
-                server.find(names.IP if server.prefers_ip else names.HOST),
-            )
+            own = tuple(_address_settings(server))
             yield Facts(
                 server.node, (listener,), peers=peers, group=_name(group), address_settings=own
             )
+
+
+def _address_settings(server: Server) -> Iterator[Setting]:
+    for name in (names.PORT, names.IP if server.prefers_ip else names.HOST):
+        if setting := server.find(name):
+            # Spring Cloud looks up the machine's own name and address.
+            unset = tuple(v for v in setting.missing if not v.startswith("spring.cloud.client."))
+            yield evolve(setting, missing=unset)
 
 
 def _validate(server: Server) -> None:

@@ -243,7 +243,7 @@ def _runs(
     return {
         run: server
         for run, server in runs.items()
-        if server.address != shared.address
+        if any(server.find(name) != shared.find(name) for name in (HOST, PORT))
         or server.lists() != shared.lists()
         or server.hosts & listed
     }

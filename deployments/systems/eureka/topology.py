@@ -9,7 +9,7 @@ from splitbrain.configuration.conclusions import Membership
 from splitbrain.configuration.diagnostics import UnknownValueError
 from splitbrain.configuration.rules.quorum import is_local
 from splitbrain.models.systems.eureka.servers import Address, Server, numbered_alike
-from splitbrain.models.systems.eureka.settings import REGISTER
+from splitbrain.models.systems.eureka.settings import HOST, REGISTER
 
 #: The list of a server that sets none. It counts only if a server of the cluster is there.
 _DEFAULT_URL = Address("localhost", "8761")
@@ -81,7 +81,7 @@ def _are_variants(first: Server, second: Server) -> bool:
     ):
         return True
     return _key(first.address) == _key(second.address) or any(
-        not server.known_peers() and not server.address.host for server in (first, second)
+        not server.known_peers() and not server.find(HOST) for server in (first, second)
     )
 
 

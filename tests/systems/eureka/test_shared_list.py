@@ -34,3 +34,20 @@ def profiles(numbers, setting="eureka.instance.hostname: p"):
 def test_the_shared_part_adds_no_server(tmp_path, text, servers):
     (row,) = audited(write(tmp_path, {"application.yml": text}))
     assert len(row.target.cluster.servers) == servers
+
+
+@pytest.mark.parametrize(
+    ("variable", "is_unknown"), [("NAME", True), ("spring.cloud.client.hostname", False)]
+)
+def test_only_an_unset_host_name_leaves_rules_unchecked(tmp_path, variable, is_unknown):
+    text = f"{HOSTS}server.port: 8761\neureka.instance.hostname: ${{{variable}}}\n"
+    (row,) = audited(write(tmp_path, {"application.yml": text}))
+    rules = {finding.rule for finding in row.checks[0].spec.diagnostics}
+    assert ("input/unchecked-rule" in rules) == is_unknown
+
+
+def test_a_listed_peer_with_an_unset_host_name_stays_in_its_cluster(tmp_path):
+    listed = "eureka.client.serviceUrl.defaultZone: http://peer2:8761/eureka/\n"
+    text = "server.port: 8761\n" + profiles("12", f"{listed}eureka.instance.hostname: host")
+    (row,) = audited(write(tmp_path, {"application.yml": text.replace("host2", "${NAME}")}))
+    assert len(row.checks) == 1
