@@ -7,8 +7,6 @@ from typing import Any
 
 #: The first argument of each is the function that the thread runs.
 THREAD_EVENTS = ("_thread.start_new_thread", "_thread.start_joinable_thread")
-#: The event of `audit_thread_starts`. Hooks for Python's own events do not see it.
-SUPPLIED_EVENT = "splitbrain.start_thread"
 _real_start = _thread.start_new_thread
 
 
@@ -20,5 +18,5 @@ def audit_thread_starts() -> None:
 
 
 def _audited_start(function: Any, args: Any, keywords: Any = None, /) -> int:
-    sys.audit(SUPPLIED_EVENT, function, args, keywords)
+    sys.audit(THREAD_EVENTS[0], function, args, keywords)
     return _real_start(function, args, keywords or {})

@@ -23,7 +23,7 @@ from typing import Any, NamedTuple, NoReturn
 from splitbrain.errors import ConnectionAtLoadError
 from splitbrain.host.clients import bar_libpq
 from splitbrain.host.signals import Timer
-from splitbrain.host.threads import SUPPLIED_EVENT, THREAD_EVENTS, audit_thread_starts
+from splitbrain.host.threads import THREAD_EVENTS, audit_thread_starts
 from splitbrain.host.undo import UndoScope, on_exit, set_attribute
 from splitbrain.loading.client_hooks import NATIVE_CONNECT, install_client_hooks
 from splitbrain.loading.source_import import is_library
@@ -34,8 +34,7 @@ SETTLE_SECONDS = 0.5
 #: How often code is interrupted if it goes on after a refusal, or waits for a refused thread.
 _TICK_SECONDS = 0.25
 _ADDRESS_EVENTS = ("socket.connect", "socket.sendmsg", "socket.sendto")
-_START_EVENTS = (*THREAD_EVENTS, SUPPLIED_EVENT)
-_EVENTS = frozenset([*_START_EVENTS, *_ADDRESS_EVENTS, "socket.getaddrinfo", NATIVE_CONNECT])
+_EVENTS = frozenset([*THREAD_EVENTS, *_ADDRESS_EVENTS, "socket.getaddrinfo", NATIVE_CONNECT])
 _ADVICE = (
     "A check must not reach a real server, so this was refused. Move the import or the statement"
     " into main, where connections lead to the simulated stores"
@@ -170,7 +169,7 @@ def _audit(
     guard, start = current.origin
     location = start or guard.location()
     actor = "a thread that top-level code has started" if start else "top-level code"
-    if event in _START_EVENTS:
+    if event in THREAD_EVENTS:
         thread = getattr(arguments[0], "__self__", None)
         if not isinstance(thread, threading.Thread):
             guard.refuse(f"{location} {actor} starts a thread with _thread, which has no guard")
