@@ -10,6 +10,7 @@ from itertools import islice
 from typing import NamedTuple
 
 from splitbrain.locks.program import Program
+from splitbrain.locks.rules import ENDED_SERIES
 from splitbrain.locks.runtime.calls import Failure, Input, Reply
 from splitbrain.locks.runtime.histories import History
 from splitbrain.locks.state import LockState, Timing
@@ -43,6 +44,8 @@ def polling_paths(
     attempts = _attempts(program, state, root, state.now_ms, outage_reply)
     first = list(islice(attempts, FIRST_ATTEMPTS))
     if len(first) < FIRST_ATTEMPTS:
+        return frozenset()
+    if ENDED_SERIES.is_in(program.rules) and first[-1].paths[-1] == -1:
         return frozenset()
     interval_ms = (first[-1].start_ms - first[0].start_ms) / (FIRST_ATTEMPTS - 1)
     if interval_ms * MIN_POLLS_PER_LEASE >= timing.lease_ms:

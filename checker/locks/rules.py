@@ -62,6 +62,8 @@ ORDERED_STARTS = Rule(2)
 LONG_TRIALS = Rule(2)
 #: Trial runs show whether contenders poll, give up or skip finished work.
 LEARNED_HABITS = Rule(2)
+#: A series of attempts that ends with the last one of its first sample is no polling loop.
+ENDED_SERIES = Rule(3)
 
 # Verdicts.
 

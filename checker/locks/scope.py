@@ -1,5 +1,7 @@
 """The scope of a check of a lock, in words."""
 
+from difflib import get_close_matches
+
 from splitbrain.locks.model import LockModel, late_starts_of
 from splitbrain.locks.polling import MAX_ATTEMPTS
 from splitbrain.locks.units import seconds_text
@@ -37,6 +39,10 @@ def notes(model: LockModel) -> tuple[str, ...]:
     """What the searches so far have noticed, assumed and left out."""
     calibration = model.calibration
     found = model.program.input_tree.notes()
+    for declaration in ("runs_once", "takeover"):
+        for name in get_close_matches(declaration, dir(type(model)), cutoff=0.85):
+            if name != declaration:
+                found.append(f"splitbrain does not read {name}: did you mean {declaration}?")
     if calibration.never_held:
         found += calibration.complaints[:MAX_COMPLAINTS]
     for library, error in model.program.escaped.items():
@@ -85,7 +91,10 @@ def timing_text(model: LockModel) -> str:
         if habits.wind_down_ms is not None:
             periods += f", but {seconds_text(habits.wind_down_ms)} from a failed query"
         grace += f" ({periods})"
-    return f"{lease}, grace {grace}, takeover {seconds_text(timing.takeover_ms)}"
+    takeover = seconds_text(timing.takeover_ms)
+    if model.takeover is None:
+        takeover += " (estimated)"
+    return f"{lease}, grace {grace}, takeover {takeover}"
 
 
 def size_text(model: LockModel) -> str:

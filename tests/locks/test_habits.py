@@ -358,6 +358,7 @@ def test_the_search_of_a_long_lease_takes_no_more_steps(monkeypatch):
     [
         {"work_seconds": 102},
         {"work_seconds": 60, "attempts": 50},
+        {"work_seconds": 60, "attempts": polling.FIRST_ATTEMPTS - 1},
         {"work_seconds": 60, "patience": 50},
     ],
 )

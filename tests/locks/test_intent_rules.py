@@ -2,6 +2,7 @@
 
 import threading
 import time
+from contextlib import suppress
 
 import pytest
 from attrs import frozen
@@ -182,3 +183,20 @@ def test_a_table_refuses_a_property_without_a_column():
     with pytest.raises(UsageError, match="no column for added"):
         model.check_faults()
     assert check(model).verdicts["added"] == "violated"
+
+
+def test_a_misspelt_declaration_is_named():
+    model = program(backs_off, lease=3)
+    type(model).take_over = 10
+    hints = [note for note in check(model).report.notes if "did you mean" in note]
+    assert hints == ["splitbrain does not read take_over: did you mean takeover?"]
+
+
+def test_a_missing_name_in_the_work_is_an_error_although_the_code_catches_it():
+    def main(node):
+        if node.db().take(node.name, 3):
+            with suppress(Exception), node.holding():
+                time.slep(6)
+
+    with pytest.raises(ModelError, match="slep"):
+        check(program(main))

@@ -87,7 +87,7 @@ class Observation(NamedTuple):
     piece_ms: int = 0
     #: Whether a cancelled `main` has ended in the step, and the process lives on.
     outlives_main: bool = False
-    #: The connections that have returned to a pool in the step and are still open, each with its site.
+    #: The open connections that have returned to a pool in the step, each with its site.
     pooled: tuple[tuple[SessionId, Site], ...] = ()
 
 

@@ -43,7 +43,9 @@ class Node:
     def __getattr__(self, name: str) -> Endpoint:
         stores = self._process.stores
         if name not in stores:
-            raise AttributeError(f"there is no store {name!r}{did_you_mean(name, stores)}")
+            raise AttributeError(
+                f"there is no store {name!r}{did_you_mean(name, [*stores, 'holding'])}"
+            )
         return Endpoint(self._process, name)
 
     @contextmanager
@@ -61,6 +63,11 @@ class Node:
         process.mark_path()
         try:
             yield
+        except Exception as error:
+            # A loop around the lock often catches every error, and would hide that no work is done.
+            if process.lacks_name(error, has_called=True):
+                process.report(error)
+            raise
         finally:
             # Real work takes time. A block of no duration could never overlap another.
             if process.now_ms == start_ms < end_ms:

@@ -268,7 +268,7 @@ class Process(Isolation):
             sessions,
             self._piece_ms,
             self._outlives_main,
-            tuple((session, site) for session, site in self._pooled if session in sessions),
+            tuple(self._pooled),
         )
         self._pooled.clear()
         self._piece_ms = 0
@@ -401,7 +401,7 @@ class Process(Isolation):
 
     def note_pooled(self, session: SessionId) -> None:
         """Record that a pool has taken a connection back."""
-        if POOLED_LOCKS.is_in(self.rules):
+        if POOLED_LOCKS.is_in(self.rules) and session in self.sessions.open_ids():
             self._pooled.append((session, self.site()))
 
     def log(self, text: str) -> None:

@@ -54,7 +54,7 @@ def _session_of(process: Process, connection: Any) -> SessionId | None:
     socket = None
     # asyncpg has a transport, and the drivers on libpq have a descriptor.
     if transport := getattr(connection, "_transport", None):
-        socket = transport.get_extra_info("socket")
+        socket = None if connection.is_closed() else transport.get_extra_info("socket")
     elif hasattr(connection, "fileno") and not connection.closed:
         bridge = process.sessions.relays.get(connection.fileno())
         socket = bridge.socket if isinstance(bridge, Bridge) else None

@@ -133,3 +133,14 @@ def test_only_a_lock_that_the_session_keeps_is_reported(package, run):
 def test_a_pool_may_reset_or_close_the_connection(package, run):
     pytest.importorskip(package)
     assert not error(run, LOCK)
+
+
+@pytest.mark.extended
+def test_the_lock_is_reported_although_main_returns_at_once():
+    def run(sql):
+        from psycopg_pool import ConnectionPool
+
+        with ConnectionPool(URL, min_size=1) as pool, pool.connection() as connection:
+            connection.execute(sql)
+
+    assert "to its pool" in error(run, LOCK)
